@@ -125,6 +125,11 @@ final class CachedArenas {
         arenas.forEach(arena -> arena.removedFiles.closeUnneeded());
     }
 
+    /** Lets the arenas read the repaired copy that has replaced a snapshot's page file. Arenas of an earlier snapshot of that name keep theirs. */
+    void onPageFileReplaced(final String snapshot) {
+        arenas.stream().filter(arena -> arena.chain.contains(snapshot)).forEach(arena -> arena.pages.locations().reopen(snapshot));
+    }
+
     void setWarming(final boolean value) {
         isWarming = value;
     }
@@ -185,7 +190,7 @@ final class CachedArenas {
     }
 
     private SnapshotChain open(final List<SnapshotManifest> chain, final boolean isTopEnough) {
-        return isTopEnough ? SnapshotChain.openTop(context.storageIo(), context.dir(), chain.get(0).layout()) : SnapshotReader.open(context, chain);
+        return isTopEnough ? SnapshotChain.openTop(context.chainSource(), chain.get(0).layout()) : SnapshotReader.open(context, chain);
     }
 
     private Attached find(final PageArena arena) {

@@ -14,6 +14,7 @@ final class CatalogReader {
 
     private final StorageIo io;
     private final Path dir;
+    private final Repairs repairs;
     private final SnapshotCatalog catalog;
     private final List<SnapshotFinding> findings = new ArrayList<>();
     private final List<String> unusable = new ArrayList<>();
@@ -21,12 +22,13 @@ final class CatalogReader {
     CatalogReader(final SnapshotContext context, final SnapshotCatalog catalog) {
         io = context.storageIo();
         dir = context.dir();
+        repairs = context.repairs;
         this.catalog = catalog;
     }
 
     /** Reads one manifest. Throws {@link SnapshotException} if it was written by a newer build. */
     void read(final String name) {
-        final Findings found = new Findings(name);
+        final Findings found = new Findings(name, repairs);
         final SnapshotManifest manifest = SnapshotVerifier.readManifest(io, dir.resolve(name), found);
         if (manifest == null) {
             findings.addAll(SnapshotFinding.of(found));

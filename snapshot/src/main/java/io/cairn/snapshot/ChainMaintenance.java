@@ -31,7 +31,7 @@ final class ChainMaintenance {
     ChainMaintenance(final SnapshotContext context, final SnapshotCatalog catalog) {
         this.context = context;
         this.catalog = catalog;
-        usage = new ChainUsage(context.storageIo(), context.dir());
+        usage = new ChainUsage(context.chainSource());
     }
 
     /** Estimates the stored size of a number of pages from the average page size in an earlier snapshot of the same state. */

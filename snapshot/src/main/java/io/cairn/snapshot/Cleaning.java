@@ -107,7 +107,7 @@ final class Cleaning implements PageProvider, AutoCloseable {
                 stored.add(page);
             }
         }
-        sources = SnapshotChain.openFor(context.storageIo(), context.dir(), layouts, copied);
+        sources = SnapshotChain.openFor(context.chainSource(), layouts, copied);
         if (!sources.isValid()) {
             throw new DamagedChainException(SnapshotFinding.of(sources), null);
         }

@@ -6,6 +6,8 @@ import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.MachineFileWriter;
 import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.StoredFile;
+import io.cairn.snapshot.parity.RepairingFile;
+import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
 
@@ -71,12 +73,13 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
         if (!path.startsWith(dir.resolve(SCRATCH)) || !io.exists(path)) {
             throw new SnapshotException("the machine offers " + scratchPath + " for its snapshot, which is not a file of its scratch directory");
         }
-        adoptions.add(new Adoption(path, name, linkAdopted));
+        adoptions.add(new Adoption(
+            name, linkAdopted, linkAdopted ? () -> writer.beginInPlace(path, name) : () -> writer.beginCopy(io.open(path, OpenMode.READ), name)));
     }
 
     /** Queues a file of another snapshot for copying. */
-    void copy(final Path path, final String name) {
-        adoptions.add(new Adoption(path, name, false));
+    void copy(final RepairingFile.Origin original, final String name) {
+        adoptions.add(new Adoption(name, false, () -> writer.beginCopy(original.openForCopy(), name)));
     }
 
     @Override
@@ -110,11 +113,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
             if (next == null) {
                 return -1;
             }
-            if (next.link()) {
-                writer.beginInPlace(next.path(), next.name());
-            } else {
-                writer.beginCopy(next.path(), next.name());
-            }
+            next.begin().run();
             linked = next.link();
         }
         final int length = writer.adoptSlice();
@@ -161,6 +160,6 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
         }
     }
 
-    private record Adoption(Path path, String name, boolean link) {
+    private record Adoption(String name, boolean link, Runnable begin) {
     }
 }

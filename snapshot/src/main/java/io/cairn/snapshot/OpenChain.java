@@ -1,6 +1,5 @@
 package io.cairn.snapshot;
 
-import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
@@ -31,6 +30,7 @@ import java.util.concurrent.locks.ReentrantLock;
 final class OpenChain implements AutoCloseable {
     private static final long CHECK_BYTES = 1 << 20;
 
+    private final SnapshotContext context;
     private final StorageIo io;
     private final Path dir;
     private final SnapshotCopy.Holds holds;
@@ -42,9 +42,10 @@ final class OpenChain implements AutoCloseable {
     private long uncheckedBytes;
     private volatile boolean isUrgent;
 
-    OpenChain(final StorageIo io, final Path dir, final SnapshotCopy.Holds holds) {
-        this.io = io;
-        this.dir = dir;
+    OpenChain(final SnapshotContext context, final SnapshotCopy.Holds holds) {
+        this.context = context;
+        io = context.storageIo();
+        dir = context.dir();
         this.holds = holds;
     }
 
@@ -66,7 +67,7 @@ final class OpenChain implements AutoCloseable {
 
     private StorageFile open(final SnapshotManifest manifest, final SnapshotFile file) {
         try {
-            return io.open(dir.resolve(manifest.name()).resolve(file.name()), OpenMode.READ);
+            return context.origin(manifest.name(), file.name()).openForCopy();
         } catch (final StorageException e) {
             throw explain(manifest, e);
         }

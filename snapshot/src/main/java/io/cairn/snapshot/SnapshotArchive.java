@@ -47,6 +47,11 @@ public final class SnapshotArchive {
         return catalog.deletable(1, keepsFallback, kept.stream().flatMap(top -> catalog.chain(top).stream()).map(SnapshotManifest::name).toList());
     }
 
+    /** Returns the files that reads have repaired from parity so far. They stay damaged on disk. Thread-safe. */
+    public List<SnapshotFinding> repairs() {
+        return context.repairs.pending().stream().map(Repairs::describe).toList();
+    }
+
     /** Returns the damage found so far, in manifests and by {@link #restore}. */
     public List<SnapshotFinding> findings() {
         return List.copyOf(choice.findings);
@@ -93,7 +98,7 @@ public final class SnapshotArchive {
         return found != null;
     }
 
-    /** Returns the newest snapshot whose chain is intact in every byte, or null. */
+    /** Returns the newest snapshot whose chain is intact or repairable in every byte, or null. */
     public SnapshotManifest newestVerified() {
         final SnapshotVerifier verifier = new SnapshotVerifier(context.storageIo());
         for (SnapshotManifest top = catalog.newest(); top != null; top = catalog.newest()) {

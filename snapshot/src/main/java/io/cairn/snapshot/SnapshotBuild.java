@@ -8,6 +8,8 @@ import io.cairn.snapshot.format.PageFileWriter;
 import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.PageProvider;
 import io.cairn.snapshot.format.SnapshotBuffers;
+import io.cairn.snapshot.parity.ParityLayout;
+import io.cairn.snapshot.parity.ParityWriter;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -38,6 +40,7 @@ final class SnapshotBuild {
     private final List<SnapshotFile> files = new ArrayList<>();
     private PageFileWriter pages;
     private MachineSink machine;
+    private ParityWriter parity;
 
     /**
      * The manifest's page image and base must be set, and the buffers must hold the live and stored page sets.
@@ -75,13 +78,15 @@ final class SnapshotBuild {
 
     /** Creates the temporary directory and the page files. */
     void open() {
-        checkSpace(context, contentBytes + overheadBytes(manifest.pages.pageCount(), manifest.pages.storedPages()));
+        final long overheadBytes = overheadBytes(manifest.pages.pageCount(), manifest.pages.storedPages());
+        checkSpace(context, contentBytes + overheadBytes + ParityLayout.of(io).bytesFor(PageFile.FILE_NAME, contentBytes + overheadBytes));
         publication.open();
         final PageHeader header = manifest.header();
         final Path dir = publication.directory();
-        pages = new PageFileWriter(io, dir, header, buffers, context::syncIntervalBytes, this::uncachedBytes);
+        parity = new ParityWriter(io, dir);
+        pages = new PageFileWriter(io, dir, header, buffers, context::syncIntervalBytes, this::uncachedBytes, parity);
         pages.begin();
-        machine = new MachineSink(context, dir, new MachineFileWriter(io, dir, header, buffers, context.syncIntervalBytes()));
+        machine = new MachineSink(context, dir, new MachineFileWriter(io, dir, header, buffers, context.syncIntervalBytes(), parity));
     }
 
     /**
@@ -135,14 +140,14 @@ final class SnapshotBuild {
         machine.finish(files);
         manifest.files = files;
         final SnapshotManifest published = manifest.build();
-        publication.publish(ManifestText.renderBounded(published));
+        publication.publish(SnapshotParity.finish(parity, published));
         return published;
     }
 
     /** Closes all files and deletes what was written. */
     void discard() {
         // The files are being discarded, so a failed close must not prevent deleting the directory.
-        CloseHelper.quietCloseAll(pages, machine);
+        CloseHelper.quietCloseAll(pages, machine, parity);
         publication.discard();
     }
 }

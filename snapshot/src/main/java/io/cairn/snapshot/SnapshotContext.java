@@ -1,7 +1,9 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.chain.ChainSource;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Lz4Classes;
+import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.StorageIo;
@@ -19,6 +21,9 @@ public final class SnapshotContext {
     private static final long UNTHROTTLED_SYNC_BYTES = 8L << 20;
     /** The fsync interval of an unthrottled snapshot if no commit waits for an fsync on the same disk. */
     private static final long UNCONTENDED_SYNC_BYTES = 32L << 20;
+
+    /** What the readers of this directory have repaired. */
+    final Repairs repairs = new Repairs();
 
     private Path dir;
     private StorageIo storageIo;
@@ -42,6 +47,7 @@ public final class SnapshotContext {
     private boolean linkAdopted;
     private boolean verifyStructure;
     private boolean fallback = true;
+    private boolean fallbackUntilProtected;
     private long smallStateBytes = 64L << 20;
     private LongUnaryOperator releasableLogBytes = index -> 0;
     private boolean isUnthrottled;
@@ -345,6 +351,29 @@ public final class SnapshotContext {
     public SnapshotContext fallback(final boolean value) {
         fallback = value;
         return this;
+    }
+
+    boolean fallbackUntilProtected() {
+        return fallbackUntilProtected;
+    }
+
+    /** Sets whether a store without {@link #fallback()} keeps one all the same, until the chain that it opens with is verified and has parity. */
+    public SnapshotContext fallbackUntilProtected(final boolean value) {
+        fallbackUntilProtected = value;
+        return this;
+    }
+
+    ChainSource chainSource() {
+        return new ChainSource(storageIo, dir, repairs);
+    }
+
+    RepairingFile.Origin origin(final String snapshot, final String file) {
+        return new RepairingFile.Origin(storageIo, dir.resolve(snapshot), snapshot, file, repairs);
+    }
+
+    /** Returns the disk space of a snapshot with its parity. */
+    long diskBytes(final SnapshotManifest manifest) {
+        return manifest.storedBytes() + SnapshotParity.bytes(storageIo, manifest);
     }
 
     LongUnaryOperator releasableLogBytes() {

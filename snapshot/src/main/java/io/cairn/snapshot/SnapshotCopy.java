@@ -3,6 +3,7 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.directory.LeftoverDirectories;
 import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.NativeMemory;
@@ -44,6 +45,7 @@ public final class SnapshotCopy {
     private final StorageIo sourceIo;
     private final StorageIo io;
     private final Path source;
+    private final SnapshotContext sourceContext;
     private final Path target;
     private Progress progress = (name, copiedBytes, allBytes) -> { };
     private Target owner = incoming -> { };
@@ -72,6 +74,7 @@ public final class SnapshotCopy {
         this.sourceIo = sourceIo;
         this.io = io;
         this.source = source;
+        sourceContext = new SnapshotContext().dir(source).storageIo(sourceIo);
         this.target = target;
         throttle = new CopyThrottle(0, null, target);
     }
@@ -127,13 +130,15 @@ public final class SnapshotCopy {
      * @throws StorageException if an I/O operation fails. Snapshots that were intact in the target remain intact.
      */
     public Result run(final String name) {
-        final OpenChain files = new OpenChain(sourceIo, source, holds);
+        final OpenChain files = new OpenChain(sourceContext, holds);
         for (int i = 1; ; i++) {
             try (files) {
                 final List<SnapshotManifest> chain = chain(name);
                 files.open(chain);
                 throttle.suspendWhile(files::onRead);
-                return copy(chain, files);
+                final Result result = copy(chain, files);
+                sourceContext.repairs.pending().forEach(repair -> owner.onRepaired(source + ": " + Repairs.describe(repair)));
+                return result;
             } catch (final OpenChain.VanishedException e) {
                 if (i == ATTEMPTS) {
                     throw new SnapshotException(source + ": its snapshots are removed faster than they can be copied (" + e.getMessage() +
@@ -184,7 +189,7 @@ public final class SnapshotCopy {
 
     /** Returns a snapshot and its bases, oldest first. */
     private List<SnapshotManifest> chain(final String name) {
-        final SnapshotArchive archive = new SnapshotArchive(new SnapshotContext().dir(source).storageIo(sourceIo));
+        final SnapshotArchive archive = new SnapshotArchive(sourceContext);
         final List<SnapshotManifest> manifests = new ArrayList<>(archive.chain(name));
         Collections.reverse(manifests);
         return manifests;
@@ -256,7 +261,7 @@ public final class SnapshotCopy {
     }
 
     /**
-     * Verifies every byte of a snapshot in the target. On failure the store checks it again, and quarantines it with its dependants if it is damaged.
+     * Verifies and mends a snapshot in the target. On failure the store checks it again, and quarantines it with its dependants if it is damaged.
      */
     private boolean verify(final SnapshotManifest manifest, final SnapshotStore store, final Set<String> intact) {
         final MutableLong readBytes = new MutableLong();
@@ -264,7 +269,7 @@ public final class SnapshotCopy {
             progress.onVerified(manifest.name(), Math.min(readBytes.addAndGet(bytes), manifest.lengthBytes()), manifest.lengthBytes());
             throttle.onRead(bytes);
         };
-        if (!intact.contains(manifest.name()) && !new SnapshotVerifier(io, pace).verify(target, manifest.name()).isEmpty()) {
+        if (!intact.contains(manifest.name()) && !mend(io, target, manifest, pace, owner::onRepaired).isEmpty()) {
             throttle.checkInterrupt();
             final List<SnapshotFinding> findings = store.verify(manifest);
             if (!findings.isEmpty()) {
@@ -274,6 +279,43 @@ public final class SnapshotCopy {
         }
         intact.add(manifest.name());
         return true;
+    }
+
+    /**
+     * Verifies every byte of a snapshot in the target of earlier copies. Its damaged files and its parity are replaced, as far as they can be.
+     *
+     * @param onRepaired receives a line for each damaged file that was replaced.
+     * @return the damage beyond the parity.
+     * @hidden
+     */
+    public static List<SnapshotFinding> mend(
+        final StorageIo io, final Path dir, final SnapshotManifest manifest, final ReadPace pace, final Consumer<String> onRepaired) {
+        final SnapshotContext context = new SnapshotContext().dir(dir).storageIo(io).forceBytes(SYNC_BYTES);
+        try (SnapshotMending mending = new SnapshotMending(context, manifest, new TargetMending(context, pace, onRepaired))) {
+            while (mending.doWork() == null) {
+                continue;
+            }
+            return mending.findings();
+        }
+    }
+
+    private record TargetMending(SnapshotContext context, ReadPace pace, Consumer<String> onRepaired) implements SnapshotMending.Owner {
+        @Override
+        public void onRead(final long bytes) {
+            pace.onRead(bytes);
+        }
+
+        @Override
+        public long availableBytes() {
+            return context.usableBytes() - SPACE_RESERVE_BYTES;
+        }
+
+        @Override
+        public void onReplaced(final String snapshot, final String file, final long lengthBytes) {
+            if (!file.equals(ParityLayout.FILE_NAME)) {
+                onRepaired.accept(context.dir().resolve(snapshot).resolve(file) + " was damaged, and is replaced with a copy repaired from parity");
+            }
+        }
     }
 
     private void checkHistory(final SnapshotManifest newest, final SnapshotManifest top) {
@@ -328,6 +370,10 @@ public final class SnapshotCopy {
 
         /** Called with a description of the damage after a snapshot in the target has been quarantined. */
         default void onDamaged(final String what) {
+        }
+
+        /** Called with a description of damage in the source or the target that parity has made up for. */
+        default void onRepaired(final String what) {
         }
     }
 

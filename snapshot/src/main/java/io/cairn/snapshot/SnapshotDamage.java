@@ -4,6 +4,7 @@ import io.cairn.snapshot.chain.ChainElement;
 import io.cairn.snapshot.chain.PageCheck;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.parity.Repair;
 import io.cairn.wal.io.StorageException;
 
 import java.nio.file.Path;
@@ -23,6 +24,8 @@ import java.util.function.Predicate;
  * @hidden
  */
 public final class SnapshotDamage {
+    private static final long CLOSING_BYTES_MAX = 512L << 20;
+
     private final SnapshotContext context;
     private final SnapshotInventory inventory;
     private final SnapshotUpkeep maintenance;
@@ -34,7 +37,8 @@ public final class SnapshotDamage {
     }
 
     List<SnapshotFinding> verify(final SnapshotManifest manifest) {
-        final List<SnapshotFinding> found = new ArrayList<>(new SnapshotVerifier(context.storageIo()).findDamage(context.dir(), manifest.name()));
+        final List<SnapshotFinding> found =
+            new ArrayList<>(new SnapshotVerifier(context.storageIo()).findDamage(context.dir(), new Findings(manifest.name(), context.repairs)));
         if (!found.isEmpty() && inventory.catalog.get(manifest.name()) != null) {
             maintenance.cancelRewrite();
             inventory.rejectAndQuarantine(List.of(manifest.name()), found);
@@ -81,6 +85,36 @@ public final class SnapshotDamage {
     }
 
     /**
+     * Sets the listeners for the use of parity.
+     *
+     * @param onRepair receives each damaged file that reads have repaired, once.
+     * @param onNotice receives a line when a file is replaced or cannot be, and when an inherited fallback is given up.
+     */
+    public void reportRepairsTo(final Consumer<SnapshotFinding> onRepair, final Consumer<String> onNotice) {
+        maintenance.scrub.onRepair = onRepair;
+        maintenance.scrub.onNotice = onNotice;
+    }
+
+    /** Has {@link SnapshotStore#doWork} verify every snapshot and its parity, a slice at a time, and replace the files that are damaged. */
+    public void scrub() {
+        maintenance.scrub.requestAll();
+    }
+
+    /** Returns true while snapshots are being verified or mended. */
+    public boolean isScrubbing() {
+        return maintenance.scrub.isBusy();
+    }
+
+    /** Replaces the files that reads have repaired, as far as that takes about a second. Call it before an orderly close. */
+    public void finishRepairs() {
+        maintenance.scrub.takeRepairs();
+        long leftBytes = CLOSING_BYTES_MAX;
+        for (final String name : context.repairs.pending().stream().map(Repair::snapshot).distinct().toList()) {
+            leftBytes -= maintenance.scrub.mendNow(name, leftBytes);
+        }
+    }
+
+    /**
      * Rereads a page that the page cache failed to read, to distinguish damage from a transient error.
      *
      * @param finding a result of {@link SnapshotStore#takeDamage}.
@@ -92,7 +126,7 @@ public final class SnapshotDamage {
         if (manifest == null) {
             return inventory.isKnownDamaged(finding.snapshot());
         }
-        final Findings findings = new Findings(manifest.name());
+        final Findings findings = new Findings(manifest.name(), context.repairs);
         try (ChainElement element = ChainElement.open(context.storageIo(), context.dir().resolve(manifest.name()), manifest.layout(), findings)) {
             if (element != null) {
                 PageCheck.checkPage(element, finding.page());
@@ -156,7 +190,7 @@ public final class SnapshotDamage {
     }
 
     private SnapshotManifest readIfIntact(final String name, final Path dir, final Predicate<SnapshotManifest> fits) {
-        final Findings findings = new Findings(name);
+        final Findings findings = new Findings(name, repair -> { });
         final SnapshotManifest manifest = SnapshotVerifier.readManifest(context.storageIo(), dir, findings);
         if (manifest == null || !fits.test(manifest)) {
             return null;

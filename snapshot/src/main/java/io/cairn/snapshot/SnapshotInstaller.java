@@ -6,9 +6,11 @@ import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.SnapshotLayout;
+import io.cairn.snapshot.parity.ParityWriter;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 
 import java.nio.file.Path;
@@ -36,6 +38,7 @@ public final class SnapshotInstaller implements AutoCloseable {
     private final ReadPace pace;
     private final boolean isPart;
     private final Map<String, Part> parts = new LinkedHashMap<>();
+    private ParityWriter parity;
     private long syncBytes;
     private boolean isEnded;
 
@@ -55,8 +58,9 @@ public final class SnapshotInstaller implements AutoCloseable {
     /** Creates the temporary directory and the empty files. */
     void open() {
         try {
-            SnapshotBuild.checkSpace(context, manifest.lengthBytes());
+            SnapshotBuild.checkSpace(context, manifest.lengthBytes() + SnapshotParity.bytes(io, manifest));
             publication.open();
+            parity = new ParityWriter(io, publication.directory());
             if (!MachineFiles.of(manifest.layout()).isEmpty()) {
                 io.createDirectories(publication.directory().resolve(MachineFiles.DIRECTORY));
             }
@@ -121,6 +125,10 @@ public final class SnapshotInstaller implements AutoCloseable {
                 part.out.write(position + known, chunk, offset + known, length - known);
                 part.unsyncedBytes += length - known;
                 part.received = position + length;
+                parity.of(name).add(position + known, chunk, offset + known, length - known);
+                if (part.received == part.file.lengthBytes()) {
+                    parity.of(name).end(part.received);
+                }
             }
             if (part.unsyncedBytes >= syncBytes) {
                 part.out.force();
@@ -158,7 +166,7 @@ public final class SnapshotInstaller implements AutoCloseable {
             if (isPart) {
                 FileBytes.writeAll(io, publication.directory().resolve(SnapshotLayout.PART_NAME), new byte[0]);
             }
-            publication.publish(ManifestText.renderBounded(manifest));
+            publication.publish(SnapshotParity.finish(parity, manifest));
         } catch (final RuntimeException e) {
             cancel();
             throw new SnapshotException("the snapshot " + manifest.name() + " could not be installed: " + e.getMessage(), e);
@@ -175,6 +183,7 @@ public final class SnapshotInstaller implements AutoCloseable {
             for (final Part part : parts.values()) {
                 part.out.close();
             }
+            CloseHelper.quietClose(parity);
             publication.discard();
             listener.onInstalled(null);
         }

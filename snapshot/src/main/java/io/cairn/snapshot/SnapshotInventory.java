@@ -98,7 +98,7 @@ final class SnapshotInventory {
         if (newestIndex > incomingIndex) {
             incomingBases.clear();
         }
-        newestBytes = newest == null ? 0 : newest.storedBytes();
+        newestBytes = newest == null ? 0 : context.diskBytes(newest);
         compactableIndex = context.fallback() ? catalog.compactableIndex(trailingEntries) : Math.max(0, newestIndex - trailingEntries);
         compactedIndex = Math.max(compactedIndex, compactableIndex);
         measure();
@@ -107,7 +107,7 @@ final class SnapshotInventory {
     private void measure() {
         hasFallback = context.fallback() && catalog.fallback() != null;
         chainBytes = newest == null ? 0 : catalog.chain(newest).stream().mapToLong(SnapshotManifest::storedBytes).sum();
-        totalBytes = catalog.withParts().stream().mapToLong(SnapshotManifest::storedBytes).sum();
+        totalBytes = catalog.withParts().stream().mapToLong(context::diskBytes).sum();
     }
 
     /** Drops a snapshot from the catalog after its directory was deleted. No other snapshot may depend on it. */
@@ -255,7 +255,7 @@ final class SnapshotInventory {
         return newest;
     }
 
-    /** Returns the disk space used by the newest snapshot and its bases. */
+    /** Returns the disk space used by the newest snapshot and its bases, without their parity. */
     long chainBytes() {
         return chainBytes;
     }

@@ -1,5 +1,7 @@
 package io.cairn.snapshot;
 
+import io.cairn.wal.io.StorageFile;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -12,14 +14,14 @@ import java.util.List;
  * @hidden
  */
 public final class SnapshotLease implements AutoCloseable {
-    private final Path dir;
+    private final SnapshotContext context;
     private final List<SnapshotManifest> manifests;
     private final List<String> leased;
     private final Runnable onClose;
     private boolean isClosed;
 
-    SnapshotLease(final Path dir, final List<SnapshotManifest> topFirst, final List<String> leased, final Runnable onClose) {
-        this.dir = dir;
+    SnapshotLease(final SnapshotContext context, final List<SnapshotManifest> topFirst, final List<String> leased, final Runnable onClose) {
+        this.context = context;
         this.leased = leased;
         this.onClose = onClose;
         final List<SnapshotManifest> ordered = new ArrayList<>(topFirst);
@@ -40,7 +42,12 @@ public final class SnapshotLease implements AutoCloseable {
 
     /** Returns the path of a file of one of the leased snapshots. */
     public Path path(final SnapshotManifest manifest, final SnapshotFile file) {
-        return dir.resolve(manifest.name()).resolve(file.name());
+        return context.dir().resolve(manifest.name()).resolve(file.name());
+    }
+
+    /** Opens a file of one of the leased snapshots, for reads that repair it from parity. */
+    public StorageFile open(final SnapshotManifest manifest, final SnapshotFile file) {
+        return context.origin(manifest.name(), file.name()).openForCopy();
     }
 
     /** Returns the encoded form of a leased manifest, as it is stored and sent to peers. */

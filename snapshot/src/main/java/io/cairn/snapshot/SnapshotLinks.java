@@ -3,6 +3,7 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.directory.DirectoryTree;
 import io.cairn.snapshot.directory.Publication;
 import io.cairn.snapshot.format.MachineFiles;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -21,8 +22,9 @@ final class SnapshotLinks {
 
     /**
      * @param chain oldest first, which is the order in which a running node deletes them.
-     * @return false, with the target left empty, if the file system refuses a link, for example because the target is on another one.
-     * @throws SnapshotException if a file is missing or has the wrong length.
+     * @return false, with the target left empty, if the file system refuses a link, for example because the target is on another one,
+     *     or if a file has the wrong length, which only a copy can repair.
+     * @throws SnapshotException if a file is missing.
      */
     static boolean link(final StorageIo io, final Path source, final List<SnapshotManifest> chain, final Path target) {
         for (final SnapshotManifest manifest : chain) {
@@ -40,12 +42,24 @@ final class SnapshotLinks {
                     return false;
                 }
             }
+            linkParity(io, source.resolve(manifest.name()), publication.directory());
             if (hasMachineFiles) {
                 io.forceDirectory(machine);
             }
             publication.publish(ManifestText.renderBounded(manifest));
         }
         return true;
+    }
+
+    private static void linkParity(final StorageIo io, final Path from, final Path to) {
+        try {
+            io.link(from.resolve(ParityLayout.FILE_NAME), to.resolve(ParityLayout.FILE_NAME));
+        } catch (final StorageException e) {
+            // A snapshot of an older release has none.
+            if (e.kind() != StorageException.Kind.NOT_FOUND) {
+                throw e;
+            }
+        }
     }
 
     private static boolean link(final StorageIo io, final Path existing, final Path link, final SnapshotFile file) {
@@ -58,10 +72,7 @@ final class SnapshotLinks {
             return false;
         }
         try (StorageFile linked = io.open(link, OpenMode.READ)) {
-            if (linked.size() != file.lengthBytes()) {
-                throw new SnapshotException(existing + ": it has " + linked.size() + " bytes instead of " + file.lengthBytes());
-            }
+            return linked.size() == file.lengthBytes();
         }
-        return true;
     }
 }

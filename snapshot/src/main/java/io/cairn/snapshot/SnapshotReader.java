@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.fsm.SnapshotSource;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.FrozenRoot;
 import io.cairn.fsm.page.LivePages;
@@ -14,6 +15,7 @@ import io.cairn.snapshot.chain.PageCheck;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.format.Finding;
 import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.format.MachineCheck;
 import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageFile;
@@ -49,7 +51,7 @@ record SnapshotReader(SnapshotContext context, ReadPace pace) {
 
     /** Opens the files of a chain, given newest snapshot first. */
     static SnapshotChain open(final SnapshotContext context, final List<SnapshotManifest> manifests) {
-        return SnapshotChain.open(context.storageIo(), context.dir(), manifests.stream().map(SnapshotManifest::layout).toList());
+        return SnapshotChain.open(context.chainSource(), manifests.stream().map(SnapshotManifest::layout).toList());
     }
 
     /**
@@ -64,7 +66,7 @@ record SnapshotReader(SnapshotContext context, ReadPace pace) {
         }
         final Findings findings = chain.findings().get(0);
         final Path dir = context.dir().resolve(top.name());
-        long bytesRead = MachineFiles.check(context.storageIo(), dir, top.layout(), findings);
+        long bytesRead = MachineCheck.checkAll(context.storageIo(), dir, top.layout(), findings);
         if (!chain.isValid()) {
             return null;
         }
@@ -91,7 +93,9 @@ record SnapshotReader(SnapshotContext context, ReadPace pace) {
                 arena.close();
             }
         }
-        return tables == null ? null : new LoadedSnapshot(top, tables, MachineFiles.source(context.storageIo(), dir, top.layout()), bytesRead);
+        final SnapshotSource source = MachineFiles.source(context.storageIo(), dir, top.layout(),
+            file -> context.repairs.isPending(top.name(), file) ? context.origin(top.name(), file) : null);
+        return tables == null ? null : new LoadedSnapshot(top, tables, source, bytesRead);
     }
 
     private long readAll(final PageArena arena, final SnapshotChain chain) {

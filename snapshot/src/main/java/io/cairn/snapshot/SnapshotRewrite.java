@@ -124,7 +124,7 @@ final class SnapshotRewrite {
             areFilesQueued = true;
             for (final StoredFile file : MachineFiles.of(top.layout())) {
                 final String name = file.name().substring(MachineFiles.DIRECTORY.length() + 1);
-                build.machine().copy(context.dir().resolve(top.name()).resolve(file.name()), name);
+                build.machine().copy(context.origin(top.name(), file.name()), name);
             }
         } else if (!areFilesDone) {
             final int copied = build.machine().adoptSlice();

@@ -59,7 +59,7 @@ final class SnapshotSplit {
      * @throws SnapshotException if the source is damaged.
      */
     void run(final ReadPace pace, final SnapshotCopy.Progress progress) {
-        final ChainUsage usage = new ChainUsage(source.storageIo(), source.dir());
+        final ChainUsage usage = new ChainUsage(source.chainSource());
         final PageBitmap copied = new PageBitmap();
         copied.reset(top.pages().pageCount());
         final PageEncoder encoder = new PageEncoder(top.pages().pageSize(), top.formatVersion());

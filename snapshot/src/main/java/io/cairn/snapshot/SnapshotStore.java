@@ -69,6 +69,9 @@ public final class SnapshotStore implements AutoCloseable {
         // A crash between a rename and the directory fsync can leave a snapshot whose name is not durable. Make it durable before relying on it.
         io.forceDirectory(context.dir());
         catalogReader.removeBroken();
+        maintenance.scrub.onPageFileReplaced = cached::onPageFileReplaced;
+        maintenance.scrub.onOpened();
+        maintenance.inheritedFallback.onOpened();
         inventory.refresh();
     }
 
@@ -115,9 +118,14 @@ public final class SnapshotStore implements AutoCloseable {
         long sum = 0;
         final List<SnapshotManifest> chain = inventory.catalog.chain(manifest);
         for (final SnapshotManifest element : chain == null ? List.of(manifest) : chain) {
-            sum += element.storedBytes();
+            sum += diskBytes(element);
         }
         return sum;
+    }
+
+    /** Returns the disk space of a snapshot's own files and their parity. */
+    public long diskBytes(final SnapshotManifest manifest) {
+        return context.diskBytes(manifest);
     }
 
     /**
@@ -135,7 +143,7 @@ public final class SnapshotStore implements AutoCloseable {
      * Verifies every byte of a snapshot. A damaged snapshot is quarantined with its dependants, and if the in-memory state was based on one of them,
      * the next snapshot is a full one. The node's last chain is taken out of use, but keeps its names until a new snapshot replaces it.
      *
-     * @return the damage found, with file and offset, or an empty list if the snapshot is intact.
+     * @return the damage beyond the parity, with file and offset. Files with less are replaced by {@link #doWork}.
      * @throws StorageException if a read fails with an error that may be transient.
      */
     public List<SnapshotFinding> verify(final SnapshotManifest manifest) {
@@ -267,7 +275,7 @@ public final class SnapshotStore implements AutoCloseable {
         if (chain == null) {
             throw new SnapshotException("a base of the snapshot " + manifest.name() + " is missing");
         }
-        return new SnapshotLease(context.dir(), chain, inventory.leased, maintenance::allowRetries);
+        return new SnapshotLease(context, chain, inventory.leased, maintenance::allowRetries);
     }
 
     /** Sets whether {@link #doWork} loads restored pages into the cache in the background. The default is true. */
@@ -285,7 +293,7 @@ public final class SnapshotStore implements AutoCloseable {
     public int doWork(final long nowNs) {
         final SnapshotWriter writer = writes.writer();
         final int cacheWork = cached.doWork(nowNs, writer != null && !writer.waitsForRate(nowNs));
-        if (writer == null && installs.installer() == null && !maintenance.isRewriting()) {
+        if (writer == null && installs.installer() == null && !maintenance.isRewriting() && !maintenance.scrub.isMending()) {
             inventory.leftovers.doWork(nowNs);
         }
         return writer == null ? cacheWork + maintenance.doWork(nowNs) : 0;
@@ -338,6 +346,7 @@ public final class SnapshotStore implements AutoCloseable {
      * no time to delete.
      */
     public void removeExpendable() {
+        maintenance.scrub.takeRepairs();
         cached.followRewrites();
         if (writes.writer() == null) {
             maintenance.removeAllDeletable();
@@ -357,7 +366,8 @@ public final class SnapshotStore implements AutoCloseable {
 
     /** Returns the full size of the snapshot that is being received, or 0. */
     public long incomingBytes() {
-        return installs.installer() == null ? 0 : installs.installer().manifest().lengthBytes();
+        final SnapshotManifest manifest = installs.installer() == null ? null : installs.installer().manifest();
+        return manifest == null ? 0 : manifest.lengthBytes() + SnapshotParity.bytes(context.storageIo(), manifest);
     }
 
     /** Returns the controls for reporting damage and failures, and for reinstating quarantined snapshots. */
@@ -438,6 +448,7 @@ public final class SnapshotStore implements AutoCloseable {
             installs.installer().cancel();
         }
         maintenance.cancelRewrite();
+        maintenance.scrub.interrupt();
         writes.releaseBuffers();
     }
 }

@@ -34,6 +34,8 @@ public final class SnapshotUpkeep {
     private static final int READ_FAILURES_MAX = 3;
 
     final ChainMaintenance chain;
+    final SnapshotScrub scrub;
+    final InheritedFallback inheritedFallback;
     /** The writer of the snapshot in progress, or null. {@link StoreWrites} sets it. */
     SnapshotWriter writer;
     long scratchBytesMax = Long.MAX_VALUE;
@@ -70,6 +72,8 @@ public final class SnapshotUpkeep {
         chain = new ChainMaintenance(context, inventory.catalog);
         rate = new Pacer(context.rateBytesPerSecond(), null, System::nanoTime);
         isFallbackConfigured = context.fallback();
+        scrub = new SnapshotScrub(context, inventory, new ScratchSpace(context, inventory, this), found -> damage = found);
+        inheritedFallback = new InheritedFallback(context, inventory, scrub);
     }
 
     /** Performs one slice of work, and returns 0 if there is nothing to do. Must not be called while a snapshot is being written. */
@@ -81,20 +85,35 @@ public final class SnapshotUpkeep {
         if (rewrite != null) {
             return context.isUnthrottled() || rate.allows(nowNs) ? rewriteSlice(nowNs) : 0;
         }
+        giveUpInheritedFallback();
         // Skip the search until the catalog changes, so that an idle store does no work and allocates nothing.
         final long changes = inventory.catalog.changeCount();
         if (changes == checkedChangeCount) {
-            return 0;
+            return scrub.doWork(nowNs);
         }
         if (removeOne() || beginRewrite()) {
             return 1;
         }
         checkedChangeCount = changes;
-        return 0;
+        return scrub.doWork(nowNs);
+    }
+
+    private void giveUpInheritedFallback() {
+        if (inheritedFallback.tryGiveUp(isShortOfSpace)) {
+            allowRetries();
+        }
+    }
+
+    /** On a volume that is short of space, a snapshot or a compaction step needs what an unfinished repair has taken. */
+    void makeRoomForSnapshot() {
+        if (isShortOfSpace && scrub.temporaryBytes() > 0) {
+            scrub.interrupt();
+        }
     }
 
     /** Deletes all snapshots that retention no longer keeps. Called before a new snapshot starts. */
     void removeAllDeletable() {
+        giveUpInheritedFallback();
         quarantineDamaged();
         while (rewrite == null && removeOne()) {
             continue;
@@ -179,7 +198,7 @@ public final class SnapshotUpkeep {
     public long linkedBytes() {
         return newestChain().stream()
             .filter(each -> context.storageIo().hasOtherLinks(context.dir().resolve(each.name()).resolve(PageFile.FILE_NAME)))
-            .mapToLong(SnapshotManifest::storedBytes).sum();
+            .mapToLong(context::diskBytes).sum();
     }
 
     /** Returns the newest snapshot and then its bases, or an empty list. */
@@ -275,7 +294,8 @@ public final class SnapshotUpkeep {
     public long overheadBytes() {
         final SnapshotManifest newest = inventory.newest();
         final int pageCount = newest == null ? 0 : newest.pages().pageCount();
-        return context.spaceReserveBytes() + SnapshotBuild.overheadBytes(pageCount, pageCount);
+        final long indexBytes = SnapshotBuild.overheadBytes(pageCount, pageCount);
+        return context.spaceReserveBytes() + indexBytes + SnapshotParity.fixedBytes(context.storageIo(), indexBytes);
     }
 
     /** Returns the bytes that a compaction would free in the newest chain. Thread-safe. */
@@ -308,12 +328,14 @@ public final class SnapshotUpkeep {
      * not chosen its pages yet.
      */
     public long unwrittenBytes() {
-        return writer != null ? writer.bytesLeftMax() : rewrite != null ? Math.max(0, rewrite.bytesExpected() - rewrite.bytesWritten()) : 0;
+        final long stepBytes = rewrite == null ? 0 : Math.max(0, rewrite.bytesExpected() - rewrite.bytesWritten());
+        return SnapshotParity.withParity(writer != null ? writer.bytesLeftMax() : stepBytes);
     }
 
-    /** Returns the bytes that the running snapshot or compaction step has written. */
+    /** Returns the bytes that the running snapshot, compaction step or repair has written. */
     public long unpublishedBytes() {
-        return writer != null ? writer.bytesWritten() : rewrite != null ? rewrite.bytesWritten() : 0;
+        final long stepBytes = rewrite == null ? 0 : rewrite.bytesWritten();
+        return SnapshotParity.withParity(writer != null ? writer.bytesWritten() : stepBytes) + scrub.temporaryBytes();
     }
 
     /** Measures the disk space that the arena's views keep in use, and returns the stored size of their dead pages. */
@@ -385,7 +407,7 @@ public final class SnapshotUpkeep {
 
     /** Returns true if all work has completed or failed, so that there is nothing to do until the snapshots change. */
     public boolean isSettled() {
-        return rewrite == null && damage == null && checkedChangeCount == inventory.catalog.changeCount();
+        return rewrite == null && damage == null && scrub.temporaryBytes() == 0 && checkedChangeCount == inventory.catalog.changeCount();
     }
 
     /** Returns true if a compaction step is in progress, including while it waits for the rate limit. */
@@ -523,6 +545,9 @@ public final class SnapshotUpkeep {
     }
 
     private void remove(final String name) {
+        if (scrub.isMending(name)) {
+            scrub.interrupt();
+        }
         final String error = inventory.directory.remove(name);
         if (error == null) {
             removedCount++;
@@ -554,6 +579,7 @@ public final class SnapshotUpkeep {
             return false;
         }
         try {
+            makeRoomForSnapshot();
             rewrite = new SnapshotRewrite(context, inventory, chain, newestChain());
         } catch (final RuntimeException e) {
             rewriteFailed(newest, e);
@@ -574,6 +600,7 @@ public final class SnapshotUpkeep {
             writtenBytes += rewrite.bytesWritten() - before;
             if (result != null) {
                 copiedBytes += rewrite.bytesWritten();
+                writtenBytes += SnapshotParity.bytes(context.storageIo(), result);
                 endRewrite();
                 inventory.add(result);
                 if (inventory.stateBase() != null && inventory.stateBase().name().equals(top.name())) {

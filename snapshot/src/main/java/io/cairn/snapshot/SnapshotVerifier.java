@@ -10,7 +10,11 @@ import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageIndex;
 import io.cairn.snapshot.format.SnapshotLayout;
+import io.cairn.snapshot.parity.ParityFile;
+import io.cairn.snapshot.parity.ParityLayout;
+import io.cairn.snapshot.parity.Repair;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -20,7 +24,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Verifies snapshots without opening a store, so it can inspect the directory of a running node. It checks the manifest, every page, the padding
@@ -32,9 +38,12 @@ import java.util.stream.Collectors;
  */
 public final class SnapshotVerifier {
     private static final int CATALOG_ATTEMPTS = 2;
+    private static final Consumer<Repair> UNREPORTED = repair -> { };
 
     private final StorageIo io;
     private final ReadPace pace;
+    /** The damage beyond the parity in snapshots that {@link #verify} has last found damaged. */
+    private final Map<Path, List<SnapshotFinding>> lossesByPath = new HashMap<>();
 
     /** Creates a verifier that reads files through {@code io}. */
     public SnapshotVerifier(final StorageIo io) {
@@ -86,7 +95,7 @@ public final class SnapshotVerifier {
      * @throws SnapshotException if the manifest is damaged; the message gives the file and offset.
      */
     public SnapshotManifest manifest(final Path dir, final String name) {
-        final Findings findings = new Findings(name);
+        final Findings findings = new Findings(name, UNREPORTED);
         try {
             final SnapshotManifest manifest = readManifest(io, dir.resolve(name), findings);
             if (manifest != null) {
@@ -107,8 +116,16 @@ public final class SnapshotVerifier {
      */
     static SnapshotManifest readManifest(final StorageIo io, final Path dir, final Findings findings) {
         try {
-            final byte[] bytes = FileBytes.readAll(io, dir.resolve(SnapshotManifest.FILE_NAME), ManifestText.LENGTH_MAX);
-            final SnapshotManifest manifest = ManifestText.parse(bytes);
+            return FileBytes.readVerified(io, dir, SnapshotManifest.FILE_NAME, findings, (file, found) -> readManifest(file, dir, found));
+        } catch (final StorageException e) {
+            findings.add(SnapshotManifest.FILE_NAME, 0, -1, FileBytes.requireDamage(io, dir, e));
+            return null;
+        }
+    }
+
+    private static SnapshotManifest readManifest(final StorageFile file, final Path dir, final Findings findings) {
+        try {
+            final SnapshotManifest manifest = ManifestText.parse(FileBytes.readAll(file, ManifestText.LENGTH_MAX));
             if (manifest.name().equals(findings.snapshot())) {
                 return manifest;
             }
@@ -118,19 +135,19 @@ public final class SnapshotVerifier {
                 throw new SnapshotException(dir.resolve(SnapshotManifest.FILE_NAME) + ": " + e.getMessage());
             }
             findings.add(SnapshotManifest.FILE_NAME, e.offset(), -1, e.getMessage());
-        } catch (final StorageException e) {
-            findings.add(SnapshotManifest.FILE_NAME, 0, -1, FileBytes.requireDamage(io, dir, e));
         }
         return null;
     }
 
     /**
      * Verifies every byte of the named snapshot in {@code dir}, and checks that its bases exist. The files of the bases are not verified.
+     * Damage is reported even if parity repairs it.
      *
      * @return the problems found, including read errors. The list is empty if the snapshot is intact, or if a running node deleted it during the
      *     check.
      */
     public List<SnapshotFinding> verify(final Path dir, final String name) {
+        lossesByPath.remove(dir.resolve(name));
         final Findings findings = new Findings(name);
         try {
             final SnapshotManifest manifest = readAnyManifest(dir.resolve(name), findings);
@@ -144,9 +161,32 @@ public final class SnapshotVerifier {
         return io.exists(dir.resolve(name)) ? SnapshotFinding.of(findings) : List.of();
     }
 
-    /** Like {@link #verify}, but reports only damage: it ignores unexpected files, and throws errors that may be transient. */
+    /** Like {@link #verify}, but reports only damage beyond the parity. It ignores unexpected files, and throws errors that may be transient. */
     public List<SnapshotFinding> findDamage(final Path dir, final String name) {
-        final Findings findings = new Findings(name);
+        return findDamage(dir, new Findings(name, UNREPORTED));
+    }
+
+    /** Like {@link #findDamage(Path, String)}, and gives {@code onRepairable} a finding for each damaged file that the parity makes up for. */
+    public List<SnapshotFinding> findDamage(final Path dir, final String name, final Consumer<SnapshotFinding> onRepairable) {
+        final Repairs repairs = new Repairs();
+        final List<SnapshotFinding> found = findDamage(dir, new Findings(name, repairs));
+        if (found.isEmpty()) {
+            repairs.pending().stream().map(Repairs::describe).forEach(onRepairable);
+        }
+        return found;
+    }
+
+    /** Returns true if the named snapshot has parity, and all of it can be read and is intact. */
+    public boolean hasIntactParity(final Path dir, final String name) {
+        try (ParityFile parity = ParityFile.open(io, dir.resolve(name), name)) {
+            return parity != null && IntStream.range(0, parity.groupCount()).allMatch(parity::isIntact);
+        } catch (final StorageException unreadable) {
+            return false;
+        }
+    }
+
+    List<SnapshotFinding> findDamage(final Path dir, final Findings findings) {
+        final String name = findings.snapshot();
         final SnapshotManifest manifest = readAnyManifest(dir.resolve(name), findings);
         if (manifest != null) {
             checkFiles(dir, dir.resolve(name), manifest, findings, false);
@@ -175,13 +215,26 @@ public final class SnapshotVerifier {
         final SnapshotManifest top = catalog.get(name);
         String below = top == null || catalog.chain(top) == null && catalog.isPart(top) ? null : base(catalog, name);
         for (int i = 0; below != null && i < SnapshotCatalog.CHAIN_LENGTH_MAX; i++) {
-            if (!findings(dir, below, known).isEmpty()) {
+            if (isLost(dir, below, known)) {
                 found.add(new SnapshotFinding(name, "", 0, -1, "it cannot be restored: " + below + ", which it is built on, is damaged"));
                 return found;
             }
             below = below.equals(top.oldest()) ? null : base(catalog, below);
         }
         return found;
+    }
+
+    /**
+     * Returns true if a snapshot's own files have damage beyond their parity, or cannot be read.
+     *
+     * @param known as for {@link #verifyChain}.
+     */
+    public boolean isLost(final Path dir, final String name, final Map<String, List<SnapshotFinding>> known) {
+        try {
+            return !findings(dir, name, known).isEmpty() && !lossesByPath.computeIfAbsent(dir.resolve(name), path -> findDamage(dir, name)).isEmpty();
+        } catch (final StorageException unreadable) {
+            return true;
+        }
     }
 
     private List<SnapshotFinding> findings(final Path dir, final String name, final Map<String, List<SnapshotFinding>> known) {
@@ -203,7 +256,7 @@ public final class SnapshotVerifier {
         final SnapshotCatalog catalog = new SnapshotCatalog();
         for (final String name : names(dir)) {
             try {
-                final SnapshotManifest manifest = readManifest(io, dir.resolve(name), new Findings(name));
+                final SnapshotManifest manifest = readManifest(io, dir.resolve(name), new Findings(name, UNREPORTED));
                 if (manifest != null) {
                     catalog.add(manifest);
                 }
@@ -225,17 +278,19 @@ public final class SnapshotVerifier {
      * @param mayBePart true to accept an incomplete chain even though no newer snapshot exists yet.
      */
     void checkFiles(final Path snapshots, final Path dir, final SnapshotManifest manifest, final Findings findings, final boolean mayBePart) {
-        MachineFiles.check(io, dir, manifest.layout(), findings);
-        final ChainElement element = ChainElement.open(io, dir, manifest.layout(), findings);
-        if (element != null) {
-            try (element) {
-                PageCheck.checkPages(element, pace::onRead);
-                checkBase(snapshots, manifest, element, mayBePart);
-            } catch (final StorageException e) {
-                element.onReadFailed(0, -1, e);
-            } catch (final SnapshotException e) {
-                findings.add(PageFile.FILE_NAME, 0, -1, e.getMessage());
+        try (SnapshotCheck check = new SnapshotCheck(io, dir, manifest, findings, pace)) {
+            while (check.checkSlice()) {
+                continue;
             }
+            try {
+                if (check.element != null) {
+                    checkBase(snapshots, manifest, check.element, mayBePart);
+                }
+            } catch (final StorageException e) {
+                check.element.onReadFailed(0, -1, e);
+            }
+        } catch (final SnapshotException e) {
+            findings.add(PageFile.FILE_NAME, 0, -1, e.getMessage());
         }
     }
 
@@ -245,7 +300,7 @@ public final class SnapshotVerifier {
             entries.remove(MachineFiles.DIRECTORY);
             io.list(dir.resolve(MachineFiles.DIRECTORY)).forEach(entry -> entries.add(MachineFiles.relativePath(entry)));
         }
-        entries.removeAll(Set.of(SnapshotManifest.FILE_NAME, SnapshotLayout.PART_NAME));
+        entries.removeAll(Set.of(SnapshotManifest.FILE_NAME, SnapshotLayout.PART_NAME, ParityLayout.FILE_NAME));
         entries.removeAll(manifest.files().stream().map(SnapshotFile::name).collect(Collectors.toSet()));
         entries.forEach(entry -> findings.add(entry, 0, -1, "the manifest names no such file"));
     }

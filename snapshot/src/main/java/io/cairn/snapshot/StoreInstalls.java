@@ -42,6 +42,7 @@ final class StoreInstalls {
             throw new SnapshotException("the snapshot " + manifest.name() + " cannot be received: " + e.getMessage(), e);
         }
         maintenance.cancelRewrite();
+        maintenance.scrub.interrupt();
         maintenance.onIncoming(manifest, base, topIndex, isTop);
         final boolean isPart = !isTop && inventory.catalog.chain(manifest) == null;
         final SnapshotInstaller begun = new SnapshotInstaller(context, manifest, isPart, pace, done -> onInstalled(done, isPart));

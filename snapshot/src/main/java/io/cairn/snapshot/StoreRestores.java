@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.chain.SnapshotChain;
+import io.cairn.snapshot.format.MachineFiles;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -15,8 +16,16 @@ record StoreRestores(SnapshotContext context, SnapshotInventory inventory, Snaps
         if (loaded != null) {
             cached.onRestored(loaded);
             inventory.quarantineUnlessLast();
+            mendMachineFiles(loaded.manifest());
         }
         return new RestoreReport(Optional.ofNullable(loaded), List.copyOf(choice.skipped), List.copyOf(choice.findings));
+    }
+
+    /** A state machine may open or link its files by their paths, so those must be intact on disk before it starts. */
+    private void mendMachineFiles(final SnapshotManifest manifest) {
+        if (MachineFiles.of(manifest.layout()).stream().anyMatch(file -> context.repairs.isPending(manifest.name(), file.name()))) {
+            maintenance.scrub.mendNow(manifest.name(), Long.MAX_VALUE);
+        }
     }
 
     private SnapshotManifest checkedNewest() {
@@ -43,6 +52,7 @@ record StoreRestores(SnapshotContext context, SnapshotInventory inventory, Snaps
                 throw new SnapshotException("the snapshot " + manifest.name() + " is damaged and was set aside: " + found.get(0));
             }
             cached.onRestored(loaded);
+            mendMachineFiles(manifest);
             return loaded;
         }
     }

@@ -46,6 +46,7 @@ final class StoreWrites {
             // Quarantine damaged snapshots with a higher index, or the next start would prefer them to this one.
             inventory.quarantineRejected(request.index);
             maintenance.cancelRewrite();
+            maintenance.makeRoomForSnapshot();
             cached.onBegun(request.tables.arena());
             request.createdMs = inventory.directory.uniqueCreatedMs(request.index, request.term, request.createdMs);
             final SnapshotWriter.Listener listener = writerListener(request.tables.arena(), isInUse);
@@ -81,6 +82,7 @@ final class StoreWrites {
             @Override
             public void onPublished(final SnapshotManifest manifest) {
                 inventory.setStateBase(isInUse ? manifest : null);
+                maintenance.writtenBytes += SnapshotParity.bytes(context.storageIo(), manifest);
                 inventory.add(manifest);
                 cached.onPublished(arena, manifest);
                 inventory.quarantineRejected(-1);

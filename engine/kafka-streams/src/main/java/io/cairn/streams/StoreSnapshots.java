@@ -83,6 +83,8 @@ final class StoreSnapshots {
             report.findings().forEach(finding -> LOG.warn("Store {}: {}; an earlier snapshot or the changelog makes up for it", name, finding));
             store.damage().reportTo(
                 finding -> LOG.warn("Store {}: a snapshot is damaged: {}", name, finding), message -> LOG.warn("Store {}: {}", name, message));
+            store.damage().reportRepairsTo(
+                finding -> LOG.warn("Store {}: {}; check the disk", name, finding), text -> LOG.info("Store {}: {}", name, text));
             tables = report.loaded().map(LoadedSnapshot::tables).orElseGet(() -> new Tables(SharedCache.newArena()));
             final StoreSnapshots snapshots =
                 new StoreSnapshots(store, new StorePages(name, settings, tables, report.loaded().isEmpty()), settings.snapshotBytesPerSecond());

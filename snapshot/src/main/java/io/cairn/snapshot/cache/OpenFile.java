@@ -1,5 +1,6 @@
 package io.cairn.snapshot.cache;
 
+import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.wal.io.StorageFile;
 
 /** A file from which an arena reads pages. Any thread may use the final fields; the others belong to the snapshot store's thread. */
@@ -13,7 +14,10 @@ final class OpenFile {
     }
 
     final String snapshot;
-    final StorageFile file;
+    /** Null unless the file is published, and so may have parity. */
+    final RepairingFile.Origin origin;
+    /** Any thread may read it. It changes when a repaired copy has taken the file's name. */
+    volatile StorageFile file;
     final Kind kind;
     /** The number of pages that are read from this file, and the total length of their records. */
     int pages;
@@ -28,7 +32,8 @@ final class OpenFile {
     boolean isCopyTarget;
     int failedCopies;
 
-    OpenFile(final String snapshot, final StorageFile file, final Kind kind) {
+    OpenFile(final String snapshot, final StorageFile file, final Kind kind, final RepairingFile.Origin origin) {
+        this.origin = origin;
         this.snapshot = snapshot;
         this.file = file;
         this.kind = kind;

@@ -8,11 +8,14 @@ import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.PageDecoder;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageRecord;
+import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.threads.VirtualThreads;
+import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.CloseHelper;
 import org.agrona.collections.IntArrayList;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -139,7 +142,7 @@ public final class PageLocations {
     }
 
     private OpenFile open(final ChainElement element) {
-        final OpenFile file = new OpenFile(element.findings().snapshot(), element.openPages(), OpenFile.Kind.PUBLISHED);
+        final OpenFile file = new OpenFile(element.findings().snapshot(), element.openPages(), OpenFile.Kind.PUBLISHED, element.origin());
         files.add(file);
         return file;
     }
@@ -214,14 +217,14 @@ public final class PageLocations {
         expandAll();
         if (file.open == null) {
             PageDecoder.prepare();
-            file.open = new OpenFile(file.snapshot, file.opener.get(), OpenFile.Kind.UNPUBLISHED);
+            file.open = new OpenFile(file.snapshot, file.opener.get(), OpenFile.Kind.UNPUBLISHED, null);
             files.add(file.open);
         }
         setLocation(pageId, file.open, location, checksum);
     }
 
     synchronized OpenFile addScratch(final StorageFile file) {
-        final OpenFile scratch = new OpenFile("scratch", file, OpenFile.Kind.SCRATCH);
+        final OpenFile scratch = new OpenFile("scratch", file, OpenFile.Kind.SCRATCH, null);
         if (isClosed) {
             file.close();
         } else {
@@ -304,6 +307,9 @@ public final class PageLocations {
         for (int attempt = 0; attempt < ATTEMPTS && !isRead && isWanted.getAsBoolean(); attempt++) {
             isRead = read(pageId, address, findings);
         }
+        if (!isRead && isWanted.getAsBoolean()) {
+            isRead = readRepaired(file, pageId, address);
+        }
         if (isRead || !isWanted.getAsBoolean()) {
             return isRead;
         }
@@ -313,6 +319,36 @@ public final class PageLocations {
         damage = findings;
         isDamaged = true;
         throw new DamagedPageException("page " + pageId + " in " + file.file.path() + " is damaged: " + findings.list().get(0).message());
+    }
+
+    private boolean readRepaired(final OpenFile file, final int pageId, final long address) {
+        final long location = locationOf(pageId);
+        if (file == null || file.origin == null || !PageRecord.isValid(location, pageSize)) {
+            return false;
+        }
+        final RepairingFile repairing = file.origin.afterFailure(file.file);
+        final UnsafeBuffer record = new UnsafeBuffer(new byte[PageRecord.length(location)]);
+        try {
+            repairing.read(PageRecord.position(location), record, 0, record.capacity());
+        } catch (final StorageException ex) {
+            // The caller reports the first failure, and the store then tells damage from a transient error.
+            return false;
+        } finally {
+            repairing.closeParity();
+        }
+        new UnsafeBuffer(address, record.capacity()).putBytes(0, record.byteArray());
+        return PageDecoder.read(pageId, location, checksumOf(pageId), address, address, pageSize, null);
+    }
+
+    /** Opens a snapshot's page file again, because a repaired copy has taken its name. That frees the space of the damaged one. */
+    public synchronized void reopen(final String snapshot) {
+        for (final OpenFile file : files) {
+            if (file.origin != null && file.snapshot.equals(snapshot)) {
+                final StorageFile damaged = file.file;
+                file.file = file.origin.io().open(file.origin.dir().resolve(PageFile.FILE_NAME), OpenMode.READ);
+                CloseHelper.quietClose(damaged);
+            }
+        }
     }
 
     void prefetch(final int pageId) {

@@ -10,6 +10,7 @@ import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.PageIndex;
 import io.cairn.snapshot.format.SnapshotLayout;
 import io.cairn.snapshot.format.StoredFile;
+import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -75,24 +76,29 @@ public final class ChainElement implements AutoCloseable {
         if (file == null) {
             return;
         }
-        final PageHeader header = layout.header();
+        FileBytes.readVerified(io, dir, PageFile.FILE_NAME, findings, (pages, found) -> {
+            checkPageFile(pages, file, layout.header(), index, found);
+            return null;
+        });
+    }
+
+    private static void checkPageFile(
+        final StorageFile pages, final StoredFile file, final PageHeader header, final PageIndex index, final Findings findings) {
         final long length = header.hasRecords() ? Math.max(PageFile.HEADER_LENGTH, file.lengthBytes()) : PageFile.lengthBytes(header);
-        try (StorageFile pages = io.open(dir.resolve(PageFile.FILE_NAME), OpenMode.READ)) {
-            if (pages.size() != length || file.lengthBytes() != length) {
-                findings.add(PageFile.FILE_NAME, Math.min(pages.size(), length), -1, "the file has " + pages.size() + " bytes, the manifest says " +
-                    file.lengthBytes() + " and its pages need " + length);
-                return;
-            }
-            final ByteBuffer memory = ByteBuffer.allocateDirect(PageFile.HEADER_LENGTH);
-            final UnsafeBuffer block = new UnsafeBuffer(memory);
-            FileBytes.readFully(pages, 0, block, 0, PageFile.HEADER_LENGTH);
-            final long before = findings.total();
-            PageFile.checkHeader(block, header, findings);
-            BufferUtil.free(memory);
-            // From format 3 on, only a full verification checks the combined checksum, so that opening does no per-page work.
-            if (findings.total() == before && !header.hasRecords()) {
-                checkFileChecksum(header, index, file.checksum(), findings);
-            }
+        if (pages.size() != length || file.lengthBytes() != length) {
+            findings.add(PageFile.FILE_NAME, Math.min(pages.size(), length), -1, "the file has " + pages.size() + " bytes, the manifest says " +
+                file.lengthBytes() + " and its pages need " + length);
+            return;
+        }
+        final ByteBuffer memory = ByteBuffer.allocateDirect(PageFile.HEADER_LENGTH);
+        final UnsafeBuffer block = new UnsafeBuffer(memory);
+        FileBytes.readFully(pages, 0, block, 0, PageFile.HEADER_LENGTH);
+        final long before = findings.total();
+        PageFile.checkHeader(block, header, findings);
+        BufferUtil.free(memory);
+        // From format 3 on, only a full verification checks the combined checksum, so that opening does no per-page work.
+        if (findings.total() == before && !header.hasRecords()) {
+            checkFileChecksum(header, index, file.checksum(), findings);
         }
     }
 
@@ -129,6 +135,11 @@ public final class ChainElement implements AutoCloseable {
             PageDecoder.prepare();
         }
         return new StoredLocations(assigned, index.retain());
+    }
+
+    /** Returns what a reader needs to repair the page file, or null if it must not. */
+    public RepairingFile.Origin origin() {
+        return findings.origin(io, dir, PageFile.FILE_NAME);
     }
 
     public StorageFile openPages() {

@@ -1,8 +1,6 @@
 package io.cairn.snapshot.chain;
 
-import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.PageEncoder;
-import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageProvider;
 import io.cairn.snapshot.format.PageRecord;
 import io.cairn.wal.io.NativeMemory;
@@ -77,10 +75,7 @@ public final class ChainPages implements PageProvider, AutoCloseable {
         }
         final long location = pages.location();
         final int length = PageRecord.length(location);
-        final int computed = record == 0 ? 0 : Checksums.of(record, length);
-        if (record == 0 || computed != pages.checksum()) {
-            source.element.findings().addChecksum(
-                PageFile.FILE_NAME, PageRecord.position(location), pages.page(), length, computed, pages.checksum());
+        if (record == 0) {
             throw new StorageException(
                 StorageException.Kind.DAMAGED, Path.of(source.element.findings().snapshot()), "page " + pages.page() + " is damaged");
         }

@@ -6,9 +6,7 @@ import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.PageIndex;
 import io.cairn.snapshot.format.PageRecord;
 import io.cairn.snapshot.format.SnapshotLayout;
-import io.cairn.wal.io.StorageIo;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,8 +19,7 @@ public final class ChainUsage {
     private static final int SLOT_SHIFT = 16;
     private static final int EXTENT_PAGES = 4096;
 
-    private final StorageIo io;
-    private final Path snapshots;
+    private final ChainSource source;
     /** The snapshot name for each slot number, or null if the slot is free. Slot 0 is reserved for pages that are not live. */
     private final List<String> slots = new ArrayList<>();
     /** The position in the chain of each slot's snapshot, where 0 is the newest. */
@@ -32,9 +29,8 @@ public final class ChainUsage {
     private List<String> names = List.of();
     private long[] liveBytes = new long[0];
 
-    public ChainUsage(final StorageIo io, final Path snapshots) {
-        this.io = io;
-        this.snapshots = snapshots;
+    public ChainUsage(final ChainSource source) {
+        this.source = source;
     }
 
     /**
@@ -63,8 +59,8 @@ public final class ChainUsage {
     private Findings read(final List<SnapshotLayout> layouts, final List<String> chain) {
         for (int i = layouts.size() - 1; i >= 0; i--) {
             final SnapshotLayout layout = layouts.get(i);
-            final Findings findings = new Findings(layout.name());
-            try (ChainElement element = ChainElement.open(io, snapshots.resolve(layout.name()), layout, findings)) {
+            final Findings findings = source.newFindings(layout);
+            try (ChainElement element = source.open(layout, findings)) {
                 if (element != null) {
                     add(layout.name(), element.index());
                 }

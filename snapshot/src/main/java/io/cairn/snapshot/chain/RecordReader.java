@@ -1,9 +1,12 @@
 package io.cairn.snapshot.chain;
 
+import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.PageDecoder;
+import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageIndex;
 import io.cairn.snapshot.format.PageRecord;
+import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.BitUtil;
@@ -17,11 +20,12 @@ final class RecordReader implements AutoCloseable {
     private static final int BLOCK_LENGTH = 4096;
 
     private final ChainElement element;
-    private final StorageFile file;
     private final ByteBuffer memory;
     private final UnsafeBuffer buffer;
     private final boolean bypassesCache;
     private final LongConsumer pace;
+    /** The stored file until the first damage, and from then on a {@link RepairingFile}. */
+    private StorageFile file;
     private long start;
     private int length;
 
@@ -44,7 +48,7 @@ final class RecordReader implements AutoCloseable {
     }
 
     /**
-     * Returns the address of the current page's unverified record, or 0 if its index entry is invalid. The address is valid until the next call.
+     * Returns the address of the current page's verified record, or 0 if it is damaged. The address is valid until the next call.
      *
      * @throws StorageException if the file cannot be read.
      */
@@ -55,14 +59,34 @@ final class RecordReader implements AutoCloseable {
             element.findings().add(PageIndex.FILE_NAME, 0, pages.page(), "its entry names an unknown encoding or an impossible length");
             return 0;
         }
-        return bytes(PageRecord.position(place), PageRecord.length(place));
+        final long record = bytes(PageRecord.position(place), PageRecord.length(place));
+        final int computed = Checksums.of(record, PageRecord.length(place));
+        if (computed == pages.checksum()) {
+            return record;
+        }
+        if (beginRepairs()) {
+            return record(pages);
+        }
+        element.findings().addChecksum(
+            PageFile.FILE_NAME, PageRecord.position(place), pages.page(), PageRecord.length(place), computed, pages.checksum());
+        return 0;
+    }
+
+    /** Reads through the parity from now on. Returns false if that changes nothing, so that the damage stands. */
+    boolean beginRepairs() {
+        if (file instanceof RepairingFile || element.origin() == null) {
+            return false;
+        }
+        final RepairingFile repairing = element.origin().afterFailure(file);
+        file = repairing;
+        length = 0;
+        return repairing.hasParity();
     }
 
     /** Verifies the current page's record and decodes it to the address {@code page}. Returns false if it is damaged. */
     boolean readPage(final StoredPages pages, final long page) {
         final long record = record(pages);
-        return record != 0 &&
-            PageDecoder.read(pages.page(), pages.location(), pages.checksum(), record, page, element.header().pageSize(), element.findings());
+        return record != 0 && PageDecoder.readVerified(pages.page(), pages.location(), record, page, element.header().pageSize(), element.findings());
     }
 
     /** Buffers a range of the file, at most one page long, and returns its address. */
@@ -72,12 +96,23 @@ final class RecordReader implements AutoCloseable {
             length = 0;
             final int wanted = (int)Math.min(buffer.capacity(), element.lengthBytes() - start);
             if (!bypassesCache || !file.tryReadUncached(start, memory.slice(0, wanted))) {
-                FileBytes.readFully(file, start, buffer, 0, wanted);
+                fill(wanted);
             }
             length = wanted;
             pace.accept(wanted);
         }
         return buffer.addressOffset() + position - start;
+    }
+
+    private void fill(final int count) {
+        try {
+            FileBytes.readFully(file, start, buffer, 0, count);
+        } catch (final StorageException failure) {
+            if (failure.kind() != StorageException.Kind.DAMAGED || !beginRepairs()) {
+                throw failure;
+            }
+            FileBytes.readFully(file, start, buffer, 0, count);
+        }
     }
 
     /** Records a failed read of the current page as a finding if it indicates damage, and rethrows it otherwise. */

@@ -5,9 +5,7 @@ import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.PageIndex;
 import io.cairn.snapshot.format.SnapshotLayout;
-import io.cairn.wal.io.StorageIo;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -24,8 +22,8 @@ public final class SnapshotChain implements AutoCloseable {
     }
 
     /** Opens a chain, given newest snapshot first. Damage is reported in {@link #findings()}, and pages may be read only if {@link #isValid()}. */
-    public static SnapshotChain open(final StorageIo io, final Path snapshots, final List<SnapshotLayout> layouts) {
-        final SnapshotChain chain = openElements(io, snapshots, layouts);
+    public static SnapshotChain open(final ChainSource source, final List<SnapshotLayout> layouts) {
+        final SnapshotChain chain = openElements(source, layouts);
         if (chain.isValid()) {
             chain.assign(chain.elements.get(0).index().readLive());
         }
@@ -33,8 +31,8 @@ public final class SnapshotChain implements AutoCloseable {
     }
 
     /** Opens one snapshot without its bases, so only the pages that it stores itself can be read. */
-    public static SnapshotChain openTop(final StorageIo io, final Path snapshots, final SnapshotLayout layout) {
-        final SnapshotChain chain = openElements(io, snapshots, List.of(layout));
+    public static SnapshotChain openTop(final ChainSource source, final SnapshotLayout layout) {
+        final SnapshotChain chain = openElements(source, List.of(layout));
         if (chain.isValid()) {
             chain.elements.get(0).assign(chain.elements.get(0).index().stored().copy());
         }
@@ -42,21 +40,21 @@ public final class SnapshotChain implements AutoCloseable {
     }
 
     /** Opens some snapshots of a chain, newest first, for reading {@code pages}. The current version of each page must be in one of them. */
-    public static SnapshotChain openFor(final StorageIo io, final Path snapshots, final List<SnapshotLayout> layouts, final PageBitmap pages) {
-        final SnapshotChain chain = openElements(io, snapshots, layouts);
+    public static SnapshotChain openFor(final ChainSource source, final List<SnapshotLayout> layouts, final PageBitmap pages) {
+        final SnapshotChain chain = openElements(source, layouts);
         if (chain.isValid() && !layouts.isEmpty()) {
             chain.assign(pages);
         }
         return chain;
     }
 
-    private static SnapshotChain openElements(final StorageIo io, final Path snapshots, final List<SnapshotLayout> layouts) {
+    private static SnapshotChain openElements(final ChainSource source, final List<SnapshotLayout> layouts) {
         final SnapshotChain chain = new SnapshotChain();
         for (final SnapshotLayout layout : layouts) {
-            final Findings found = new Findings(layout.name());
+            final Findings found = source.newFindings(layout);
             chain.findings.add(found);
             try {
-                final ChainElement element = ChainElement.open(io, snapshots.resolve(layout.name()), layout, found);
+                final ChainElement element = source.open(layout, found);
                 if (element != null) {
                     chain.elements.add(element);
                 }

@@ -92,8 +92,7 @@ public record SnapshotDirectory(StorageIo io, Consumer<Path> deletion, Path dir)
      * up after a failure or a crash, and after the hidden name that FUSE and NFS keep for an open file.
      */
     public StorageFile createScratch(final long lengthBytes) {
-        final Path holder = dir.resolve(SnapshotNames.of(0, 0, uniqueCreatedMs(0, 0, 0)) + SnapshotNames.TMP);
-        io.createDirectories(holder);
+        final Path holder = createTemporary();
         final StorageFile file = io.open(holder.resolve("scratch.dat"), OpenMode.CREATE_NEW);
         try {
             file.truncate(lengthBytes);
@@ -103,6 +102,13 @@ public record SnapshotDirectory(StorageIo io, Consumer<Path> deletion, Path dir)
             file.close();
             throw e;
         }
+    }
+
+    /** Creates a directory for unfinished files, which the next open deletes. */
+    public Path createTemporary() {
+        final Path holder = dir.resolve(SnapshotNames.of(0, 0, uniqueCreatedMs(0, 0, 0)) + SnapshotNames.TMP);
+        io.createDirectories(holder);
+        return holder;
     }
 
     /** Returns the first timestamp at or after {@code createdMs} that yields an unused snapshot name. */

@@ -1,7 +1,6 @@
 package io.cairn.snapshot.format;
 
 import io.cairn.memory.NativeBlock;
-import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.BufferUtil;
@@ -38,30 +37,32 @@ final class CheckedBlocksReader implements AutoCloseable {
      * Loads a file from a snapshot's directory and verifies it against its manifest entry, {@code expected}. Returns null if it is damaged.
      */
     static CheckedBlocksReader load(final StorageIo io, final Path dir, final StoredFile expected, final Findings findings) {
-        final long before = findings.total();
         final long blocks = expected.lengthBytes() / BLOCK_LENGTH;
         if (expected.lengthBytes() % BLOCK_LENGTH != 0 || blocks < 1 || blocks * PAYLOAD_LENGTH > Integer.MAX_VALUE - 8) {
             findings.add(expected.name(), 0, -1, "a length of " + expected.lengthBytes() + " bytes is impossible for an index");
             return null;
         }
-        try (StorageFile file = io.open(dir.resolve(expected.name()), OpenMode.READ)) {
-            if (file.size() != expected.lengthBytes()) {
-                findings.add(expected.name(), Math.min(file.size(), expected.lengthBytes()), -1,
-                    "the file has " + file.size() + " bytes, the manifest says " + expected.lengthBytes());
-                return null;
-            }
-            final CheckedBlocksReader reader = new CheckedBlocksReader((int)blocks * PAYLOAD_LENGTH);
-            final int checksum = readBlocks(file, expected.name(), (int)blocks, reader.payload, findings);
-            if (findings.total() == before && checksum != expected.checksum()) {
-                findings.add(expected.name(), 0, -1, "every block is intact, but the file is not the one the manifest names: checksum " +
-                    Checksums.hex(checksum) + ", the manifest says " + Checksums.hex(expected.checksum()));
-            }
-            if (findings.total() != before) {
-                reader.close();
-                return null;
-            }
-            return reader;
+        return FileBytes.readVerified(io, dir, expected.name(), findings, (file, found) -> load(file, expected, blocks, found));
+    }
+
+    private static CheckedBlocksReader load(final StorageFile file, final StoredFile expected, final long blocks, final Findings findings) {
+        final long before = findings.total();
+        if (file.size() != expected.lengthBytes()) {
+            findings.add(expected.name(), Math.min(file.size(), expected.lengthBytes()), -1,
+                "the file has " + file.size() + " bytes, the manifest says " + expected.lengthBytes());
+            return null;
         }
+        final CheckedBlocksReader reader = new CheckedBlocksReader((int)blocks * PAYLOAD_LENGTH);
+        final int checksum = readBlocks(file, expected.name(), (int)blocks, reader.payload, findings);
+        if (findings.total() == before && checksum != expected.checksum()) {
+            findings.add(expected.name(), 0, -1, "every block is intact, but the file is not the one the manifest names: checksum " +
+                Checksums.hex(checksum) + ", the manifest says " + Checksums.hex(expected.checksum()));
+        }
+        if (findings.total() != before) {
+            reader.close();
+            return null;
+        }
+        return reader;
     }
 
     private static int readBlocks(

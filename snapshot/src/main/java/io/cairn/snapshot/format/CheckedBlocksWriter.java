@@ -1,5 +1,6 @@
 package io.cairn.snapshot.format;
 
+import io.cairn.snapshot.parity.ParityWriter;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -26,6 +27,7 @@ final class CheckedBlocksWriter {
     static final int CRC_OFFSET = PAYLOAD_LENGTH + 4;
 
     private final StorageFile file;
+    private final ParityWriter.Input parity;
     private final UnsafeBuffer buffer;
     private final int capacity;
     private int blockOffset;
@@ -34,7 +36,8 @@ final class CheckedBlocksWriter {
     private int checksum;
     private long position;
 
-    CheckedBlocksWriter(final StorageFile file, final UnsafeBuffer buffer) {
+    CheckedBlocksWriter(final StorageFile file, final ParityWriter.Input parity, final UnsafeBuffer buffer) {
+        this.parity = parity;
         this.file = file;
         this.buffer = buffer;
         capacity = buffer.capacity() / BLOCK_LENGTH * BLOCK_LENGTH;
@@ -59,6 +62,7 @@ final class CheckedBlocksWriter {
             finishBlock();
         }
         flush();
+        parity.end(position);
     }
 
     long lengthBytes() {
@@ -91,6 +95,7 @@ final class CheckedBlocksWriter {
     private void flush() {
         if (blockOffset > 0) {
             file.write(position, buffer, 0, blockOffset);
+            parity.add(position, buffer, 0, blockOffset);
             position += blockOffset;
             blockOffset = 0;
         }

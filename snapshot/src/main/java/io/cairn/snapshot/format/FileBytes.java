@@ -1,5 +1,6 @@
 package io.cairn.snapshot.format;
 
+import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
@@ -9,6 +10,7 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /** Helpers for reading and writing snapshot files, and for telling damage from transient I/O errors. */
@@ -34,8 +36,9 @@ public final class FileBytes {
         try {
             return file.read(position, dst, offset, length);
         } catch (final StorageException e) {
+            final StorageFile stored = file instanceof RepairingFile repairing ? repairing.stored() : file;
             // Assume here that the device works. requireDamage checks that later, because it knows the other files.
-            return ReadRetry.repeat(file, e, () -> file.read(position, dst, offset, length), () -> true);
+            return ReadRetry.repeat(stored, e, () -> file.read(position, dst, offset, length), () -> true);
         }
     }
 
@@ -67,17 +70,51 @@ public final class FileBytes {
                 .anyMatch(other -> ReadRetry.isReadable(io, other.resolve(SnapshotLayout.MANIFEST_NAME)));
     }
 
+    /**
+     * Opens a file of a snapshot for a reader that verifies it. If that finds damage, it runs again on the file as the parity repairs it. So an
+     * intact file never depends on its parity.
+     *
+     * @param reader adds damage to the findings that it is given, or throws it. It must then keep no resources.
+     */
+    public static <T> T readVerified(
+        final StorageIo io, final Path dir, final String name, final Findings findings, final BiFunction<StorageFile, Findings, T> reader) {
+        final RepairingFile.Origin origin = findings.origin(io, dir, name);
+        try (StorageFile file = io.open(dir.resolve(name), OpenMode.READ)) {
+            if (origin == null) {
+                return reader.apply(file, findings);
+            }
+            try {
+                final Findings asStored = new Findings(findings.snapshot());
+                final T result = reader.apply(file, asStored);
+                if (asStored.isEmpty()) {
+                    return result;
+                }
+            } catch (final StorageException e) {
+                if (e.kind() != StorageException.Kind.DAMAGED) {
+                    throw e;
+                }
+            }
+            try (RepairingFile repaired = origin.afterFailure(file)) {
+                return reader.apply(repaired, findings);
+            }
+        }
+    }
+
     /** Reads a whole file, and treats one longer than {@code lengthMax} as damaged. */
     public static byte[] readAll(final StorageIo io, final Path path, final int lengthMax) {
         try (StorageFile file = io.open(path, OpenMode.READ)) {
-            final long size = file.size();
-            if (size > lengthMax) {
-                throw new StorageException(StorageException.Kind.DAMAGED, path, size + " bytes, more than the " + lengthMax + " expected");
-            }
-            final byte[] bytes = new byte[(int)size];
-            readFully(file, 0, new UnsafeBuffer(bytes), 0, bytes.length);
-            return bytes;
+            return readAll(file, lengthMax);
         }
+    }
+
+    public static byte[] readAll(final StorageFile file, final int lengthMax) {
+        final long size = file.size();
+        if (size > lengthMax) {
+            throw new StorageException(StorageException.Kind.DAMAGED, file.path(), size + " bytes, more than the " + lengthMax + " expected");
+        }
+        final byte[] bytes = new byte[(int)size];
+        readFully(file, 0, new UnsafeBuffer(bytes), 0, bytes.length);
+        return bytes;
     }
 
     /** Creates a file with the given content and fsyncs it. */

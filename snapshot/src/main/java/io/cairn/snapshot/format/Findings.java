@@ -1,17 +1,36 @@
 package io.cairn.snapshot.format;
 
+import io.cairn.snapshot.parity.Repair;
+import io.cairn.snapshot.parity.RepairingFile;
+import io.cairn.wal.io.StorageIo;
+
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Collects the defects found in one snapshot. Only the first 1,000 are kept, so that a zeroed file cannot fill the heap with reports. */
 public final class Findings {
     private static final int COUNT_MAX = 1_000;
     private final String snapshot;
     private final List<Finding> findings = new ArrayList<>();
+    private final Consumer<Repair> onRepair;
     private long total;
 
+    /** Creates findings for which all damage counts, even if parity could repair it. */
     public Findings(final String snapshot) {
+        this(snapshot, null);
+    }
+
+    /** Creates findings for which only damage beyond the parity counts. The rest goes to {@code onRepair}, on any thread. */
+    public Findings(final String snapshot, final Consumer<Repair> onRepair) {
         this.snapshot = snapshot;
+        this.onRepair = onRepair;
+    }
+
+    /** Returns what a reader needs to repair a file of the snapshot, or null if it must not. */
+    public RepairingFile.Origin origin(final StorageIo io, final Path dir, final String file) {
+        return onRepair == null ? null : new RepairingFile.Origin(io, dir, snapshot, file, onRepair);
     }
 
     public String snapshot() {

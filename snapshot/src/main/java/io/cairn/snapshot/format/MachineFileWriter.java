@@ -1,5 +1,6 @@
 package io.cairn.snapshot.format;
 
+import io.cairn.snapshot.parity.ParityWriter;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
@@ -20,6 +21,7 @@ public final class MachineFileWriter implements AutoCloseable {
     private final PageHeader header;
     private final SnapshotBuffers buffers;
     private final long syncBytes;
+    private final ParityWriter parity;
     private StorageFile index;
     private CheckedBlocksWriter indexWriter;
     private StorageFile target;
@@ -32,7 +34,9 @@ public final class MachineFileWriter implements AutoCloseable {
     private long bytesWritten;
 
     /** Creates a writer for the snapshot directory {@code dir}. Nothing is created there until the first file is started. */
-    public MachineFileWriter(final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final long syncBytes) {
+    public MachineFileWriter(
+        final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final long syncBytes, final ParityWriter parity) {
+        this.parity = parity;
         this.io = io;
         this.dir = dir;
         this.header = header;
@@ -46,9 +50,9 @@ public final class MachineFileWriter implements AutoCloseable {
         target = io.open(dir.resolve(path), OpenMode.CREATE_NEW);
     }
 
-    /** Starts copying an existing file; {@link #adoptSlice} copies the data. */
-    public void beginCopy(final Path original, final String name) {
-        source = io.open(original, OpenMode.READ);
+    /** Starts copying a file, which this writer closes; {@link #adoptSlice} copies the data. */
+    public void beginCopy(final StorageFile original, final String name) {
+        source = original;
         begin(name);
     }
 
@@ -63,7 +67,7 @@ public final class MachineFileWriter implements AutoCloseable {
         if (indexWriter == null) {
             io.createDirectories(dir.resolve(MachineFiles.DIRECTORY));
             index = io.open(dir.resolve(MachineFiles.INDEX_NAME), OpenMode.CREATE_NEW);
-            indexWriter = new CheckedBlocksWriter(index, buffers.fileIndex());
+            indexWriter = new CheckedBlocksWriter(index, parity.of(MachineFiles.INDEX_NAME), buffers.fileIndex());
             MachineFiles.writeHead(indexWriter, header);
         }
         path = MachineFiles.relativePath(name);
@@ -122,6 +126,7 @@ public final class MachineFileWriter implements AutoCloseable {
                 unsyncedBytes = 0;
             }
         }
+        parity.of(path).add(position, buffers.slice(), 0, buffered);
         position += buffered;
         buffered = 0;
     }
@@ -142,6 +147,7 @@ public final class MachineFileWriter implements AutoCloseable {
             target.close();
             target = null;
         }
+        parity.of(path).end(position);
         return new StoredFile(path, position, checksum);
     }
 

@@ -1,7 +1,7 @@
 package io.cairn.snapshot.format;
 
 import io.cairn.fsm.SnapshotSource;
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -9,13 +9,16 @@ import io.cairn.wal.io.StorageIo;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.nio.ByteBuffer;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Reads and verifies a state machine's own files in a snapshot, {@code machine/<name>}, and their checksum index. The index, {@code machine.idx},
+ * Reads a state machine's own files in a snapshot, {@code machine/<name>}. Their checksum index, {@code machine.idx},
  * consists of checksummed blocks with this payload:
  *
  * <pre>
@@ -24,13 +27,16 @@ import java.util.stream.Collectors;
  * </pre>
  *
  * <p>A snapshot without such files has no index.
+ *
+ * @param repairs returns the means to repair a file, given its path within the snapshot, or null if the stored file is intact.
  */
-public record MachineFiles(StorageIo io, Path dir, List<StoredFile> files) implements SnapshotSource {
+public record MachineFiles(StorageIo io, Path dir, List<StoredFile> files, Function<String, RepairingFile.Origin> repairs)
+    implements SnapshotSource {
     public static final String DIRECTORY = "machine";
     static final String INDEX_NAME = "machine.idx";
     static final int BLOCK_LENGTH = 64 << 10;
-    private static final long MAGIC = 0x31454C464E524143L; // "CARNFLE1"
-    private static final int HEAD_LENGTH = 40;
+    static final long MAGIC = 0x31454C464E524143L; // "CARNFLE1"
+    static final int HEAD_LENGTH = 40;
 
     /** Returns the path of a state machine's file relative to the snapshot's directory. */
     public static String relativePath(final String name) {
@@ -51,91 +57,11 @@ public record MachineFiles(StorageIo io, Path dir, List<StoredFile> files) imple
         out.putLong(header.createdMs());
     }
 
-    /** Returns the source from which a state machine restores its files. They must have passed {@link #check}. */
-    public static SnapshotSource source(final StorageIo io, final Path dir, final SnapshotLayout layout) {
+    /** Returns the source from which a state machine restores its files. They must have passed a {@link MachineCheck}. */
+    public static SnapshotSource source(
+        final StorageIo io, final Path dir, final SnapshotLayout layout, final Function<String, RepairingFile.Origin> repairs) {
         final List<StoredFile> files = of(layout);
-        return files.isEmpty() ? SnapshotSource.EMPTY : new MachineFiles(io, dir, files);
-    }
-
-    /** Verifies every byte of the state machine's files and their index, and returns the bytes read. */
-    public static long check(final StorageIo io, final Path dir, final SnapshotLayout layout, final Findings findings) {
-        final List<StoredFile> files = of(layout);
-        if (files.isEmpty()) {
-            return 0;
-        }
-        final StoredFile indexFile = layout.file(INDEX_NAME, findings);
-        if (indexFile == null) {
-            return 0;
-        }
-        long bytes = indexFile.lengthBytes();
-        try (CheckedBlocksReader index = CheckedBlocksReader.load(io, dir, indexFile, findings)) {
-            if (index == null || !checkHead(index, layout.header(), files, findings)) {
-                return bytes;
-            }
-            final ByteBuffer memory = NativeMemory.allocate(16 * BLOCK_LENGTH);
-            final UnsafeBuffer buffer = new UnsafeBuffer(memory);
-            int word = HEAD_LENGTH;
-            for (final StoredFile file : files) {
-                checkFile(io, dir, file, new Expected(index, word), buffer, findings);
-                word += blockCount(file) * Integer.BYTES;
-                bytes += file.lengthBytes();
-            }
-            NativeMemory.release(memory);
-        } catch (final StorageException e) {
-            findings.add(String.valueOf(e.path() == null ? "" : e.path().getFileName()), 0, -1, FileBytes.requireDamage(io, dir, e));
-        }
-        return bytes;
-    }
-
-    private static boolean checkHead(
-        final CheckedBlocksReader index, final PageHeader header, final List<StoredFile> files, final Findings findings) {
-        final long end = HEAD_LENGTH + files.stream().mapToLong(MachineFiles::blockCount).sum() * Integer.BYTES;
-        final boolean isKnownFormat = index.getLong(0) == MAGIC && index.getInt(8) == SnapshotLayout.FIRST_VERSION && index.getInt(12) == 0;
-        final boolean headIsRight =
-            isKnownFormat && index.getLong(16) == header.index() && index.getLong(24) == header.term() && index.getLong(32) == header.createdMs();
-        if (!headIsRight) {
-            findings.add(INDEX_NAME, 0, -1, "its header does not agree with the manifest");
-        } else if (end > index.lengthBytes() || !index.isZeroFrom((int)end)) {
-            findings.add(INDEX_NAME, HEAD_LENGTH, -1, "it does not hold one checksum for each block of the " + files.size() + " machine files");
-            return false;
-        }
-        return headIsRight;
-    }
-
-    private static void checkFile(
-        final StorageIo io, final Path dir, final StoredFile file, final Expected expected, final UnsafeBuffer buffer, final Findings findings) {
-        final long before = findings.total();
-        int checksum = 0;
-        try (StorageFile in = io.open(dir.resolve(file.name()), OpenMode.READ)) {
-            if (in.size() != file.lengthBytes()) {
-                findings.add(file.name(), Math.min(in.size(), file.lengthBytes()), -1,
-                    "the file has " + in.size() + " bytes, the manifest says " + file.lengthBytes());
-                return;
-            }
-            int block = 0;
-            for (long position = 0; position < file.lengthBytes(); position += buffer.capacity()) {
-                final int length = (int)Math.min(buffer.capacity(), file.lengthBytes() - position);
-                FileBytes.readFully(in, position, buffer, 0, length);
-                for (int offset = 0; offset < length; offset += BLOCK_LENGTH) {
-                    final int blockLength = Math.min(BLOCK_LENGTH, length - offset);
-                    final int computed = Checksums.of(buffer, offset, blockLength);
-                    final int stated = expected.index().getInt(expected.offset() + block++ * Integer.BYTES);
-                    if (computed != stated) {
-                        findings.addChecksum(file.name(), position + offset, -1, blockLength, computed, stated);
-                    }
-                    checksum = Checksums.fold(checksum, stated);
-                }
-            }
-        } catch (final StorageException e) {
-            findings.add(file.name(), 0, -1, FileBytes.requireDamage(io, dir, e));
-        }
-        if (findings.total() == before && checksum != file.checksum()) {
-            findings.add(file.name(), 0, -1, "every block is intact, but the file is not the one the manifest names");
-        }
-    }
-
-    private static int blockCount(final StoredFile file) {
-        return (int)((file.lengthBytes() + BLOCK_LENGTH - 1) / BLOCK_LENGTH);
+        return files.isEmpty() ? SnapshotSource.EMPTY : new MachineFiles(io, dir, files, repairs);
     }
 
     @Override
@@ -150,17 +76,42 @@ public record MachineFiles(StorageIo io, Path dir, List<StoredFile> files) imple
 
     @Override
     public int read(final String name, final long position, final MutableDirectBuffer target, final int offset, final int length) {
-        try (StorageFile file = io.open(dir.resolve(relativePath(name)), OpenMode.READ)) {
+        try (StorageFile file = open(name)) {
             return FileBytes.read(file, position, target, offset, length);
         }
     }
 
-    @Override
-    public String path(final String name) {
-        return dir.resolve(relativePath(name)).toString();
+    private StorageFile open(final String name) {
+        final RepairingFile.Origin origin = repairs.apply(relativePath(name));
+        final StorageFile stored = io.open(dir.resolve(relativePath(name)), OpenMode.READ);
+        return origin == null ? stored : origin.exactly(stored);
     }
 
-    /** The offset in the index at which one file's block checksums start. */
-    private record Expected(CheckedBlocksReader index, int offset) {
+    /** A damaged file that could not be replaced, as in a store that is only read, is repaired into a temporary file. */
+    @Override
+    public String path(final String name) {
+        final Path stored = dir.resolve(relativePath(name));
+        try {
+            return (repairs.apply(relativePath(name)) == null ? stored : temporaryCopy(name)).toString();
+        } catch (final IOException e) {
+            throw new StorageException(StorageException.Kind.IO, stored,
+                "it is damaged, and its repaired copy cannot be written (" + e.getMessage() + "); make room in java.io.tmpdir", e);
+        }
+    }
+
+    private Path temporaryCopy(final String name) throws IOException {
+        final Path copy = Files.createTempDirectory("cairn-repaired-").resolve(name);
+        copy.getParent().toFile().deleteOnExit();
+        copy.toFile().deleteOnExit();
+        final UnsafeBuffer block = new UnsafeBuffer(new byte[BLOCK_LENGTH]);
+        final long lengthBytes = length(name);
+        try (StorageFile in = open(name); OutputStream out = Files.newOutputStream(copy)) {
+            for (long position = 0; position < lengthBytes; position += BLOCK_LENGTH) {
+                final int count = (int)Math.min(BLOCK_LENGTH, lengthBytes - position);
+                FileBytes.readFully(in, position, block, 0, count);
+                out.write(block.byteArray(), 0, count);
+            }
+        }
+        return copy;
     }
 }

@@ -73,7 +73,13 @@ public final class PageDecoder {
             }
             return false;
         }
-        final boolean isDecoded = decode(PageRecord.encoding(place), record, length, page, pageSize);
+        return readVerified(pageId, place, record, page, pageSize, findings);
+    }
+
+    /** Like {@link #read}, for a record whose checksum the caller has verified. */
+    public static boolean readVerified(
+        final int pageId, final long place, final long record, final long page, final int pageSize, final Findings findings) {
+        final boolean isDecoded = decode(PageRecord.encoding(place), record, PageRecord.length(place), page, pageSize);
         if (isDecoded && PageDescriptor.pageId(page) == pageId) {
             return true;
         }

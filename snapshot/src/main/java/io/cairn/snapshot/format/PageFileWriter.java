@@ -1,6 +1,7 @@
 package io.cairn.snapshot.format;
 
 import io.cairn.memory.NativeBlock;
+import io.cairn.snapshot.parity.ParityWriter;
 import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
@@ -29,6 +30,7 @@ public final class PageFileWriter implements AutoCloseable {
     private final PageBitmap stored;
     private final LongSupplier syncBytes;
     private final StorageFile pages;
+    private final ParityWriter.Input pagesParity;
     private final StorageFile index;
     private final CheckedBlocksWriter indexWriter;
     private UnsafeBuffer uncachedSlice;
@@ -52,7 +54,8 @@ public final class PageFileWriter implements AutoCloseable {
      */
     public PageFileWriter(
         final StorageIo io, final Path dir, final PageHeader header, final SnapshotBuffers buffers, final LongSupplier syncBytes,
-        final IntSupplier uncachedBytes) {
+        final IntSupplier uncachedBytes, final ParityWriter parity) {
+        pagesParity = parity.of(PageFile.FILE_NAME);
         this.uncachedBytes = uncachedBytes;
         this.buffers = buffers;
         this.syncBytes = syncBytes;
@@ -66,13 +69,14 @@ public final class PageFileWriter implements AutoCloseable {
             pages.close();
             throw e;
         }
-        indexWriter = new CheckedBlocksWriter(index, buffers.pageIndex());
+        indexWriter = new CheckedBlocksWriter(index, parity.of(PageIndex.FILE_NAME), buffers.pageIndex());
     }
 
     /** Writes both file headers, and the bitmaps of live and stored pages. */
     public void begin() {
         final int crc = PageFile.encodeHeader(header, buffers.slice());
         pages.write(0, buffers.slice(), 0, PageFile.HEADER_LENGTH);
+        pagesParity.add(0, buffers.slice(), 0, PageFile.HEADER_LENGTH);
         checksum = Checksums.fold(0, crc);
         PageIndex.writeHead(indexWriter, header, buffers.live(), header.isIncremental() ? stored : null);
         nextPage = stored.next(0);
@@ -115,6 +119,7 @@ public final class PageFileWriter implements AutoCloseable {
             slice.setMemory(offset + length, (int)at - length, (byte)0);
             length = (int)at + append(provider, slice.addressOffset() + offset + at);
         }
+        pagesParity.add(start, slice, offset, length);
         if (isUncached) {
             writeUncached(start, offset, length);
         } else {
@@ -215,6 +220,7 @@ public final class PageFileWriter implements AutoCloseable {
             pages.truncate(length);
         }
         sync();
+        pagesParity.end(length);
         indexWriter.finish();
         index.force();
         close();

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.format;
 
+import io.cairn.snapshot.parity.ParityWriter;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageFile;
@@ -20,10 +21,11 @@ final class CheckedBlocksTest {
     private final SimulatedStorageIo io = new SimulatedStorageIo(1);
 
     private StoredFile write(final String name, final int words) {
-        io.createDirectories(DIR);
-        try (StorageFile file = io.open(DIR.resolve(name), OpenMode.CREATE_NEW)) {
+        final Path parityDir = DIR.resolve(name + ".parity");
+        io.createDirectories(parityDir);
+        try (StorageFile file = io.open(DIR.resolve(name), OpenMode.CREATE_NEW); ParityWriter parity = new ParityWriter(io, parityDir)) {
             final CheckedBlocksWriter writer =
-                new CheckedBlocksWriter(file, new UnsafeBuffer(BufferUtil.allocateDirectAligned(8192, 4096)));
+                new CheckedBlocksWriter(file, parity.of(name), new UnsafeBuffer(BufferUtil.allocateDirectAligned(8192, 4096)));
             for (int i = 0; i < words; i++) {
                 writer.putLong(i * 0x9E3779B97F4A7C15L);
             }

@@ -77,6 +77,11 @@ abstract class ForwardingStorageIo implements StorageIo {
     }
 
     @Override
+    public int damageRunBytes() {
+        return target.damageRunBytes();
+    }
+
+    @Override
     public long randomId() {
         return target.randomId();
     }

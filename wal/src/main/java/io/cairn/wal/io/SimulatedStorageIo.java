@@ -53,6 +53,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     private int writeBackOneOf;
     private boolean linksSupported = true;
     private boolean countsOpenFiles;
+    private int damageRunBytes = StorageIo.super.damageRunBytes();
 
     /** Creates an empty disk whose random choices derive from {@code seed}. */
     public SimulatedStorageIo(final long seed) {
@@ -105,6 +106,17 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         mount = dir;
         mountCapacityBytes = value;
         return this;
+    }
+
+    /** Sets {@link #damageRunBytes()} to a power of two, so that parity takes its usual share of files that are scaled down. */
+    public SimulatedStorageIo damageRunBytes(final int value) {
+        damageRunBytes = value;
+        return this;
+    }
+
+    @Override
+    public int damageRunBytes() {
+        return damageRunBytes;
     }
 
     /** Sets whether a deleted file occupies space until it is closed, as on a real disk. Off by default. */
@@ -536,6 +548,7 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
         after.bootCount = bootCount;
         after.linksSupported = linksSupported;
         after.countsOpenFiles = countsOpenFiles;
+        after.damageRunBytes = damageRunBytes;
         return after;
     }
 

@@ -104,6 +104,15 @@ public interface StorageIo {
         return false;
     }
 
+    /**
+     * Returns the length of the longest run of damage in a file that the parity of snapshots must repair. A small simulated disk lowers it.
+     *
+     * @hidden
+     */
+    default int damageRunBytes() {
+        return 64 << 10;
+    }
+
     /** Returns a positive random id for a log or a history. A simulated disk may make these ids deterministic. */
     default long randomId() {
         return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);

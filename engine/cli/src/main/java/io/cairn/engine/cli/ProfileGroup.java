@@ -62,7 +62,7 @@ final class ProfileGroup extends Subcommand {
 
     /** Returns true for a number or boolean whose default is auto. Writing out its value would stop it following the machine and other keys. */
     private static boolean acceptsAuto(final ConfigKey key) {
-        if (key.type() == ValueType.TEXT || key.type() == ValueType.CHOICE) {
+        if (key.type() == ValueType.TEXT || key.type() == ValueType.CHOICE || key.type() == ValueType.BOOLEAN) {
             return false;
         }
         try {

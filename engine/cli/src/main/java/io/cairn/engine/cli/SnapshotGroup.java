@@ -139,12 +139,16 @@ final class SnapshotGroup extends DirectoryCommand {
             // List the snapshots again, because a running node may have deleted old ones during the verification.
             final Survey survey = verifier.survey(dir);
             final boolean isPart = survey.parts().contains(name);
-            final boolean isRestorable = found.isEmpty() && survey.oldestNeeded().containsKey(name);
+            final boolean isBaseLost = found.size() > known.get(name).size();
+            final boolean isReadable = !isBaseLost && !verifier.isLost(dir, name, known);
+            final boolean hasParity = verifier.hasIntactParity(dir, name);
+            final boolean isRestorable = isReadable && survey.oldestNeeded().containsKey(name);
             damaged += found.isEmpty() ? 0 : 1;
             parts += isPart ? 1 : 0;
             findings.addAll(found);
             if (root.isJson()) {
-                json.object().put("name", name).put("part", isPart).put("restorable", isRestorable).put("whole", found.isEmpty()).array("findings");
+                json.object().put("name", name).put("part", isPart).put("restorable", isRestorable).put("whole", found.isEmpty())
+                    .put("parity", hasParity).array("findings");
                 found.forEach(finding -> json.object().put("file", finding.file()).put("offset", finding.offset()).put("page", finding.page())
                     .put("message", finding.message()).endObject());
                 json.endArray().endObject();
@@ -152,6 +156,7 @@ final class SnapshotGroup extends DirectoryCommand {
                 found.forEach(finding -> root.console().out().println(finding));
                 root.console().out().println(name + (!found.isEmpty() ? " is damaged" : isRestorable ? " is whole" :
                     isPart ? " is intact, but " + PART : " was removed meanwhile"));
+                printRemedy(name, !found.isEmpty() && isReadable, !hasParity && isReadable);
             }
         }
         json.endArray();
@@ -165,6 +170,14 @@ final class SnapshotGroup extends DirectoryCommand {
         }
         if (!ofLog.isEmpty()) {
             throw new CliFailure(ofLog.get(0) + "; take a new backup");
+        }
+    }
+
+    private void printRemedy(final String name, final boolean isRepairable, final boolean lacksParity) {
+        if (isRepairable) {
+            root.console().out().println(name + " has lost no data; a node replaces a damaged file when it reads or scrubs it, or run cairn compact");
+        } else if (lacksParity && root.console().showsProgress()) {
+            root.console().err().println(name + " has no intact parity; a node's scrub or the next backup writes it");
         }
     }
 

@@ -59,6 +59,11 @@ public final class ConfigKey {
         return new ConfigKey(name, ValueType.BOOLEAN, defaultValue, Bounds.NONE, List.of("true", "false"), "", "");
     }
 
+    /** Creates a boolean with the third value {@code auto}, which is not its default, and reads as true. */
+    static ConfigKey boolOrAuto(final String name, final String defaultValue) {
+        return new ConfigKey(name, ValueType.BOOLEAN, defaultValue, Bounds.NONE, List.of("true", "false", AUTO), "", "");
+    }
+
     static ConfigKey text(final String name, final String defaultValue) {
         return new ConfigKey(name, ValueType.TEXT, defaultValue, Bounds.NONE, List.of(), "", "");
     }

@@ -109,7 +109,7 @@ public final class ConfigKeys {
     public static final ConfigKey DISK_MAX = register(ConfigKey.size("disk.max", "0").between("1m", "1048576g").zeroIsOff()
         .doc("The most disk space that the node may take; it then behaves as on a volume of this size. Set it under a quota or on a shared volume. "
             + "If the log has its own volume, the limit applies to each. 0 is unlimited.")
-        .cost("Near the limit the node gives up its fallback snapshot, copies more, and finally refuses writes that add data."));
+        .cost("Near the limit the node gives up any fallback snapshot, copies more, and finally refuses writes that add data."));
 
     /** The number of entries after which a new snapshot starts. */
     public static final ConfigKey SNAPSHOT_TRIGGER_ENTRIES = register(
@@ -160,10 +160,10 @@ public final class ConfigKeys {
             .cost("Keep it below the time that your service manager allows before it kills the process."));
 
     /** Whether to keep an older snapshot that shares no file with the newest one. */
-    public static final ConfigKey SNAPSHOT_FALLBACK = register(ConfigKey.bool("snapshot.fallback", "true")
-        .auto().doc("Keep a second snapshot that shares no file with the newest, and the log after it. With false only the newest snapshot is "
+    public static final ConfigKey SNAPSHOT_FALLBACK = register(ConfigKey.boolOrAuto("snapshot.fallback", "false")
+        .doc("Keep a second snapshot that shares no file with the newest, and the log after it. With false only the newest snapshot is "
             + "kept, unless snapshot.retain is above 2. auto is true, except that a node that is short of disk space gives up the fallback.")
-        .cost("About twice the disk. Without it a damaged snapshot can be repaired only from another member or a backup."));
+        .cost("About twice the disk. Without it a lost file, or damage beyond its parity, needs another member or a backup."));
 
     /** The number of snapshots to retain. */
     public static final ConfigKey SNAPSHOT_RETAIN = register(ConfigKey.integer("snapshot.retain", "2").between("2", "1000")
@@ -299,8 +299,9 @@ public final class ConfigKeys {
         .cost("Shorter shows newer data and makes the next write to each page copy it."));
 
     /** The time between background checksum scans of the log and the snapshots. */
-    public static final ConfigKey SCRUB_INTERVAL = register(ConfigKey.duration("scrub.interval", "0").between("1s", "10000000s").zeroIsOff()
-        .doc("Time between background checks of the sealed log and the snapshots against their checksums.")
+    public static final ConfigKey SCRUB_INTERVAL = register(ConfigKey.duration("scrub.interval", "604800s").between("1s", "10000000s").zeroIsOff()
+        .doc("Time between background checks of the sealed log, the snapshots and their parity. Damaged snapshot files are "
+            + "replaced. After a start it counts from the oldest snapshot file.")
         .cost("Reads everything on disk once per interval."));
 
     /** Whether all log records and snapshots are verified at startup. */

@@ -123,7 +123,7 @@ public final class EffectiveConfiguration {
     /** Returns the value of a {@link ValueType#BOOLEAN} key. */
     public boolean bool(final ConfigKey key) {
         require(key, ValueType.BOOLEAN);
-        return Boolean.parseBoolean(text(key));
+        return !"false".equals(text(key));
     }
 
     /** Returns the value of a {@link ValueType#CHOICE} key, as a constant of the enum that the key was defined with. */

@@ -31,6 +31,7 @@ import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotUpkeep;
 import io.cairn.snapshot.plan.Reason;
@@ -565,6 +566,22 @@ public final class EngineMonitor implements AutoCloseable {
         public void onDamage(final Throwable finding) {
             counters.onError(finding);
             snapshots.onDamage(finding);
+        }
+
+        @Override
+        public void onRepair(final SnapshotFinding finding) {
+            counters.counter(EngineCounter.SNAPSHOT_REPAIRS).incrementRelease();
+            snapshots.onRepair(finding);
+        }
+
+        @Override
+        public void onSnapshotNotice(final String text) {
+            snapshots.onNotice(text);
+        }
+
+        @Override
+        public void onScrubbed() {
+            counters.counter(EngineCounter.SCRUBS).incrementRelease();
         }
 
         @Override

@@ -287,7 +287,12 @@ public enum EngineCounter {
     /** Points to a wrong member list or data directory. */
     RAFT_MESSAGES_FOREIGN(1232, Kind.COUNTER, Unit.NONE, "Raft messages dropped because they came from another cluster."),
     /** Messages from a replaced data directory, or that contradict this member's term, leader or committed log. */
-    RAFT_MESSAGES_REJECTED(1233, Kind.COUNTER, Unit.NONE, "Raft messages dropped because their sender or content was impossible.");
+    RAFT_MESSAGES_REJECTED(1233, Kind.COUNTER, Unit.NONE, "Raft messages dropped because their sender or content was impossible."),
+
+    /** Each file counts once, however often it is read before it is replaced. */
+    SNAPSHOT_REPAIRS(1250, Kind.COUNTER, Unit.NONE, "Damaged snapshot files that were repaired from their parity."),
+    /** A pass reads the log, the snapshots and their parity. */
+    SCRUBS(1251, Kind.COUNTER, Unit.NONE, "Passes of the scrub that have ended.");
 
     /** Value of {@link #NODE_STATE}: recovering. */
     public static final long STATE_STARTING = 0;

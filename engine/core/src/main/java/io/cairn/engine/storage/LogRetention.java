@@ -46,7 +46,12 @@ public final class LogRetention {
 
     /** Returns true if the user has explicitly enabled the fallback snapshot. It is then kept, with its log, even on a full volume. */
     public static boolean isFallbackRequired(final EffectiveConfiguration configuration) {
-        return configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK) && isSetByUser(configuration, ConfigKeys.SNAPSHOT_FALLBACK);
+        return "true".equals(configuration.text(ConfigKeys.SNAPSHOT_FALLBACK));
+    }
+
+    /** Returns true if the user has not chosen whether to keep a fallback, so that an older release has kept one. */
+    static boolean mayInheritFallback(final EffectiveConfiguration configuration) {
+        return !isSetByUser(configuration, ConfigKeys.SNAPSHOT_FALLBACK);
     }
 
     private static boolean isSetByUser(final EffectiveConfiguration configuration, final ConfigKey key) {

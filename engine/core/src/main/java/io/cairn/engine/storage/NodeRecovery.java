@@ -233,6 +233,7 @@ final class NodeRecovery {
             .memory(CacheSize.LIMITS.usableBytes(), CacheSize.automaticBytes(configuration))
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
             .fallback(configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK))
+            .fallbackUntilProtected(LogRetention.mayInheritFallback(configuration))
             .releasableLogBytes(this::compactableLogBytes);
     }
 

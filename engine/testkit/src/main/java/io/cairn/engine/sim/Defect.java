@@ -186,7 +186,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("commit-a-transaction-over-a-phantom", EMBEDDED + "TransactionTable.java",
                 "scans.forEach(scan -> batch.ifCount(", "scans.forEach(scan -> new WriteBatch().ifCount(", 60, mix -> mix.variant().isSingleNode()),
             new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "CatalogReader.java",
-                "        final Findings found = new Findings(name);",
+                "        final Findings found = new Findings(name, repairs);",
                 "final Findings found = new Findings(name); final Path own = dir.resolve(name); " +
                     "try { SnapshotVerifier.readManifest(io, own, new Findings(name)); } catch (final io.cairn.wal.io.StorageException e) { " +
                     "io.list(own).forEach(file -> io.delete(own.resolve(file))); io.delete(own); return; }", 60,

@@ -32,7 +32,7 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
         values.put("snapshot.chain.max", isLarge ? pickOne(random, "64", "8", "8") : pickOne(random, "64", "64", "8", "2", "1"));
         values.put("snapshot.incremental", Boolean.toString(isLarge || random.nextInt(6) > 0));
         values.put("snapshot.retain", pickOne(random, "2", "2", "3"));
-        final String fallback = pickOne(random, "", "", "true", "false");
+        final String fallback = pickOne(random, "", "auto", "true", "");
         if (!fallback.isEmpty()) {
             values.put("snapshot.fallback", fallback);
         }
@@ -73,7 +73,8 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
      * @param hasRoom true if the volume never ran short of space. Otherwise only an explicit {@code snapshot.fallback=true} keeps the fallback.
      */
     boolean keepsFallback(final boolean hasRoom) {
-        return Boolean.parseBoolean(values.getOrDefault("snapshot.fallback", Boolean.toString(hasRoom)));
+        final String fallback = values.get("snapshot.fallback");
+        return "auto".equals(fallback) ? hasRoom : Boolean.parseBoolean(fallback);
     }
 
     /** Applies the simulator's fixed settings to a member's context, and then the randomized ones. */

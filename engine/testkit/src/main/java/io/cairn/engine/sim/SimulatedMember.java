@@ -104,7 +104,8 @@ final class SimulatedMember {
     }
 
     private SimulatedStorageIo newDisk(final long seed) {
-        return new SimulatedStorageIo(seed).seedIds(seed).capacityBytes(capacityBytes).countsOpenFiles(mix.variant().hasVolume());
+        return new SimulatedStorageIo(seed).seedIds(seed).capacityBytes(capacityBytes).countsOpenFiles(mix.variant().hasVolume())
+            .damageRunBytes(mix.variant().hasVolume() ? PageDamage.PAGE_BYTES : PageDamage.UNREADABLE_BYTES);
     }
 
     private void attachDisk(final SimulatedStorageIo next) {
@@ -281,15 +282,24 @@ final class SimulatedMember {
     }
 
     /**
-     * May flip a bit in the newest snapshot, at most once per run. A fallback snapshot must exist and be kept, because a single node cannot survive
-     * this damage without one.
+     * May damage the newest snapshot, at most once per run, in a way that a single node must survive: beyond repair if a fallback snapshot exists and
+     * is kept, and otherwise within its parity. Before that, it may lose its parity.
      */
     private void damageNewestSnapshot() {
-        if (!isDamaged && random.nextInt(3) == 0 && settings.keepsFallback(true) &&
-            snapshots.hasFallback(disk, StoredLog.firstIndex(storageForNewProcess(), DATA.resolve("wal"))) &&
-            new PageDamage(disk, SNAPSHOTS, random, coverage).flipBitInNewestChain()) {
+        if (isDamaged || random.nextInt(3) != 0) {
+            return;
+        }
+        final PageDamage damage = new PageDamage(disk, SNAPSHOTS, random, coverage);
+        if (settings.keepsFallback(true) && snapshots.hasFallback(disk, StoredLog.firstIndex(storageForNewProcess(), DATA.resolve("wal")))) {
+            if (damage.flipBitInNewestChain()) {
+                onDamaged();
+                coverage.add(Coverage.Event.DAMAGE_BESIDE_A_FALLBACK);
+            }
+        } else if (random.nextInt(3) == 0) {
+            coverage.add(Coverage.Event.START_WITHOUT_PARITY, damage.removeParity() ? 1 : 0);
+        } else if (damage.damageWithinParity()) {
             onDamaged();
-            coverage.add(Coverage.Event.DAMAGE_BESIDE_A_FALLBACK);
+            coverage.add(Coverage.Event.DAMAGE_WITHIN_PARITY);
         }
     }
 
@@ -373,7 +383,7 @@ final class SimulatedMember {
         }
     }
 
-    /** Returns true if disk damage may stop this member. A single node must not stop, because its fallback snapshot covers all injected damage. */
+    /** Returns true if disk damage may stop this member. A single node must not stop, because parity or its fallback covers all injected damage. */
     private boolean mayStopOnDamage() {
         return isDamaged && !mix.variant().isSingleNode();
     }

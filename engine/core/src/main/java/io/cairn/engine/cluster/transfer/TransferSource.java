@@ -3,8 +3,6 @@ package io.cairn.engine.cluster.transfer;
 import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotLease;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -23,13 +21,13 @@ import java.util.function.IntFunction;
 public record TransferSource(String name, long index, boolean isIncremental, int itemCount, IntFunction<TransferStream> streams, Runnable release)
     implements AutoCloseable {
     /** Returns the source of a full snapshot together with the older snapshots of its chain. Closing it closes the lease. */
-    public static TransferSource ofChain(final StorageIo io, final SnapshotLease lease) {
+    public static TransferSource ofChain(final SnapshotLease lease) {
         final SnapshotManifest top = lease.top();
         return new TransferSource("snapshot " + top.name(), top.index(), false, lease.manifests().size(), item -> {
             final SnapshotManifest manifest = lease.manifests().get(item);
             final List<SnapshotFile> files = manifest.files();
             return new TransferStream(lease.text(manifest), files.stream().mapToLong(SnapshotFile::lengthBytes).toArray(),
-                index -> io.open(lease.path(manifest, files.get(index)), OpenMode.READ));
+                index -> lease.open(manifest, files.get(index)));
         }, lease::close);
     }
 

@@ -103,7 +103,7 @@ public final class BackupMaintenance {
             if (newDamage.get() != null) {
                 damageInRepair = newDamage.get();
                 onWarning.accept(damageInRepair + "; the backup is mended from the source, but let nothing else delete or change its files");
-                setDamagedFilesAside(options);
+                setDamagedFilesAside(options, onWarning);
                 newDamage.set(null);
             }
         }
@@ -111,9 +111,9 @@ public final class BackupMaintenance {
         damageInRepair = null;
     }
 
-    private void setDamagedFilesAside(final BackupOptions options) {
+    private void setDamagedFilesAside(final BackupOptions options, final Consumer<String> onWarning) {
         final BackupCatalog catalog = options.catalog();
-        final List<SnapshotFinding> snapshots = new BackupVerifier(options).damagedSnapshots(catalog);
+        final List<SnapshotFinding> snapshots = new BackupVerifier(options).mendSnapshots(catalog, onWarning);
         final List<Path> log = catalog.log().verify(0);
         synchronized (files) {
             for (final SnapshotFinding finding : snapshots) {

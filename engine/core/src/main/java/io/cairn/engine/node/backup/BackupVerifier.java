@@ -2,16 +2,19 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.DirectoryLock;
 import org.agrona.collections.MutableLong;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Reads every byte of a backup's snapshots and log. It changes nothing, and needs no source. Not thread-safe. */
+/** Reads every byte of a backup's snapshots and log. It needs no source. Not thread-safe. */
 public final class BackupVerifier {
     private final BackupOptions options;
 
@@ -24,14 +27,20 @@ public final class BackupVerifier {
         final DirectoryLock lock = BackupLock.forReader(options.io(), options.directory());
         try (lock) {
             final BackupCatalog catalog = options.catalog();
-            final Stream<SnapshotFinding> findings = Stream.concat(catalog.archive().findings().stream(), damagedSnapshots(catalog).stream());
-            return Stream.concat(findings.map(finding -> options.directory() + ": " + finding), catalog.verifyLog().stream()).toList();
+            final List<String> lines = new ArrayList<>();
+            final Consumer<SnapshotFinding> onRepairable =
+                finding -> lines.add(options.directory() + ": " + finding + "; it can be restored, but check the disk and back up again");
+            final List<SnapshotFinding> lost = check(catalog, catalog.archive().list(), (manifest, pace) -> findDamage(manifest, pace, onRepairable));
+            Stream.concat(catalog.archive().findings().stream(), lost.stream()).forEach(finding -> lines.add(options.directory() + ": " + finding));
+            lines.addAll(catalog.verifyLog());
+            return lines;
         }
     }
 
-    /** Returns the first finding in each damaged snapshot or part that a restore could read. */
-    List<SnapshotFinding> damagedSnapshots(final BackupCatalog catalog) {
-        return findDamage(catalog, catalog.archive().list());
+    /** Mends each snapshot or part that a restore could read, and returns the first finding in each that is beyond repair. Only a writer may. */
+    List<SnapshotFinding> mendSnapshots(final BackupCatalog catalog, final Consumer<String> onRepaired) {
+        return check(catalog, catalog.archive().list(),
+            (manifest, pace) -> SnapshotCopy.mend(options.io(), options.directory(), manifest, pace, onRepaired));
     }
 
     /** Returns why the newest state cannot be restored, or null if it can. */
@@ -42,21 +51,30 @@ public final class BackupVerifier {
         }
         final SnapshotManifest newest = catalog.snapshots().lastEntry().getValue();
         catalog.log().verify(newest.index());
-        return findDamage(catalog, List.of(newest)).stream().map(String::valueOf).findFirst().orElseGet(catalog::incompleteReason);
+        return check(catalog, List.of(newest), (manifest, pace) -> findDamage(manifest, pace, repairable -> { })).stream()
+            .map(String::valueOf).findFirst().orElseGet(catalog::incompleteReason);
     }
 
-    private List<SnapshotFinding> findDamage(final BackupCatalog catalog, final List<SnapshotManifest> tops) {
+    private List<SnapshotFinding> findDamage(final SnapshotManifest manifest, final ReadPace pace, final Consumer<SnapshotFinding> onRepairable) {
+        return new SnapshotVerifier(options.io(), pace).findDamage(options.directory(), manifest.name(), onRepairable);
+    }
+
+    private interface Check {
+        List<SnapshotFinding> run(SnapshotManifest manifest, ReadPace pace);
+    }
+
+    private List<SnapshotFinding> check(final BackupCatalog catalog, final List<SnapshotManifest> tops, final Check check) {
         return tops.stream().flatMap(top -> catalog.archive().chain(top.name()).stream()).distinct()
-            .flatMap(manifest -> findDamage(manifest).stream().limit(1)).toList();
+            .flatMap(manifest -> check(manifest, check).stream().limit(1)).toList();
     }
 
-    private List<SnapshotFinding> findDamage(final SnapshotManifest manifest) {
+    private List<SnapshotFinding> check(final SnapshotManifest manifest, final Check check) {
         final MutableLong readBytes = new MutableLong();
         final ReadPace pace = bytes -> {
             options.progress().onVerified(manifest.name(), Math.min(readBytes.addAndGet(bytes), manifest.lengthBytes()), manifest.lengthBytes());
             options.throttle().onRead(bytes);
         };
-        final List<SnapshotFinding> findings = new SnapshotVerifier(options.io(), pace).findDamage(options.directory(), manifest.name());
+        final List<SnapshotFinding> findings = check.run(manifest, pace);
         if (Thread.currentThread().isInterrupted()) {
             throw new EngineException(options.directory() + ": the verification was interrupted; run it again");
         }

@@ -352,6 +352,11 @@ public final class BackupWriter implements SnapshotCopy.Target {
     }
 
     @Override
+    public void onRepaired(final String what) {
+        warnings.add(what + "; the new backup is intact, but check the disk");
+    }
+
+    @Override
     public void onDamaged(final String what) {
         wasDamaged = true;
         warnings.add(dir + ": an earlier copy was damaged and has been set aside (" + what + "); the new backup is intact, but check the disk");

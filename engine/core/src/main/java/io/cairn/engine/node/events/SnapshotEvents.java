@@ -1,5 +1,6 @@
 package io.cairn.engine.node.events;
 
+import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.plan.Reason;
 import org.slf4j.event.Level;
@@ -89,6 +90,15 @@ public final class SnapshotEvents {
     /** Logs that this member has installed a peer's snapshot up to entry {@code index}. */
     public void onInstalled(final long index) {
         log.emit(EventTopic.SNAPSHOT, Level.INFO, "installed a snapshot of another member, up to entry " + index);
+    }
+
+    /** Logs that reads have repaired a snapshot file from its parity. */
+    public void onRepair(final SnapshotFinding finding) {
+        log.emit(EventTopic.WARNING, Level.WARN, finding + "; the node replaces the file, but check the disk");
+    }
+
+    public void onNotice(final String text) {
+        log.emit(EventTopic.SNAPSHOT, Level.INFO, text);
     }
 
     /** Logs corruption found on disk. The exception's message gives the location and the remedy. */

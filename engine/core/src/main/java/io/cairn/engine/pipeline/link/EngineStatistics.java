@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.status.AgentKind;
+import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.plan.Reason;
 
@@ -57,6 +58,15 @@ public interface EngineStatistics {
      * @param finding describes the damage, its location and the remedy.
      */
     void onDamage(Throwable finding);
+
+    /** Reads have repaired a damaged snapshot file from its parity. */
+    void onRepair(SnapshotFinding finding);
+
+    /** A snapshot file was replaced, or an inherited fallback was given up. */
+    void onSnapshotNotice(String text);
+
+    /** A pass of the scrub has ended. */
+    void onScrubbed();
 
     /** An error has affected one client or one member. The node continues to serve the others. */
     void onError(Throwable cause);

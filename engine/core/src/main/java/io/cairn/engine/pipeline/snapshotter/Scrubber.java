@@ -11,19 +11,18 @@ import io.cairn.wal.WalException;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageException;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Periodically verifies all durable data, a slice at a time, to detect corruption while a second copy still exists. It checks the log's payload and
- * chain checksums first, then every byte of the snapshots. A damaged snapshot is quarantined, so that it is neither used as a base nor relied on for
- * log compaction. Damage that the scrubber reports triggers a new snapshot.
+ * Periodically verifies all durable data, a slice at a time, to detect corruption while it can still be repaired. It checks the log's payload and
+ * chain checksums, and then has the store scrub the snapshots. Damage that the scrubber reports triggers a new snapshot.
  *
  * <p>Runs on the Snapshotter, between snapshots.
  */
 final class Scrubber {
     private static final int RECORDS_PER_SLICE = 4096;
+    private static final long START_DELAY_NS = TimeUnit.MINUTES.toNanos(10);
 
     private enum Phase {
         RESTING, LOG, SNAPSHOTS
@@ -35,8 +34,6 @@ final class Scrubber {
     private final EngineStatistics statistics;
     private final long intervalNs;
     private final boolean isMember;
-    /** The snapshots that this pass has yet to verify. Empty outside the phase SNAPSHOTS. */
-    private final Deque<String> pendingSnapshots = new ArrayDeque<>();
     private Phase phase = Phase.RESTING;
     /** The next pass begins no earlier than this. */
     private long nextRunNs;
@@ -55,21 +52,25 @@ final class Scrubber {
         final EngineStatistics statistics,
         final long intervalNs,
         final boolean isMember,
-        final long nowNs) {
+        final long nowNs,
+        final long nowMs) {
         this.log = log;
         this.snapshots = snapshots;
         this.statistics = statistics;
         this.intervalNs = intervalNs;
         this.isMember = isMember;
         cursor = log.newCursor();
-        nextRunNs = nowNs + intervalNs;
+        // The interval counts from the oldest file, or a node that restarts more often would never be scrubbed.
+        final long oldestMs = snapshots.listWithParts().stream().mapToLong(SnapshotManifest::createdMs).min().orElse(nowMs);
+        final long ageNs = TimeUnit.MILLISECONDS.toNanos(Math.max(0, nowMs - oldestMs));
+        nextRunNs = nowNs + Math.max(intervalNs - ageNs, Math.min(intervalNs, START_DELAY_NS));
     }
 
     int doWork(final long nowNs) {
         return switch (phase) {
             case RESTING -> begin(nowNs);
             case LOG -> scrubLog();
-            default -> scrubSnapshot(nowNs);
+            default -> awaitSnapshots(nowNs);
         };
     }
 
@@ -143,24 +144,17 @@ final class Scrubber {
     private void endLogPhase() {
         cursor.release();
         phase = Phase.SNAPSHOTS;
-        for (final SnapshotManifest manifest : snapshots.listWithParts()) {
-            pendingSnapshots.add(manifest.name());
-        }
+        snapshots.damage().scrub();
     }
 
-    private int scrubSnapshot(final long nowNs) {
-        final String name = pendingSnapshots.poll();
-        if (name == null) {
-            phase = Phase.RESTING;
-            nextRunNs = nowNs + intervalNs;
-        } else {
-            snapshots.listWithParts().stream().filter(manifest -> manifest.name().equals(name)).findFirst().ifPresent(this::verify);
+    private int awaitSnapshots(final long nowNs) {
+        if (snapshots.damage().isScrubbing()) {
+            return 0;
         }
+        phase = Phase.RESTING;
+        nextRunNs = nowNs + intervalNs;
+        statistics.onScrubbed();
         return 1;
-    }
-
-    private void verify(final SnapshotManifest manifest) {
-        hasFoundDamage |= isDamaged(snapshots, manifest, statistics);
     }
 
     /**
@@ -187,7 +181,6 @@ final class Scrubber {
     /** Abandons the current pass and releases the log cursor, because a snapshot installation may reset the log. */
     void restart() {
         cursor.release();
-        pendingSnapshots.clear();
         phase = Phase.RESTING;
     }
 

@@ -134,8 +134,8 @@ public final class SnapshotterAgent implements Agent {
         outcomes = new OutcomeWriter(settings.storageIo(), settings.dataDirectory(), positions.outcomes, statistics::onError);
         hasLogGap = storage.needsSnapshot();
         nextMaintenanceNs = nanoClock.nanoTime();
-        scrubber = new Scrubber(
-            log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null, nanoClock.nanoTime());
+        scrubber = new Scrubber(log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null,
+            nanoClock.nanoTime(), settings.epochClock().time());
         suspendDetector = nanoClock instanceof SystemNanoClock ? new SuspendDetector(SuspendDetector.UPTIME, reports.counts().sleptNs) : null;
         received = new ReceivedSnapshots(settings, storage, positions, syncer, applier, reports, new InstallOwner());
         transfers = transport == null ? null : new Transfers(
@@ -149,6 +149,7 @@ public final class SnapshotterAgent implements Agent {
         planner = schedule.planner;
         plan = planner.plan;
         store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
+        store.damage().reportRepairsTo(statistics::onRepair, statistics::onSnapshotNotice);
         rebuild = new StateRebuild(storage, positions, syncer, applier, statistics);
         localSnapshots = new LocalSnapshots(
             settings, storage, positions, syncer, applier, statistics, schedule, outcomes, compaction, this::onPublished);
@@ -246,7 +247,7 @@ public final class SnapshotterAgent implements Agent {
 
     /** Returns how long this agent's thread may park after a duty cycle without work. */
     public long parkNs() {
-        final boolean isBusy = !isIdle() || isExchangingSnapshots() || isReclaimingSpace();
+        final boolean isBusy = !isIdle() || isExchangingSnapshots() || isReclaimingSpace() || store.damage().isScrubbing();
         hasTransferred = false;
         final long parkNs = park.nextNs(isBusy);
         final long pauseNs = backgroundPacer.delayNs(nanoClock.nanoTime());
@@ -427,7 +428,8 @@ public final class SnapshotterAgent implements Agent {
             return scrubbed;
         }
         final int work = store.doWork(nowNs);
-        nextMaintenanceNs = work > 0 || store.upkeep().isRewriting() ? nowNs : nowNs + MAINTENANCE_INTERVAL_NS;
+        final boolean isPaced = store.upkeep().isRewriting() || store.damage().isScrubbing();
+        nextMaintenanceNs = work > 0 || isPaced ? nowNs : nowNs + MAINTENANCE_INTERVAL_NS;
         if (store.newestIndex() <= positions.applied.get()) {
             compaction.ofLog.compact(store.newestIndex());
         }
@@ -460,6 +462,9 @@ public final class SnapshotterAgent implements Agent {
             received.dropAssembly();
             CloseHelper.close(transfers);
             localSnapshots.cancel();
+            if (failure.cause() == null) {
+                store.damage().finishRepairs();
+            }
         } finally {
             localSnapshots.requests.fail(endCause("the snapshot was published"));
             refuseRequests();

@@ -265,7 +265,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         }
         try {
             sentSnapshots[peer] = store.lease(newest);
-            begin(peer, TransferSource.ofChain(storage.storageIo(), sentSnapshots[peer]), onRequest);
+            begin(peer, TransferSource.ofChain(sentSnapshots[peer]), onRequest);
         } catch (final SnapshotException ex) {
             notBeforeNs[peer] = nowNs + RETRY_NS;
             statistics.onSnapshotFailure(ex);

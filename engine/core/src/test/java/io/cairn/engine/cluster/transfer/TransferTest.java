@@ -229,7 +229,7 @@ final class TransferTest {
     }
 
     private TransferSource newSource() {
-        return TransferSource.ofChain(leaderDisk, leaderStore.lease(leaderStore.newest().orElseThrow()));
+        return TransferSource.ofChain(leaderStore.lease(leaderStore.newest().orElseThrow()));
     }
 
     private SnapshotSender offer() {

@@ -1,0 +1,48 @@
+package io.cairn.snapshot;
+
+import io.cairn.snapshot.chain.ChainElement;
+import io.cairn.snapshot.chain.PageCheck;
+import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.format.MachineCheck;
+import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
+
+import java.nio.file.Path;
+
+/** Verifies every byte of the files that a manifest names, a slice at a time. Errors that may be transient are thrown. Not thread-safe. */
+final class SnapshotCheck implements AutoCloseable {
+    /** Null if the page index or the page file's header is damaged. */
+    final ChainElement element;
+
+    private final ReadPace pace;
+    private MachineCheck machine;
+    private PageCheck pages;
+
+    /** @param dir the snapshot's own directory. */
+    SnapshotCheck(final StorageIo io, final Path dir, final SnapshotManifest manifest, final Findings findings, final ReadPace pace) {
+        this.pace = pace;
+        element = ChainElement.open(io, dir, manifest.layout(), findings);
+        try {
+            machine = new MachineCheck(io, dir, manifest.layout(), findings);
+            pages = element == null ? null : PageCheck.ofAllPages(element, pace::onRead);
+        } catch (final RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    /** Returns false, and does nothing, once everything is checked. */
+    boolean checkSlice() {
+        final long before = machine.bytesRead();
+        if (machine.checkSlice()) {
+            pace.onRead(machine.bytesRead() - before);
+            return true;
+        }
+        return pages != null && pages.checkSlice();
+    }
+
+    @Override
+    public void close() {
+        CloseHelper.quietCloseAll(pages, machine, element);
+    }
+}

@@ -1,0 +1,225 @@
+package io.cairn.snapshot;
+
+import io.cairn.snapshot.format.PageFile;
+import io.cairn.snapshot.pace.Pacer;
+import io.cairn.snapshot.parity.ParityLayout;
+import io.cairn.snapshot.parity.Repair;
+import io.cairn.wal.io.StorageException;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Decides which of a store's snapshots is {@linkplain SnapshotMending checked and mended} next: those that a read had to repair, those that had no
+ * parity when the store was opened, and all on request. Work that cannot be finished is tried again after a growing pause. Nothing is stored about
+ * it, so after a crash a read or the next pass finds the damage again. Runs on the store's thread.
+ */
+final class SnapshotScrub implements SnapshotMending.Owner {
+    /** Nobody waits for this work, so it gets only a share of the rate of snapshots. */
+    private static final int RATE_DIVISOR = 2;
+    private static final long RETRY_MIN_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long RETRY_MAX_NS = TimeUnit.HOURS.toNanos(1);
+
+    Consumer<SnapshotFinding> onRepair = finding -> { };
+    Consumer<String> onNotice = text -> { };
+    Consumer<String> onPageFileReplaced = snapshot -> { };
+
+    private final SnapshotContext context;
+    private final SnapshotInventory inventory;
+    private final ScratchSpace space;
+    private final Consumer<DamagedChainException> onLoss;
+    private final Pacer rate;
+    private final Deque<String> queue = new ArrayDeque<>();
+    private final Set<String> postponed = new TreeSet<>();
+    /** The snapshots that have had no parity since the store was opened, and those of them that have not been verified either. */
+    private final Set<String> unprotected = new HashSet<>();
+    private final Set<String> unverified = new HashSet<>();
+    private SnapshotMending mending;
+    private long bytesRead;
+    private long nowNs;
+    private long postponedNs;
+    private long retryNs = RETRY_MIN_NS;
+
+    SnapshotScrub(
+        final SnapshotContext context, final SnapshotInventory inventory, final ScratchSpace space, final Consumer<DamagedChainException> onLoss) {
+        this.context = context;
+        this.inventory = inventory;
+        this.space = space;
+        this.onLoss = onLoss;
+        rate = new Pacer(context.rateBytesPerSecond() / RATE_DIVISOR, null, System::nanoTime);
+    }
+
+    /** Queues the snapshots without parity, newest first. */
+    void onOpened() {
+        for (final SnapshotManifest manifest : inventory.catalog.withParts()) {
+            if (!context.storageIo().exists(context.dir().resolve(manifest.name()).resolve(ParityLayout.FILE_NAME))) {
+                unprotected.add(manifest.name());
+                unverified.add(manifest.name());
+                queue.addFirst(manifest.name());
+            }
+        }
+    }
+
+    /** Returns true if the snapshot was verified and has parity. New snapshots are written with it, and older ones get it only once verified. */
+    boolean isProtected(final SnapshotManifest manifest) {
+        return !unprotected.contains(manifest.name());
+    }
+
+    boolean isVerified(final SnapshotManifest manifest) {
+        return !unverified.contains(manifest.name());
+    }
+
+    void requestAll() {
+        inventory.catalog.withParts().stream().map(SnapshotManifest::name).filter(name -> !queue.contains(name)).forEach(queue::add);
+    }
+
+    boolean isBusy() {
+        return mending != null || !queue.isEmpty();
+    }
+
+    boolean isMending() {
+        return mending != null;
+    }
+
+    long temporaryBytes() {
+        return mending == null ? 0 : mending.temporaryBytes();
+    }
+
+    /** Reports the repairs that reads have made, and puts their snapshots first. */
+    void takeRepairs() {
+        for (Repair repair = context.repairs.takeUnreported(); repair != null; repair = context.repairs.takeUnreported()) {
+            onRepair.accept(Repairs.describe(repair));
+            queue.remove(repair.snapshot());
+            queue.addFirst(repair.snapshot());
+        }
+    }
+
+    /** Does one slice of work, and returns 0 if there is none now. */
+    int doWork(final long timeNs) {
+        nowNs = timeNs;
+        takeRepairs();
+        if (!postponed.isEmpty() && Math.abs(nowNs - postponedNs) >= retryNs) {
+            queue.addAll(postponed);
+            postponed.clear();
+            retryNs = Math.min(RETRY_MAX_NS, 2 * retryNs);
+        }
+        if (!isBusy() || !rate.allows(nowNs)) {
+            return 0;
+        }
+        final long before = bytesRead;
+        if (mending == null) {
+            begin(queue.remove());
+        } else {
+            step();
+        }
+        rate.recordBytesWithCredit(bytesRead - before, nowNs);
+        return 1;
+    }
+
+    /** Checks and mends a snapshot without a pause, unless that has just failed. Stops after {@code bytesMax}, and returns the bytes read. */
+    long mendNow(final String name, final long bytesMax) {
+        final long before = bytesRead;
+        if (!isMending(name) && !postponed.contains(name)) {
+            interrupt();
+            queue.remove(name);
+            begin(name);
+        }
+        while (isMending(name) && bytesRead - before < bytesMax) {
+            step();
+        }
+        return bytesRead - before;
+    }
+
+    boolean isMending(final String name) {
+        return mending != null && mending.manifest.name().equals(name);
+    }
+
+    private void begin(final String name) {
+        final SnapshotManifest manifest = inventory.catalog.get(name);
+        if (manifest == null) {
+            context.repairs.forget(name);
+        } else {
+            mending = new SnapshotMending(context, manifest, this);
+        }
+    }
+
+    private void step() {
+        final String name = mending.manifest.name();
+        if (inventory.catalog.get(name) != mending.manifest) {
+            interrupt();
+            return;
+        }
+        try {
+            final SnapshotMending.Outcome outcome = mending.doWork();
+            if (outcome != null) {
+                onOutcome(name, outcome);
+                end();
+            }
+        } catch (final StorageException | SnapshotException e) {
+            inventory.reportError("the snapshot " + name + " cannot be verified now: " + e.getMessage());
+            postpone(name);
+            end();
+        }
+    }
+
+    private void onOutcome(final String name, final SnapshotMending.Outcome outcome) {
+        if (outcome == SnapshotMending.Outcome.LOST) {
+            onLoss.accept(new DamagedChainException(mending.findings(), null));
+            return;
+        }
+        unverified.remove(name);
+        if (outcome == SnapshotMending.Outcome.READABLE) {
+            onNotice.accept("the snapshot " + name + " can be read, but its parity or a repaired file could not be written; free disk space");
+            postpone(name);
+        } else {
+            unprotected.remove(name);
+            if (postponed.isEmpty() && queue.isEmpty()) {
+                retryNs = RETRY_MIN_NS;
+            }
+        }
+    }
+
+    private void postpone(final String name) {
+        postponed.add(name);
+        postponedNs = nowNs;
+    }
+
+    /** Closes the files of the work in progress and frees its disk space. It starts over later. */
+    void interrupt() {
+        if (mending != null) {
+            queue.addFirst(mending.manifest.name());
+            end();
+        }
+    }
+
+    private void end() {
+        mending.close();
+        mending = null;
+        inventory.leftovers.requestScan();
+    }
+
+    @Override
+    public void onRead(final long bytes) {
+        bytesRead += bytes;
+    }
+
+    @Override
+    public long availableBytes() {
+        return space.availableBytes();
+    }
+
+    @Override
+    public void onReplaced(final String snapshot, final String file, final long lengthBytes) {
+        space.onWritten(lengthBytes);
+        onNotice.accept(file.equals(ParityLayout.FILE_NAME) ? "verified the snapshot " + snapshot + " and wrote its parity" :
+            "replaced " + snapshot + '/' + file + " with a repaired copy");
+        if (file.equals(PageFile.FILE_NAME)) {
+            onPageFileReplaced.accept(snapshot);
+        }
+    }
+}
