@@ -45,14 +45,16 @@ final class ReleasedFeaturesTest {
     private Path dir;
 
     @ParameterizedTest
-    @CsvSource({"81781d08, features", "81781d08, features-checkpoint", "8997e29c, features", "8997e29c, features-checkpoint"})
+    @CsvSource({
+        "81781d08, features", "81781d08, features-checkpoint", "8997e29c, features", "8997e29c, features-checkpoint", "791052f0, features",
+        "791052f0, features-checkpoint"})
     void shouldOpenASingleNode(final String release, final String name) throws IOException, InterruptedException {
         ReleasedDataTest.unpack(release, dir);
         checkAndContinue(dir.resolve(name));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"81781d08", "8997e29c"})
+    @ValueSource(strings = {"81781d08", "8997e29c", "791052f0"})
     @Tag("full")
     void shouldRestoreAndContinueABackupThatFollowedTheLog(final String release) throws IOException, InterruptedException {
         ReleasedDataTest.unpack(release, dir);
