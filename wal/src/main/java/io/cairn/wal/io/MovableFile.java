@@ -56,6 +56,10 @@ final class MovableFile implements StorageFile {
         return regionCount > 0;
     }
 
+    boolean isUnmappedReader() {
+        return reopenMode == OpenMode.READ && regionCount == 0;
+    }
+
     boolean isClosedAndUnmapped() {
         return isClosed && regionCount == 0;
     }

@@ -121,15 +121,21 @@ final class WindowsStorageIo extends ForwardingStorageIo {
         defer(new PendingRename(stored, to.getFileName().toString()));
     }
 
-    /** Renames a file or directory, closing the affected handles first and reopening them at their new paths. */
+    /**
+     * Renames a file or directory, closing the affected handles first and reopening them at their new paths. Unlike on POSIX, the readers of a
+     * replaced file then read its replacement.
+     */
     private void move(final Path from, final Path to) {
         final List<MovableFile> moving = handles.stream().filter(handle -> !handle.isMapped() && handle.storedPath().startsWith(from)).toList();
+        final List<MovableFile> replaced = handles.stream().filter(handle -> handle.isUnmappedReader() && handle.storedPath().equals(to)).toList();
         try {
             moving.forEach(MovableFile::closeHandle);
+            replaced.forEach(MovableFile::closeHandle);
             system.rename(from, to);
             moving.forEach(handle -> handle.storedPath(to.resolve(from.relativize(handle.storedPath()))));
         } finally {
             moving.forEach(MovableFile::tryReopen);
+            replaced.forEach(MovableFile::tryReopen);
         }
     }
 
