@@ -114,7 +114,7 @@ final class CleaningDamageTest {
         for (final SnapshotManifest element : chain(store)) {
             for (final String file : List.of("MANIFEST", "pages.idx")) {
                 try (SimulatedStorageIo disk = io.afterProcessCrash()) {
-                    disk.damage(BACKUP.resolve(element.name()).resolve(file), 10, (byte)99);
+                    StoreFixture.damageBeyondRepair(disk, BACKUP.resolve(element.name()).resolve(file), 10, (byte)99);
                     new SnapshotCopy(disk, DIR, BACKUP).retain(2).run(null);
                     assertRestores(disk, BACKUP);
                 }

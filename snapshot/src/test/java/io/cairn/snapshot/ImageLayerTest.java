@@ -72,7 +72,7 @@ final class ImageLayerTest {
     void shouldPassOverADamagedOneThatCannotBeSetAside() {
         takeThree();
         final String newest = io.list(DIR).get(2);
-        io.damage(DIR.resolve(newest).resolve(PageFile.FILE_NAME), 5_000, (byte)0x55);
+        StoreFixture.damageBeyondRepair(io, DIR.resolve(newest).resolve(PageFile.FILE_NAME), 5_000, (byte)0x55);
         io.faults(OVERLAY);
         try (SnapshotStore store = open(io)) {
             final RestoreReport report = store.restoreNewest(TestState::newArena);

@@ -250,6 +250,6 @@ final class LargeValuesTest {
     private void damageOnePage() {
         final Path file = StoreFixture.DIR.resolve(store.newest().orElseThrow().name()).resolve(PageFile.FILE_NAME);
         final int offset = (int)io.sizeOf(file) - LENGTH / 2;
-        io.damage(file, offset, (byte)~io.byteAt(file, offset));
+        StoreFixture.damageBeyondRepair(io, file, offset, (byte)~io.byteAt(file, offset));
     }
 }

@@ -97,7 +97,7 @@ final class MachineFilesTest {
                         sink.write(new UnsafeBuffer(bytes(10, 2)), 0, 10);
                     }));
                     assertEquals(SnapshotWriter.State.PUBLISHED, writer.state(), () -> String.valueOf(writer.failure()));
-                    assertEquals(List.of("MANIFEST", "machine", "machine.idx", "pages.dat", "pages.idx"),
+                    assertEquals(List.of("MANIFEST", "PARITY", "machine", "machine.idx", "pages.dat", "pages.idx"),
                         disk.list(DIR.resolve(writer.manifest().orElseThrow().name())));
                     assertEquals(link, writer.manifest().orElseThrow().files().stream().anyMatch(SnapshotFile::linked));
                 }
@@ -147,7 +147,7 @@ final class MachineFilesTest {
             newest = write(store, 2, new Recorded(file)).manifest().orElseThrow();
         }
         final Path path = DIR.resolve(newest.name()).resolve("machine/f");
-        io.damage(path, 70_001, (byte)~io.byteAt(path, 70_001));
+        StoreFixture.damageBeyondRepair(io, path, 70_001, (byte)~io.byteAt(path, 70_001));
         try (SnapshotStore store = new SnapshotStore(context(io).conclude())) {
             final RestoreReport report = store.restoreNewest(TestState::newArena);
             assertEquals(1, report.loaded().orElseThrow().manifest().index());

@@ -194,7 +194,7 @@ class PageCacheTest {
         try (SnapshotStore store = new SnapshotStore(context(io).conclude()); TestState state = restore(store)) {
             final Path file = DIR.resolve(store.newest().orElseThrow().name()).resolve("pages.dat");
             final int middle = (int)io.sizeOf(file) / 2;
-            io.damage(file, middle, (byte)(io.byteAt(file, middle) ^ 4));
+            StoreFixture.damageBeyondRepair(io, file, middle, (byte)(io.byteAt(file, middle) ^ 4));
             final PageMemory memory = state.tables().arena().memory();
             final long loaded = IntStream.range(0, state.tables().arena().pageCount()).filter(memory::tryLoad).count();
             assertTrue(loaded > 100, loaded + " pages");
@@ -257,7 +257,7 @@ class PageCacheTest {
                 state.change(new SplittableRandom(2), 200, KEYS);
                 file = DIR.resolve(take(store, state, 2, true).name()).resolve("pages.dat");
                 for (int at = 4096 + 100; at < io.sizeOf(file); at += PAGE_SIZE) {
-                    io.damage(file, at, (byte)(io.byteAt(file, at) ^ 4));
+                    StoreFixture.damageBeyondRepair(io, file, at, (byte)(io.byteAt(file, at) ^ 4));
                 }
                 final String message = assertThrows(DamagedPageException.class, state::digest).getMessage();
                 assertTrue(message.matches("page \\d+ in " + file + " is damaged: .*one flipped bit.*"), message);

@@ -122,7 +122,8 @@ final class PassingErrorTest {
     void shouldSetASnapshotAsideWhenASectorStaysUnreadable() {
         snapshot(1, false);
         final SnapshotManifest newest = snapshot(2, false);
-        io.damageUnreadable(pages(newest), 4096, 1);
+        StoreFixture.removeParity(io, pages(newest));
+            io.damageUnreadable(pages(newest), 4096, 1);
         assertEquals("pages.dat", store.verify(newest).get(0).file());
         assertTrue(io.exists(DIR.resolve(newest.name() + SnapshotNames.DAMAGED)));
         assertEquals(1, store.damage().damagedCount());

@@ -98,7 +98,7 @@ final class SnapshotCopyTest {
             assertTrue(assertThrows(SnapshotException.class, () -> copy().run(first.name())).getMessage().contains("an older one was named"));
             assertTrue(assertThrows(SnapshotException.class, () -> copy().run("x")).getMessage().endsWith("there is no snapshot x"));
             final SnapshotManifest damaged = change(store, 30, false);
-            io.damage(DIR.resolve(damaged.name()).resolve("pages.dat"), 5000, (byte)-1);
+            StoreFixture.damageBeyondRepair(io, DIR.resolve(damaged.name()).resolve("pages.dat"), 5000, (byte)-1);
             assertTrue(refusal(copy()).contains("pages.dat"));
             assertEquals(1, io.list(TARGET).size(), "nothing of it is left");
         }

@@ -91,7 +91,7 @@ final class SnapshotInstallerTest {
                 sendAll(installer, full);
                 final SnapshotManifest installed = installer.complete();
                 verifyAll(receiver);
-                receiver.damage(DIR.resolve(full.name()).resolve("pages.dat"), 5000, (byte)-1);
+                StoreFixture.damageBeyondRepair(receiver, DIR.resolve(full.name()).resolve("pages.dat"), 5000, (byte)-1);
                 assertFalse(store.verify(installed).isEmpty());
                 assertEquals(List.of(), store.list());
                 assertEquals(List.of(full.name() + ".damaged"), receiver.list(DIR));

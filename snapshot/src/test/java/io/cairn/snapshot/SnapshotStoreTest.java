@@ -291,7 +291,7 @@ final class SnapshotStoreTest {
             final int rank = index.stored().rank(damaged.pages().catalogRoot());
             offset = (int)(PageFile.HEADER_LENGTH + index.lengthBytes(0, rank)) + PageRecord.length(index.entry(rank)) / 2;
         }
-        io.damage(file, offset, (byte)(io.byteAt(file, offset) ^ 8));
+        StoreFixture.damageBeyondRepair(io, file, offset, (byte)(io.byteAt(file, offset) ^ 8));
         try (SnapshotStore store = open()) {
             final RestoreReport report = store.restoreNewest(TestState::newArena);
             final TestState state = new TestState(report.loaded().orElseThrow().tables());
@@ -330,6 +330,7 @@ final class SnapshotStoreTest {
                 chain.add(take(store, state, i, true));
             }
         }
+        StoreFixture.removeParity(io, DIR.resolve(chain.get(1).name()).resolve("pages.idx"));
         io.damageSize(DIR.resolve(chain.get(1).name()).resolve("pages.idx"), 100);
         try (SnapshotStore store = open()) {
             final RestoreReport report = store.restoreNewest(TestState::newArena);
@@ -497,7 +498,7 @@ final class SnapshotStoreTest {
             take(store, state, 1, false);
             damaged = take(store, state, 2, false);
         }
-        io.damage(DIR.resolve(damaged.name()).resolve("pages.idx"), 10, (byte)99);
+        StoreFixture.damageBeyondRepair(io, DIR.resolve(damaged.name()).resolve("pages.idx"), 10, (byte)99);
         try (SnapshotStore store = open()) {
             restoreAt(store, 1);
         }
@@ -571,7 +572,7 @@ final class SnapshotStoreTest {
             take(store, state, 1, false);
             final SnapshotManifest manifest = take(store, state, 2, true);
             assertEquals(List.of(), store.verify(manifest));
-            io.damage(DIR.resolve(manifest.name()).resolve("pages.idx"), 10, (byte)99);
+            StoreFixture.damageBeyondRepair(io, DIR.resolve(manifest.name()).resolve("pages.idx"), 10, (byte)99);
             assertEquals(1, store.verify(manifest).size());
             assertEquals(1, store.newestIndex());
             assertEquals(1, store.errorCount());

@@ -44,7 +44,7 @@ class SnapshotUpkeepTest {
 
     /** Treats every state as a large one. */
     private SnapshotContext large() {
-        return context(io).smallStateBytes(4096).chainMax(16);
+        return context(io.damageRunBytes(256)).smallStateBytes(4096).chainMax(16);
     }
 
     private void put(final long key) {
@@ -160,7 +160,7 @@ class SnapshotUpkeepTest {
         try (SnapshotStore store = new SnapshotStore(large().conclude())) {
             beginCompaction(store);
             final SnapshotManifest step = store.newest().orElseThrow();
-            io.damage(DIR.resolve(step.name()).resolve("pages.idx"), 10, (byte)99);
+            StoreFixture.damageBeyondRepair(io, DIR.resolve(step.name()).resolve("pages.idx"), 10, (byte)99);
             assertEquals(1, store.verify(step).size());
             assertEquals(step.base().orElseThrow().name(), store.newest().orElseThrow().name());
             assertRestores(DIR);

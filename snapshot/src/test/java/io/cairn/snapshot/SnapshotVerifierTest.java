@@ -46,7 +46,7 @@ final class SnapshotVerifierTest {
         final SplittableRandom random = new SplittableRandom(5);
         for (final SnapshotManifest manifest : new SnapshotManifest[] {full, increment}) {
             final Path dir = DIR.resolve(manifest.name());
-            for (final String name : io.list(dir)) {
+            for (final String name : List.of("MANIFEST", "pages.dat", "pages.idx")) {
                 final Path file = dir.resolve(name);
                 for (int i = 0; i < io.sizeOf(file); i += 1 + random.nextInt(5)) {
                     final byte was = io.byteAt(file, i);
@@ -104,7 +104,7 @@ final class SnapshotVerifierTest {
     void shouldReadManifestsAndNameWhatIsWrongWithThem() {
         assertEquals(List.of(full.name(), increment.name()), verifier.names(DIR));
         assertEquals(full.pages(), verifier.manifest(DIR, full.name()).pages());
-        io.damage(DIR.resolve(full.name()).resolve("MANIFEST"), 200, (byte)1);
+        StoreFixture.damageBeyondRepair(io, DIR.resolve(full.name()).resolve("MANIFEST"), 200, (byte)1);
         final SnapshotException e = assertThrows(SnapshotException.class, () -> verifier.manifest(DIR, full.name()));
         assertTrue(e.getMessage().contains("MANIFEST") && e.getMessage().contains("offset="), e.getMessage());
         assertEquals(List.of(), verifier.verify(DIR, SnapshotNames.of(9, 9, 9)), "removed meanwhile");

@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.format.PageFile;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;
@@ -62,9 +63,23 @@ final class StoreFixture {
         }
     }
 
-    /** Damages every page record of a snapshot. */
+    /** Deletes the parity of the snapshot that a file belongs to. */
+    static void removeParity(final SimulatedStorageIo io, final Path file) {
+        final Path parity = (file.getParent().endsWith("machine") ? file.getParent() : file).resolveSibling(ParityLayout.FILE_NAME);
+        if (io.files().contains(parity)) {
+            io.damageByLoss(parity);
+        }
+    }
+
+    static void damageBeyondRepair(final SimulatedStorageIo io, final Path file, final int offset, final byte value) {
+        removeParity(io, file);
+        io.damage(file, offset, value);
+    }
+
+    /** Damages every page record of a snapshot beyond repair. */
     static void damagePages(final SimulatedStorageIo io, final SnapshotManifest manifest) {
         final Path file = DIR.resolve(manifest.name()).resolve(PageFile.FILE_NAME);
+        removeParity(io, file);
         for (int offset = PageFile.HEADER_LENGTH; offset < io.sizeOf(file); offset += 16) {
             io.damage(file, offset, (byte)~io.byteAt(file, offset));
         }

@@ -2,6 +2,7 @@ package io.cairn.snapshot;
 
 import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.format.PageFile;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.MappedStorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
@@ -58,6 +59,7 @@ final class UncachedFilesTest {
             final byte[] bytes = Files.readAllBytes(file);
             bytes[bytes.length - 1] ^= 1;
             Files.write(file, bytes);
+            Files.delete(file.resolveSibling(ParityLayout.FILE_NAME));
 
             store.upkeep().compact(3);
             settle(store);

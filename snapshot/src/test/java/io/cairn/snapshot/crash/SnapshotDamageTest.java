@@ -7,6 +7,7 @@ import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.Tag;
@@ -47,8 +48,14 @@ final class SnapshotDamageTest {
     private int nothingLeft;
     private boolean bothChainsDamaged;
 
-    /** In format 3 the fallback needs a part. */
+    /** Leaves no parity, so that all damage is beyond repair. */
     private void prepare(final int format) {
+        prepareWithParity(format);
+        disk.files().stream().filter(file -> file.endsWith(ParityLayout.FILE_NAME)).forEach(disk::damageByLoss);
+    }
+
+    /** In format 3 the fallback needs a part. */
+    private void prepareWithParity(final int format) {
         run.format(format).take(false);
         if (format == 2) {
             run.change(5).take(false).work().change(1).take(true).change(1).take(true).work();
@@ -109,6 +116,20 @@ final class SnapshotDamageTest {
     @Tag("full")
     void shouldNeverRestoreAWrongValueWhenManyBytesAreDamaged(final int format) {
         prepare(format);
+        damageManyBytes(format);
+        assertTrue(fellBack > 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    @Tag("full")
+    void shouldAlwaysRestoreTheNewestWhenThereIsParity(final int format) {
+        prepareWithParity(format);
+        damageManyBytes(format);
+        assertEquals(0, fellBack + refused + nothingLeft);
+    }
+
+    private void damageManyBytes(final int format) {
         final List<Path> files = disk.files();
         for (int i = 0; i < (format == 2 ? MULTIPLE_DAMAGES / 3 : MULTIPLE_DAMAGES); i++) {
             final SimulatedStorageIo damaged = disk.afterProcessCrash();

@@ -8,7 +8,9 @@ import io.cairn.snapshot.SnapshotLease;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.OperationObserver;
 import io.cairn.wal.io.SimulatedStorageIo;
@@ -429,6 +431,11 @@ final class SnapshotRun {
             opened.close();
             final List<Path> files = new ArrayList<>(rotten.files());
             files.removeIf(path -> !path.startsWith(element));
+            final Path parity = element.resolve(ParityLayout.FILE_NAME);
+            if (!files.remove(parity) || !new SnapshotVerifier(rotten).hasIntactParity(DIR, element.getFileName().toString())) {
+                throw new AssertionError(element + " is published without intact parity");
+            }
+            rotten.damageByLoss(parity);
             final Path file = files.get(draw.nextInt(files.size()));
             if (rotten.sizeOf(file) == 0) {
                 return;
