@@ -203,8 +203,8 @@ public final class ConfigKeys {
         .cost("Adds a walk over all entries to the time to open; detects pages that were written wrongly, which checksums cannot."));
 
     /** The number of entries kept before the log's compaction point, for slow followers and subscribers. */
-    public static final ConfigKey LOG_TRAILING_ENTRIES = register(ConfigKey.integer("log.trailing.entries", "100000").between("0", "1000000000000")
-        .auto().doc("Entries kept before the log's compaction point, for slow followers and subscribers. auto is 100000; a number also turns off "
+    public static final ConfigKey LOG_TRAILING_ENTRIES = register(ConfigKey.integer("log.trailing.entries", "1000000").between("0", "1000000000000")
+        .auto().doc("Entries kept before the log's compaction point, for slow followers and subscribers. auto is 1000000; a number also turns off "
             + "log.trailing.bytes.max while that is auto. If all three log.trailing keys are auto, a compaction and an idle node keep only "
             + "those that a follower or an open subscriber still needs. A node that is short of disk space keeps none.")
         .cost("Takes disk."));
