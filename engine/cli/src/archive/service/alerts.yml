@@ -55,6 +55,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has given up its fallback snapshot for lack of space; delete data or free space"
+      - alert: CairnSnapshotRepaired
+        expr: cairn_snapshot_repairs_total > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired a damaged snapshot file since its start; check its disk"
       - alert: CairnWritesStalled
         expr: rate(cairn_write_stall_seconds_total[5m]) > 0.25
         for: 15m

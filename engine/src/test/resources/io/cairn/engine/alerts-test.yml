@@ -60,6 +60,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: b0}
             exp_annotations: {summary: b0 refuses writes because its volume is full; delete data or free space}
+  - name: one member has repaired a file at its start
+    interval: 1m
+    input_series:
+      - {series: 'cairn_snapshot_repairs_total{instance="a0"}', values: '1+0x10'}
+      - {series: 'cairn_snapshot_repairs_total{instance="b0"}', values: '0+0x10'}
+    alert_rule_test:
+      - alertname: CairnSnapshotRepaired
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a0}
+            exp_annotations: {summary: a0 has repaired a damaged snapshot file since its start; check its disk}
   - name: one certificate is about to expire, one is not, and one member has none
     interval: 1m
     input_series:
