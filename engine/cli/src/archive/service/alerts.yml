@@ -50,6 +50,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses writes because its volume is full; delete data or free space"
+      - alert: CairnVolumeNearlyFull
+        expr: cairn_volume_headroom_bytes < 0.1 * cairn_disk_used_bytes
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is short of disk space; delete data or free space"
       - alert: CairnFallbackDropped
         expr: cairn_snapshot_fallback_dropped > 0
         labels: {severity: warning}

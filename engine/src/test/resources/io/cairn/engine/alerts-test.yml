@@ -60,6 +60,19 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: b0}
             exp_annotations: {summary: b0 refuses writes because its volume is full; delete data or free space}
+  - name: one volume has little headroom
+    interval: 1m
+    input_series:
+      - {series: 'cairn_volume_headroom_bytes{instance="a0"}', values: '9+0x10'}
+      - {series: 'cairn_disk_used_bytes{instance="a0"}', values: '100+0x10'}
+      - {series: 'cairn_volume_headroom_bytes{instance="b0"}', values: '11+0x10'}
+      - {series: 'cairn_disk_used_bytes{instance="b0"}', values: '100+0x10'}
+    alert_rule_test:
+      - alertname: CairnVolumeNearlyFull
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a0}
+            exp_annotations: {summary: a0 is short of disk space; delete data or free space}
   - name: one member has repaired a file at its start
     interval: 1m
     input_series:
