@@ -27,14 +27,16 @@ public final class CapacityRun {
     /** The names of the available benchmarks. {@code measureLarge} measures only Cairn. */
     public static final List<String> ROWS =
         List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "bulk", "after-load", "memory", "large");
-    /** Product name for Cairn with {@code snapshot.fallback=false}. */
+    /** Product name for Cairn with {@code snapshot.fallback=false}, whatever the profile and the other settings say. */
     public static final String NO_FALLBACK = "no-fallback";
+    /** Product name for Cairn with {@code snapshot.fallback=auto}. */
+    private static final String FALLBACK = "fallback";
     /** Product name for the other Cairn build given by {@link CapacityPlan#baseline}. */
     public static final String BASELINE = "baseline";
     /** Product name for RocksDB loaded through a sort and {@code SstFileWriter}. Only the row {@code bulk} differs from {@code rocksdb}. */
     public static final String ROCKSDB_SST = "rocksdb-sst";
     /** The names of all products that can be measured. */
-    public static final List<String> PRODUCTS = List.of("cairn", "rocksdb", "lmdb", NO_FALLBACK, BASELINE, ROCKSDB_SST);
+    public static final List<String> PRODUCTS = List.of("cairn", "rocksdb", "lmdb", NO_FALLBACK, BASELINE, ROCKSDB_SST, FALLBACK);
 
     private static final List<String> JVM_FLAGS = List.of(
         "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
@@ -421,7 +423,7 @@ public final class CapacityRun {
 
     /** Returns true if the product is a build or configuration of Cairn. */
     public static boolean isCairn(final String name) {
-        return "cairn".equals(name) || NO_FALLBACK.equals(name) || BASELINE.equals(name);
+        return "cairn".equals(name) || FALLBACK.equals(name) || NO_FALLBACK.equals(name) || BASELINE.equals(name);
     }
 
     private long sendRequest(final StoreProcess store, final String command) throws IOException {
@@ -449,6 +451,8 @@ public final class CapacityRun {
         plan.cairnSettings().forEach((key, value) -> command.add(key + "=" + value));
         if (NO_FALLBACK.equals(product)) {
             command.add(ConfigKeys.SNAPSHOT_FALLBACK.name() + "=false");
+        } else if (FALLBACK.equals(product)) {
+            command.add(ConfigKeys.SNAPSHOT_FALLBACK.name() + "=auto");
         }
         final StoreProcess store = new StoreProcess(limit == null ? command : limit.wrap(command), directory.toRealPath());
         try {

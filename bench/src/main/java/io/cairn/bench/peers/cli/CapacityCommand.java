@@ -58,7 +58,7 @@ final class CapacityCommand extends BenchCommand {
     private List<String> rows;
 
     @Option(names = "--only", paramLabel = "NAME", split = ",", defaultValue = "cairn,rocksdb,lmdb",
-        description = "Measure only these products; no-fallback is Cairn with snapshot.fallback=false, and in the row bulk "
+        description = "Measure only these products; fallback and no-fallback are Cairn with snapshot.fallback=auto and false, and in the row bulk "
             + "rocksdb-sst is RocksDB with Cairn's sort in front of SstFileWriter (default: ${DEFAULT-VALUE}).")
     private List<String> products;
 

@@ -21,11 +21,11 @@ record StorageSummary(List<CounterSample> samples) {
     private enum Part {
         LIVE("live data", "diskLiveBytes"),
         DEAD("dead pages", "diskDeadBytes"),
-        /** All other snapshots, an unfinished one included, if there is a fallback. */
+        /** All other snapshots, an unfinished one and the parity included, if there is a fallback. */
         FALLBACK("fallback", "diskFallbackBytes"),
         LOG("log", "diskLogBytes"),
         SPARES("spare segments", "diskSpareBytes"),
-        /** The small files, and unfinished or damaged snapshots if there is no fallback. */
+        /** The small files, and parity and unfinished or damaged snapshots if there is no fallback. */
         OTHER("other files", "diskOtherBytes");
 
         private final String label;

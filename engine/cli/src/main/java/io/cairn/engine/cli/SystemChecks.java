@@ -171,7 +171,7 @@ final class SystemChecks {
             addFinding("file system", store.type() + " at " + existing, advice == null, advice);
             final long usable = store.getUsableSpace();
             addFinding("free space", SystemUtil.formatSize(usable >> 20 << 20), usable >= FREE_BYTES_MIN,
-                "at least 1g, and four times the compressed data: on a short volume a node gives up its fallback, then slows and refuses writes");
+                "at least 1g, and four times the compressed data: on a short volume a node gives up any fallback, then slows and refuses writes");
             addFinding("directory", existing.equals(directory) ? directory.toString() : directory + " (will be created)", Files.isWritable(existing),
                 "a directory this user may write to, or chown " + existing);
         } catch (final IOException ex) {
