@@ -234,7 +234,7 @@ final class StorageEngineTest {
                 putMegabyte(engine, client, 0);
             }
             run(engine, 1_000);
-            assertTrue(snapshotNames().size() > names.size(), "90 MiB of log are more than twice the 41 MiB of the chain");
+            assertFalse(names.containsAll(snapshotNames()), "90 MiB of log are more than twice the 41 MiB of the chain");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.streams;
 
+import io.cairn.snapshot.parity.ParityLayout;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.ProcessorStateException;
@@ -135,6 +136,7 @@ class MemoryBoundTest {
         store.close();
         try (Stream<Path> files = Files.walk(directory)) {
             for (final Path file : files.filter(path -> path.endsWith("pages.dat")).toList()) {
+                Files.delete(file.resolveSibling(ParityLayout.FILE_NAME));
                 try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
                     channel.write(ByteBuffer.wrap("damage".getBytes()), channel.size() / 2);
                 }

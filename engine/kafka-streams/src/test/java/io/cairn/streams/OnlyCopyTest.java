@@ -1,5 +1,6 @@
 package io.cairn.streams;
 
+import io.cairn.snapshot.parity.ParityLayout;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.apache.kafka.streams.state.KeyValueStore;
@@ -50,6 +51,7 @@ class OnlyCopyTest {
     @Test
     void shouldRefuseToOpenEmptyWhenItsSnapshotIsDamaged() throws IOException {
         final byte[] intact = Files.readAllBytes(pageFile);
+        Files.delete(pageFile.resolveSibling(ParityLayout.FILE_NAME));
         Files.write(pageFile, new byte[intact.length]);
         for (int start = 0; start < 2; start++) {
             final String message = assertThrows(ProcessorStateException.class, this::open).getMessage();
@@ -65,6 +67,7 @@ class OnlyCopyTest {
         final Path snapshot = pageFile.getParent();
         final Path aside = Files.move(snapshot, snapshot.resolveSibling(snapshot.getFileName() + ".damaged")).resolve("pages.dat");
         final byte[] intact = Files.readAllBytes(aside);
+        Files.delete(aside.resolveSibling(ParityLayout.FILE_NAME));
         Files.write(aside, new byte[intact.length]);
         assertThrows(ProcessorStateException.class, this::open);
 

@@ -23,6 +23,8 @@ final class CompactCommandTest {
         assertTrue(text.matches("OK before=\\d+ after=\\d+\n"), text);
         final String json = CliRun.success("compact", "--data-dir", data, "--profile", "small", "--set", "threading.mode=invoker", "--json").out;
         assertTrue(json.contains("\"bytesBefore\": ") && json.contains("\"bytes\": "), json);
+        assertEquals(1, CliRun.success("snapshot", "list", data).out.lines().filter(line -> line.contains(" full ")).count());
+        CliRun.success("compact", data, "--profile", "small", "--set", "snapshot.fallback=auto");
         assertEquals(2, CliRun.success("snapshot", "list", data).out.lines().filter(line -> line.contains(" full ")).count());
         assertEquals("Turin\n", CliRun.success("kv", "get", "city", "--data-dir", data, "--profile", "small").out);
     }
@@ -43,7 +45,7 @@ final class CompactCommandTest {
             final String text = CliRun.success("compact", "--cluster", cluster).out;
             assertTrue(text.matches("OK member=0 before=\\d+ after=\\d+\nOK member=1 before=\\d+ after=\\d+\n"), text);
             final String list = CliRun.success("snapshot", "list", members.directory(0).toString()).out;
-            assertEquals(2, list.lines().filter(line -> line.contains(" full ")).count(), list);
+            assertEquals(1, list.lines().filter(line -> line.contains(" full ")).count(), list);
             members.stop(1);
             final CliRun partial = CliRun.of("compact", "--cluster", cluster);
             assertTrue(partial.out.startsWith("OK member=0 ") && partial.err.contains("not compacted: " + members.endpoint(1)), partial.err);

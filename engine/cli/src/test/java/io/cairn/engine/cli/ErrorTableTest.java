@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.fixture.Parity;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.BeforeEach;
@@ -193,6 +194,7 @@ class ErrorTableTest {
         corrupt(copy("data", "corrupt"));
         CliRun.success("snapshot", "take", copy("data", "badsnapshot").toString(), "--profile", "small");
         final Path pages = find(place("badsnapshot").resolve("snapshots"), "pages.dat");
+        Parity.delete(pages.getParent());
         flip(pages, Files.size(pages) / 2);
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.fixture.Parity;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.DirectExtentSource;
 import io.cairn.fsm.page.PageArena;
@@ -168,6 +169,7 @@ class SnapshotGroupTest {
     @Test
     @Tag("full")
     void shouldNameFileAndOffsetWhenABitFlipped() throws IOException {
+        Parity.delete(dir.resolve(full.name()));
         final Path file = dir.resolve(full.name()).resolve(full.files().get(0).name());
         flipBit(file, Files.size(file) / 2);
         final CliRun run = CliRun.of("snapshot", "verify", dataDir.toString());
@@ -176,11 +178,13 @@ class SnapshotGroupTest {
         assertTrue(run.err.matches("cairn: 2 of 2 snapshots in " + dir + " damaged, first finding: [^\\n]+\\n"), run.err);
         final CliRun json = CliRun.of("snapshot", "verify", dataDir.toString(), "--json");
         assertEquals(1, json.code);
-        assertTrue(json.out.contains("\"whole\": false, \"findings\": [{\"file\": \"") && json.out.endsWith("\"damaged\": 2}\n"), json.out);
+        assertTrue(json.out.contains("\"whole\": false, \"parity\": false, \"findings\": [{\"file\": \""), json.out);
+        assertTrue(json.out.endsWith("\"damaged\": 2}\n"), json.out);
     }
 
     @Test
     void shouldCallAnIncrementDamagedWhoseBaseIs() throws IOException {
+        Parity.delete(dir.resolve(full.name()));
         final Path file = dir.resolve(full.name()).resolve(full.files().get(0).name());
         flipBit(file, Files.size(file) / 2);
         final CliRun run = CliRun.of("snapshot", "verify", dataDir.toString(), increment.name());
@@ -201,6 +205,7 @@ class SnapshotGroupTest {
 
     @Test
     void shouldListASnapshotWhoseManifestIsDamaged() throws IOException {
+        Parity.delete(dir.resolve(full.name()));
         flipBit(dir.resolve(full.name()).resolve(SnapshotManifest.FILE_NAME), 20);
         assertTrue(CliRun.success("snapshot", "list", dataDir.toString()).out.contains(full.name() + "  "));
         assertNotNull(CliRun.refusal(1, "snapshot", "show", dataDir.toString(), full.name()));

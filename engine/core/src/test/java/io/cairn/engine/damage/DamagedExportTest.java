@@ -10,6 +10,7 @@ import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.export.ExportReader;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.format.PageFile;
@@ -67,10 +68,10 @@ final class DamagedExportTest {
     private static EngineContext context(final Path dir) {
         return new EngineContext().dataDirectory(dir).profile("small").set("wal.segment.size", "64k").set("wal.record.max", "16k")
             .set("wal.segments.ahead", "1").set("snapshot.incremental", "false").set("snapshot.trigger.ratio", "0").set("snapshot.rate", "0")
-            .set("snapshot.close.timeout", "0").set("log.trailing.entries", "0").set("log.trailing.bytes", "0");
+            .set("snapshot.close.timeout", "0").set("log.trailing.entries", "0").set("log.trailing.bytes", "0").set("snapshot.fallback", "auto");
     }
 
-    /** Leaves a fallback snapshot, a newer one, and a log of several segments that begins after entry 1. */
+    /** Leaves a fallback snapshot and a newer one, both without parity, and a log of several segments that begins after entry 1. */
     @BeforeAll
     static void writeAndKill() throws IOException {
         final SplittableRandom random = new SplittableRandom(SEED);
@@ -91,6 +92,7 @@ final class DamagedExportTest {
             whole = export(cairn);
             copyWhenQuiet(root.resolve("live"), killed);
         }
+        files(killed).stream().filter(file -> file.endsWith(PageFile.FILE_NAME)).forEach(file -> Parity.delete(killed.resolve(file).getParent()));
     }
 
     /** Repeats the copy until no background thread has renamed or deleted a file during it, so that it is what a kill leaves. */

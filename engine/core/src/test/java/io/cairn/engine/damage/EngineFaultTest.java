@@ -7,6 +7,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.LogCursor;
@@ -304,7 +305,7 @@ final class EngineFaultTest {
     void shouldFallBackToTheSnapshotBeforeWhenTheNewestIsDamaged() {
         final String newest;
         final long digest;
-        try (StorageEngine engine = StorageEngine.launch(context("group").set("snapshot.incremental", "false"));
+        try (StorageEngine engine = StorageEngine.launch(context("group").set("snapshot.fallback", "auto").set("snapshot.incremental", "false"));
              AsyncKeyValue client = engine.newClient()) {
             for (int round = 0; round < 3; round++) {
                 for (int i = 0; i < 200; i++) {
@@ -317,11 +318,12 @@ final class EngineFaultTest {
             digest = engine.digest(false).value();
         }
         final Path file = disk.files().stream()
-            .filter(path -> path.toString().contains("/" + newest + "/") && !path.toString().endsWith("manifest"))
+            .filter(path -> path.toString().contains("/" + newest + "/") && path.endsWith(SnapshotManifest.FILE_NAME))
             .findFirst().orElseThrow();
+        Parity.delete(disk, file.getParent());
         final int at = (int)(disk.sizeOf(file) / 2);
         disk.damage(file, at, (byte)(disk.byteAt(file, at) ^ 0x10));
-        try (StorageEngine engine = StorageEngine.launch(context("group").set("snapshot.incremental", "false"));
+        try (StorageEngine engine = StorageEngine.launch(context("group").set("snapshot.fallback", "auto").set("snapshot.incremental", "false"));
              AsyncKeyValue client = engine.newClient()) {
             assertEquals(digest, engine.digest(false).value());
             assertEquals(ReplyStatus.OK, get(client, 9_999));
@@ -333,7 +335,7 @@ final class EngineFaultTest {
     @Test
     void shouldStartWhenTheLogIsDamagedBehindAWholeSnapshot() {
         final long digest;
-        try (StorageEngine engine = StorageEngine.launch(context("group").set("snapshot.incremental", "false"));
+        try (StorageEngine engine = StorageEngine.launch(context("group").set("snapshot.fallback", "auto").set("snapshot.incremental", "false"));
              AsyncKeyValue client = engine.newClient()) {
             for (int i = 0; i < 400; i++) {
                 put(client, i);

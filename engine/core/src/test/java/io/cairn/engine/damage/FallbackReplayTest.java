@@ -3,6 +3,7 @@ package io.cairn.engine.damage;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.engine.fixture.ReleaseFixture;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
@@ -26,7 +27,7 @@ final class FallbackReplayTest {
 
     private final SimulatedStorageIo disk = new SimulatedStorageIo(1);
     private final HandDrivenCluster cluster = new HandDrivenCluster(Path.of("/data"), 1, 2)
-        .set("log.trailing.entries", "0").set("state.cache.size", "128k");
+        .set("snapshot.fallback", "auto").set("log.trailing.entries", "0").set("state.cache.size", "128k");
     private final SplittableRandom random = new SplittableRandom(1);
     private final byte[] value = new byte[300];
 
@@ -55,6 +56,7 @@ final class FallbackReplayTest {
         final List<SnapshotManifest> all = verifier.names(dir).stream().map(name -> verifier.manifest(dir, name)).toList();
         final SnapshotManifest newest = all.get(all.size() - 1);
         final String oldest = newest.isIncremental() ? newest.oldest() : newest.name();
+        Parity.delete(disk, dir.resolve(oldest));
         disk.damage(dir.resolve(oldest).resolve("pages.idx"), 10, (byte)99);
 
         cluster.launch(0);

@@ -7,6 +7,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.engine.fixture.ReleaseFixture;
 import io.cairn.wal.RecordSummary;
 import io.cairn.wal.WalInspector;
@@ -510,6 +511,7 @@ final class MemberDamageTest {
         assertTrue(cluster.member(0).firstIndex() > 100);
         final List<Path> files = soleDisk.files().stream().filter(file -> file.endsWith("pages.dat")).toList();
         for (final Path file : files) {
+            Parity.delete(soleDisk, file.getParent());
             for (int at = PAGE_FILE_HEADER_BYTES; at < soleDisk.sizeOf(file); at += PAGE_RECORD_BYTES_MIN) {
                 soleDisk.damage(file, at, (byte)(soleDisk.byteAt(file, at) ^ 1));
             }

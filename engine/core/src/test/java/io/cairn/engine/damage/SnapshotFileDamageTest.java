@@ -3,6 +3,7 @@ package io.cairn.engine.damage;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.engine.fixture.WordCountMachine;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
@@ -33,7 +34,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /**
  * Damages each region of each snapshot file of a member: while it is stopped, while it scrubs its snapshots, and while it sends them to a peer. The
  * damage is reported with snapshot, file and offset. The member recovers from an older snapshot and its log or, if that log is compacted, from a
- * peer's snapshot, and keeps its log. The members' states must be equal afterwards.
+ * peer's snapshot, and keeps its log. The members' states must be equal afterwards. A damaged snapshot also loses its parity.
  */
 @Timeout(300)
 @Tag("full")
@@ -75,6 +76,7 @@ final class SnapshotFileDamageTest {
 
     private void found() {
         cluster = new HandDrivenCluster(dir, 3, 3)
+            .set("snapshot.fallback", "auto")
             .set("log.trailing.entries", "0")
             .set("cluster.snapshot.increments", "false")
             .set("error.log.size", "2m");
@@ -201,6 +203,7 @@ final class SnapshotFileDamageTest {
             names.subList(which == Which.ALL ? 0 : names.size() - 1, names.size());
         try {
             for (final String name : damaged) {
+                Parity.delete(snapshots(VICTIM).resolve(name));
                 one.damage().to(snapshots(VICTIM).resolve(name).resolve(one.file()));
             }
         } catch (final IOException ex) {
@@ -304,6 +307,7 @@ final class SnapshotFileDamageTest {
             try {
                 cluster.put(1);
                 final String damaged = cluster.takeSnapshot(VICTIM).name();
+                Parity.delete(snapshots(VICTIM).resolve(damaged));
                 one.damage().to(snapshots(VICTIM).resolve(damaged).resolve(one.file()));
                 cluster.driveUntil("it is found, and another one is there", () -> {
                     final List<String> names = names(VICTIM);

@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.engine.fixture.WordCountMachine;
 import io.cairn.engine.replay.DigestList;
 import io.cairn.engine.replay.LogReplay;
@@ -209,7 +210,7 @@ final class LogReplayTest {
     @Test
     void shouldPassOverADamagedSnapshotAndLeaveItWhereItIs() throws IOException {
         final StorageEngine.Digest digest;
-        try (StorageEngine engine = StorageEngine.launch(context())) {
+        try (StorageEngine engine = StorageEngine.launch(context().set("snapshot.fallback", "auto"))) {
             write(engine, 1, 200);
             takeSnapshot(engine);
             write(engine, 2, 200);
@@ -220,6 +221,7 @@ final class LogReplayTest {
         try (Stream<Path> snapshots = Files.list(dir.resolve("data/snapshots"))) {
             newest = snapshots.sorted().reduce((first, second) -> second).orElseThrow();
         }
+        Parity.delete(newest);
         final Path damaged = newest.resolve("pages.dat");
         final byte[] content = Files.readAllBytes(damaged);
         // In the last page that is stored: pages that are not live are zero.

@@ -5,6 +5,7 @@ import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
 import io.cairn.snapshot.PageCache;
@@ -164,7 +165,7 @@ final class LargeStateTest {
 
     @Test
     void shouldRebuildFromTheOlderSnapshotAndTheLogWhenAPageTurnsOutDamaged() throws Exception {
-        try (StorageEngine engine = StorageEngine.launch(context().set("log.trailing.entries", "1000000"));
+        try (StorageEngine engine = StorageEngine.launch(context().set("snapshot.fallback", "auto").set("log.trailing.entries", "1000000"));
             KeyValueStore store = engine.keyValueStore()) {
             write(engine, KEYS, 1);
             store.put(key(-1), new byte[] {'0'});
@@ -214,6 +215,7 @@ final class LargeStateTest {
         // A tick that was logged during a slow compaction leaves an incremental snapshot without pages on top.
         final String name = manifest.base().isPresent() ? manifest.base().get().name() : manifest.name();
         final Path file = dir.resolve("snapshots").resolve(name).resolve("pages.dat");
+        Parity.delete(file.getParent());
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             for (long at = 4096 + 100; at < bytes.length(); at += 1024) {
                 bytes.seek(at);

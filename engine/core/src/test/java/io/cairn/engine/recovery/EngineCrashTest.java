@@ -29,7 +29,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * Kills a hand-driven engine, or cuts its power, at arbitrary operations of a simulated disk. Acknowledged writes survive as far as the durability
- * level guarantees, and a command in a session takes effect exactly once however often it is retried.
+ * level guarantees, and a command in a session takes effect exactly once however often it is retried. Half of the seeds keep a fallback snapshot.
  */
 @Tag("full")
 final class EngineCrashTest {
@@ -137,6 +137,7 @@ final class EngineCrashTest {
             .set("snapshot.trigger.ratio", "0")
             .set("snapshot.rate", "0")
             .set("scrub.interval", "1s")
+            .set("snapshot.fallback", (scheduleSeed & 2) == 0 ? null : "auto")
             .set("verify.on.open", (scheduleSeed & 1) == 0 ? "true" : "false")
             .set("log.trailing.entries", "0");
     }

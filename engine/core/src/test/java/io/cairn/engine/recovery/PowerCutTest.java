@@ -58,13 +58,14 @@ final class PowerCutTest {
         assertEquals("", shell("! mountpoint -q mounted || umount -l mounted"));
     }
 
+    /** The first half of the cuts hit a store with a fallback snapshot, and the rest one with the default. */
     @Test
     void shouldKeepEveryAcknowledgedPutWhenThePowerIsCut() throws IOException, InterruptedException {
         final Random random = new Random(1);
-        start("group");
+        start("group", true);
         for (int cut = 1; cut <= CUTS; cut++) {
             cutAfter(ACKS_MIN + random.nextInt(ACKS_MIN));
-            assertEquals(0, start("group"), "acknowledged puts lost in cut " + cut);
+            assertEquals(0, start("group", cut < CUTS / 2), "acknowledged puts lost in cut " + cut);
         }
         assertTrue(dir.resolve("mounted/data/snapshots").toFile().list().length > 0, "the cuts came among snapshots");
     }
@@ -72,21 +73,22 @@ final class PowerCutTest {
     /** The control: a cut that loses nothing without fsync would prove nothing with it. Another process's sync(2) can save one round. */
     @Test
     void shouldLoseOnlyTheLastPutsWhenThePowerIsCutWithoutFsync() throws IOException, InterruptedException {
-        start("os");
+        start("os", false);
         int lost = 0;
         for (int cut = 1; cut <= CUTS && lost == 0; cut++) {
             cutAfter(ACKS_MIN);
-            lost = start("os");
+            lost = start("os", false);
         }
         assertTrue(lost > 0, "the cuts lose nothing that was not fsynced");
     }
 
     /** Starts the writing process. @return how many acknowledged puts it did not find. */
-    private int start(final String durability) throws IOException {
+    private int start(final String durability, final boolean hasFallback) throws IOException {
         process = new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx128m", "-XX:TieredStopAtLevel=1",
             "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
-            PowerCutTest.class.getName(), dir.resolve("mounted/data").toString(), durability).redirectError(dir.resolve("errors").toFile()).start();
+            PowerCutTest.class.getName(), dir.resolve("mounted/data").toString(), durability, String.valueOf(hasFallback))
+            .redirectError(dir.resolve("errors").toFile()).start();
         int lost = 0;
         for (int writer = 0; writer < WRITERS; writer++) {
             final int found = Integer.parseInt(nextLine());
@@ -128,6 +130,7 @@ final class PowerCutTest {
     public static void main(final String[] args) {
         final KeyValueStore store = StorageEngine.launch(new EngineContext().dataDirectory(Path.of(args[0])).profile("small")
             .set("durability", args[1]).set("wal.segment.size", "256k").set("wal.record.max", "16k").set("snapshot.trigger.entries", "300")
+            .set("snapshot.fallback", Boolean.parseBoolean(args[2]) ? "auto" : null)
             .set("snapshot.rate", "0").set("log.trailing.entries", "0").set("log.trailing.bytes", "0")).keyValueStore();
         final int[] found = IntStream.range(0, WRITERS).map(writer -> countIntact(store, writer)).toArray();
         assertEquals(Arrays.stream(found).sum(), store.count(), "a put survived an earlier one of its writer");

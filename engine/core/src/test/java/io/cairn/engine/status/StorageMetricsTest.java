@@ -72,7 +72,8 @@ final class StorageMetricsTest {
     void shouldShowReasonsCompressionCleaningAndWhatDuShows() throws IOException {
         final Path data = dir.resolve("data");
         final Path log = dir.resolve("log");
-        final EngineContext context = new EngineContext().dataDirectory(data).profile("small").set("wal.dir", log.toString());
+        final EngineContext context = new EngineContext().dataDirectory(data).profile("small").set("wal.dir", log.toString())
+            .set("snapshot.fallback", "auto");
         try (StorageEngine engine = StorageEngine.launch(context); KeyValueStore store = engine.keyValueStore()) {
             for (int i = 0; i < 200; i++) {
                 store.putAsync(new byte[] {(byte)i}, new byte[500]);

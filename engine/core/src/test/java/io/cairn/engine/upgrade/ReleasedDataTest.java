@@ -168,7 +168,9 @@ final class ReleasedDataTest {
         long digest = digest(name);
         for (int round = 0; released.stream().anyMatch(Files::exists);) {
             assertTrue(round < ROUNDS_MAX, () -> "snapshots of the release are left: " + released.stream().filter(Files::exists).toList());
-            try (StorageEngine engine = StorageEngine.launch(context(directory)); KeyValueStore store = engine.keyValueStore()) {
+            // Without a fallback to renew, a file whose pages are nearly all live is not copied.
+            try (StorageEngine engine = StorageEngine.launch(context(directory).set("snapshot.fallback", "auto"));
+                KeyValueStore store = engine.keyValueStore()) {
                 assertEquals(digest, engine.digest(false).value());
                 for (final int end = 2 * round + 3; round < end && released.stream().anyMatch(Files::exists); round++) {
                     for (int i = 0; i < 20; i++) {

@@ -12,6 +12,7 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.engine.fixture.WordCountMachine;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
@@ -451,6 +452,7 @@ final class SnapshotTransferTest {
         final long first = members[damaged].firstIndex();
         stop(damaged);
         for (final File snapshot : Objects.requireNonNull(snapshots(damaged).toFile().listFiles())) {
+            Parity.delete(snapshot.toPath());
             final Path pages = snapshot.toPath().resolve("pages.dat");
             final byte[] bytes = Files.readAllBytes(pages);
             for (int i = 100; i < bytes.length; i += 4_096) {

@@ -11,6 +11,7 @@ import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.layout.Crc32c;
@@ -565,7 +566,8 @@ final class TransferTest {
     void shouldEndWhenAFileOfTheSnapshotIsGone() {
         offer();
         step();
-        leaderDisk.files().stream().filter(path -> path.endsWith("pages.dat")).forEach(leaderDisk::damageByLoss);
+        leaderDisk.files().stream().filter(path -> path.endsWith("pages.dat") || path.endsWith(ParityLayout.FILE_NAME))
+            .forEach(leaderDisk::damageByLoss);
         runUntilOver();
         assertEquals(SnapshotSender.State.FAILED, sender.state());
         assertTrue(sender.failure().contains("cannot be read"), sender.failure());

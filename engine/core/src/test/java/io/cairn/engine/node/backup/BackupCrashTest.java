@@ -70,7 +70,7 @@ final class BackupCrashTest {
         }
         rig.stop();
         if (scenario.equals("repair")) {
-            rig.flip(rig.files(BACKUP, "pages.dat").get(0), 4_100);
+            rig.flipBeyondRepair(rig.files(BACKUP, "pages.dat").get(0), 4_100);
             rig.flip(rig.files(BACKUP, ".log").get(0), 200);
         }
         final long last = rig.digests.lastKey();

@@ -76,7 +76,7 @@ final class BackupInPlaceTest {
     @Test
     void shouldFallBackToAnOlderSnapshotWithAWarning() {
         final Path newest = rig.files(BACKUP, "pages.dat").get(1);
-        rig.flip(newest, rig.io.sizeOf(newest) - 3);
+        rig.flipBeyondRepair(newest, rig.io.sizeOf(newest) - 3);
         try (LogReplay replay = LogReplay.open(new LogReplayContext().storageIo(rig.io).dataDirectory(BACKUP).from(LogReplayContext.FROM_LATEST))) {
             while (replay.next()) {
                 continue;

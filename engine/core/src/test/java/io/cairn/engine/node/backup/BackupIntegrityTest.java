@@ -4,6 +4,7 @@ import io.cairn.engine.Backup;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -80,10 +81,11 @@ final class BackupIntegrityTest {
     @Tag("full")
     void shouldRefuseToRestoreAndThenRepairWhicheverFileIsDamaged(final boolean isLost) {
         final long last = backUpChainAndTail();
-        final List<Path> files = rig.files(BACKUP, "").stream()
+        final List<Path> files = rig.files(BACKUP, "").stream().filter(file -> !file.endsWith(ParityLayout.FILE_NAME))
             .filter(file -> !file.endsWith(MappedStorageIo.LOCK_FILE_NAME) && !file.endsWith(CatalogFile.FILE_NAME)).toList();
         assertEquals(8, files.size());
         for (final Path file : files) {
+            rig.files(file.getParent(), ParityLayout.FILE_NAME).forEach(rig.io::damageByLoss);
             if (isLost) {
                 rig.io.delete(file);
             } else {
@@ -98,7 +100,7 @@ final class BackupIntegrityTest {
     @Test
     void shouldCopyADamagedBaseAgainAndSaySo() {
         final long last = backUpChainAndTail();
-        rig.flip(rig.files(BACKUP, "pages.dat").get(0), 4_100);
+        rig.flipBeyondRepair(rig.files(BACKUP, "pages.dat").get(0), 4_100);
         assertTrue(rig.take(rig.backup().retain(2), Source.ENGINE).warnings().get(0).contains("pages.dat"));
         assertEquals(last, rig.verified(rig.backup()::restore));
         assertEquals(List.of(), rig.take(rig.backup(), Source.ENGINE).warnings());

@@ -122,7 +122,7 @@ final class BackupRetentionTest {
     void shouldNotPruneWhileTheNewestBackupIsDamaged() {
         backUpDaily(rig.backup(), 3);
         final Path newest = rig.files(BACKUP, "pages.dat").get(2);
-        rig.flip(newest, rig.io.sizeOf(newest) - 3);
+        rig.flipBeyondRepair(newest, rig.io.sizeOf(newest) - 3);
         assertRefused("the newest backup is not intact", () -> rig.backup().retain(2).prune());
         assertTrue(rig.backup().verify().get(0).contains("pages.dat"));
         rig.assertRestores(taken.get(0));

@@ -7,6 +7,7 @@ import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.format.FileBytes;
 import io.cairn.wal.io.SimulatedStorageIo;
@@ -167,6 +168,12 @@ final class BackupRig implements AutoCloseable {
 
     static Map<Path, Long> fingerprints(final SimulatedStorageIo disk, final Predicate<Path> isIncluded) {
         return disk.files().stream().filter(isIncluded).collect(Collectors.toMap(file -> file, disk::fingerprint));
+    }
+
+    /** Damages a file of a snapshot, and deletes the snapshot's parity. */
+    void flipBeyondRepair(final Path file, final long offset) {
+        Parity.delete(io, file.getParent());
+        flip(file, offset);
     }
 
     void flip(final Path file, final long offset) {

@@ -152,7 +152,7 @@ final class PointInTimeRestoreTest {
         final String earlier = rig.snapshot().name();
         final long last = rig.put(150);
         take(Source.ENGINE);
-        rig.flip(rig.files(BACKUP, "pages.dat").get(1), 4_100);
+        rig.flipBeyondRepair(rig.files(BACKUP, "pages.dat").get(1), 4_100);
         assertRefused("pages.dat", () -> rig.assertRestores(last));
         assertEquals(last, rig.verified(context -> rig.backup().restoreUntil(context, earlier, last)));
     }
