@@ -36,6 +36,9 @@ final class RareEvents {
         final boolean isSynced = "group".equals(mix.durability());
         return switch (event) {
             case DAMAGE_ON_A_FULL_VOLUME -> variant.hasVolume() && isSynced && mix.weak() != 0 && mix.damageShare() > 0;
+            case DAMAGE_BESIDE_A_FALLBACK -> mix.hasSnapshotDamage() && DrawnSettings.draw(mix).keepsFallback(true);
+            case DAMAGE_WITHIN_PARITY, START_WITHOUT_PARITY -> mix.hasSnapshotDamage();
+            case FALLBACK_GIVEN_UP -> variant.hasVolume() && variant.isSingleNode() && DrawnSettings.draw(mix).keepsFallback(true);
             case CRASH_ON_A_FULL_VOLUME, POWER_LOSS_ON_A_FULL_VOLUME -> variant.hasVolume() && isSynced && variant.isSingleNode();
             case TWO_LEADERS, READ_FROM_A_DEPOSED_LEADER -> variant.isApplication() && !variant.isUpgrade() && mix.members() >= 3 &&
                 mix.partitionMeanNs() > 0 && mix.crashMeanNs() == 0 && mix.isClockDrifting() && mix.timeoutMaxMs() < 200;
