@@ -33,6 +33,11 @@ public final class EmbeddedMachineClient implements MachineClient {
         this.calls = calls;
     }
 
+    /** Returns a view of this client whose calls fail with {@code UNKNOWN} after a positive timeout. Closing either closes both. */
+    public MachineClient withTimeout(final long timeoutNs) {
+        return new EmbeddedMachineClient(new StoreCalls(calls, timeoutNs));
+    }
+
     @Override
     public CompletableFuture<Answer> commandAsync(final byte[] command) {
         return command(false, command);

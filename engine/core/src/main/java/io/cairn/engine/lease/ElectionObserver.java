@@ -1,6 +1,7 @@
 package io.cairn.engine.lease;
 
 import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.lease.port.Backend;
 import io.cairn.engine.lease.queue.QueueEntry;
 import io.cairn.fsm.ApplyStatus;
 

@@ -5,18 +5,18 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.lease.port.Backend;
+import io.cairn.engine.lease.port.Scheduler;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.lease.LeaseListing;
 import io.cairn.fsm.lease.LeaseRules;
 
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
@@ -35,13 +35,9 @@ public final class Leases implements AutoCloseable {
     /** The table that holds the queues of all locks and elections. */
     public static final String LOCKS_TABLE = "cairn.locks";
 
-    private static final long REMOVAL_POLL_NS = TimeUnit.MILLISECONDS.toNanos(5);
-    private static final long REMOVAL_WAIT_NS = TimeUnit.SECONDS.toNanos(60);
-
     private final Backend backend;
     private final LeaseListing listing;
-    private final LeaseThreads threads = new LeaseThreads();
-    private final SecureRandom random = new SecureRandom();
+    private final Scheduler scheduler;
     private final Set<Lease> open = ConcurrentHashMap.newKeySet();
 
     /**
@@ -54,17 +50,23 @@ public final class Leases implements AutoCloseable {
 
     private Leases(final Backend backend) {
         this.backend = backend;
-        listing = new LeaseListing(query -> backend.query(query).body());
+        scheduler = backend.scheduler();
+        listing = new LeaseListing(query -> Requests.call(backend.ordered()::query, query).body());
+    }
+
+    /** The simulator calls this by reflection. */
+    static Leases on(final Backend backend) {
+        return new Leases(backend);
     }
 
     /** Uses the leases of a cluster. Close the result before the client. */
     public static Leases of(final CairnClient client) {
-        return new Leases(Backend.of(client));
+        return on(StoreBackend.of(client));
     }
 
     /** Uses the leases of a single node. A cluster's member can renew only while it leads, so use a client there. Close the result first. */
     public static Leases of(final StorageEngine engine) {
-        return new Leases(Backend.of(engine));
+        return on(StoreBackend.of(engine));
     }
 
     /**
@@ -77,9 +79,9 @@ public final class Leases implements AutoCloseable {
         if (ttlMs < LeaseRules.TTL_MIN_MS || ttlMs > LeaseRules.TTL_MAX_MS) {
             throw new IllegalArgumentException("the time to live of a lease is from 2 seconds to 365 days, not " + ttlMs + " ms");
         }
-        final long id = LeaseRules.idOf(random.nextLong());
-        final long sentNs = System.nanoTime();
-        if (backend.command(LeaseCommands.grant(id, ttlMs)).status() != ApplyStatus.OK) {
+        final long id = LeaseRules.idOf(scheduler.randomLong());
+        final long sentNs = scheduler.nanoTime();
+        if (Requests.call(backend.urgent()::command, LeaseCommands.grant(id, ttlMs)).status() != ApplyStatus.OK) {
             throw new KeyValueException(ApplyStatus.NOT_MATCHED, "the random lease id is in use; grant again");
         }
         final Lease lease = new Lease(this, id, ttlMs, sentNs);
@@ -114,18 +116,18 @@ public final class Leases implements AutoCloseable {
     }
 
     /**
-     * Ends any client's lease, and waits until its keys are gone. Its holder learns that only with its next renewal.
+     * Ends any client's lease, and waits until its keys are gone. Its holder learns that with its next renewal, or sooner if it holds a lock.
      *
      * @return false if it had already ended.
      */
     public boolean revoke(final long leaseId) {
-        final boolean wasAlive = backend.command(LeaseCommands.revoke(checkId(leaseId))).status() == ApplyStatus.OK;
-        final long startNs = System.nanoTime();
+        final boolean wasAlive = Requests.call(backend.ordered()::command, LeaseCommands.revoke(checkId(leaseId))).status() == ApplyStatus.OK;
+        final long startNs = scheduler.nanoTime();
         while (status(leaseId) != null) {
-            if (System.nanoTime() - startNs > REMOVAL_WAIT_NS) {
+            if (scheduler.nanoTime() - startNs > Revocation.REMOVAL_WAIT_NS) {
                 throw new KeyValueException(ReplyStatus.UNKNOWN, "the lease has ended, but its keys are still being removed; revoke again to wait");
             }
-            LockSupport.parkNanos(REMOVAL_POLL_NS);
+            scheduler.park(Revocation.REMOVAL_POLL_NS);
         }
         return wasAlive;
     }
@@ -150,24 +152,20 @@ public final class Leases implements AutoCloseable {
         return backend;
     }
 
-    LeaseThreads threads() {
-        return threads;
-    }
-
     void forget(final Lease lease) {
         open.remove(lease);
     }
 
-    /** Revokes the leases that this object granted, and stops its threads. If the store cannot be reached, the leases are left to expire. */
+    /**
+     * Revokes the leases that this object granted and waits until their keys are gone, even if interrupted. Then it stops its threads. If the store
+     * cannot be reached, the leases are left to expire.
+     */
     @Override
     public void close() {
         final List<Lease> leases = List.copyOf(open);
         leases.forEach(Lease::abandon);
-        threads.close();
         try {
-            leases.forEach(lease -> revoke(lease.id()));
-        } catch (final KeyValueException unreachable) {
-            // Nobody renews them any more.
+            Revocation.run(backend, leases.stream().map(Lease::id).sorted().toList());
         } finally {
             backend.close();
         }

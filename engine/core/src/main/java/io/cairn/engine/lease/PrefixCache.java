@@ -3,6 +3,7 @@ package io.cairn.engine.lease;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.lease.port.Backend;
 import org.agrona.CloseHelper;
 
 import java.time.Duration;
@@ -39,12 +40,17 @@ public final class PrefixCache implements AutoCloseable {
      * @param listener called on the cache's thread, once at the start and whenever keys or {@link #isStale()} have changed.
      */
     public static PrefixCache open(final CairnClient client, final KeyValueTable table, final byte[] prefix, final Consumer<PrefixCache> listener) {
-        return new PrefixCache(Backend.of(client), true, table.name(), prefix, listener).start();
+        return on(StoreBackend.of(client), table.name(), prefix, listener);
     }
 
     /** Like {@link #open(CairnClient, KeyValueTable, byte[], Consumer)}, for a single node. */
     public static PrefixCache open(final StorageEngine engine, final KeyValueTable table, final byte[] prefix, final Consumer<PrefixCache> listener) {
-        return new PrefixCache(Backend.of(engine), true, table.name(), prefix, listener).start();
+        return on(StoreBackend.of(engine), table.name(), prefix, listener);
+    }
+
+    /** The simulator calls this by reflection. */
+    static PrefixCache on(final Backend backend, final String table, final byte[] prefix, final Consumer<PrefixCache> listener) {
+        return new PrefixCache(backend, true, table, prefix, listener).start();
     }
 
     PrefixCache start() {
@@ -61,7 +67,7 @@ public final class PrefixCache implements AutoCloseable {
         final boolean isStale = isStale();
         if (hasChanged || isStale != wasStale) {
             wasStale = isStale;
-            Backend.runListener(() -> listener.accept(this));
+            StateListeners.run(() -> listener.accept(this));
         }
     }
 
@@ -82,7 +88,7 @@ public final class PrefixCache implements AutoCloseable {
 
     /** Returns a bound on the cache's age: it has every write that was acknowledged longer ago than this. It grows during an outage. */
     public Duration staleness() {
-        return Duration.ofNanos(System.nanoTime() - follower.currentAtNs());
+        return Duration.ofNanos(follower.stalenessNs());
     }
 
     /** Returns true if the {@link #staleness()} exceeds two seconds. */

@@ -1,23 +1,16 @@
 package io.cairn.engine.lease;
 
-import io.cairn.engine.ChangeStream;
-import io.cairn.engine.KeyValueChanges;
-import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueChange;
-import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
-import io.cairn.engine.client.RowIterator;
-import io.cairn.threads.Threads;
+import io.cairn.engine.lease.port.Backend;
+import io.cairn.engine.lease.port.Scheduler;
+import io.cairn.engine.lease.port.Watch;
 
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -31,15 +24,15 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
  */
 final class PrefixFollower implements AutoCloseable {
     private static final long PROBE_NS = TimeUnit.MILLISECONDS.toNanos(250);
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
-    private static final long CLOSE_WAIT_MS = 1_000;
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Backend backend;
     private final String tableName;
     private final byte[] prefix;
     /** Told after each poll or failure whether the rows have changed. */
     private final Consumer<Boolean> onProgress;
-    private final Thread thread = Threads.daemon(this::run, "cairn-prefix-cache");
+    private final Scheduler scheduler;
+    private volatile Runnable stopThread = () -> { };
     /** Guarded by this object's monitor. */
     private NavigableMap<byte[], byte[]> rows;
     /** The fields below are written by the caller of {@link #start}, and then only by the thread. */
@@ -57,19 +50,21 @@ final class PrefixFollower implements AutoCloseable {
         this.tableName = tableName;
         this.prefix = prefix;
         this.onProgress = onProgress;
+        scheduler = backend.scheduler();
     }
 
     void start() {
         load();
-        thread.start();
+        stopThread = scheduler.start(this::run, "cairn-prefix-cache");
     }
 
     synchronized <T> T read(final Function<NavigableMap<byte[], byte[]>, T> reader) {
         return reader.apply(rows);
     }
 
-    long currentAtNs() {
-        return currentAtNs;
+    long stalenessNs() {
+        final long sinceNs = currentAtNs;
+        return scheduler.nanoTime() - sinceNs;
     }
 
     RuntimeException failure() {
@@ -88,35 +83,30 @@ final class PrefixFollower implements AutoCloseable {
                 failure = ex;
                 onProgress.accept(false);
             }
-            LockSupport.parkNanos(PROBE_NS);
+            scheduler.park(PROBE_NS);
         }
     }
 
     /** Waits for the store without blocking, so that the listener hears of staleness during an outage. */
     private void reload() {
-        final CompletableFuture<MachineClient.Answer> reachable = backend.probe();
+        final CompletableFuture<MachineClient.Answer> reachable = Requests.probe(backend.ordered());
         while (!reachable.isDone() && !isClosed) {
             onProgress.accept(false);
-            LockSupport.parkNanos(POLL_TIMEOUT.toNanos());
+            scheduler.park(POLL_NS);
         }
-        backend.machine().await(reachable);
+        backend.ordered().await(reachable);
         load();
     }
 
     private void load() {
-        final long startNs = System.nanoTime();
-        final KeyValueTable table = backend.store().table(tableName);
-        final long history = backend.historyId().getAsLong();
-        final NavigableMap<byte[], byte[]> loaded = new TreeMap<>(Arrays::compareUnsigned);
-        try (RowIterator iterator = table.iterate(KeyRange.prefix(prefix))) {
-            loadedIndex = iterator.index();
-            iterator.forEachRemaining(row -> loaded.put(row.key(), row.value()));
-        }
+        final long startNs = scheduler.nanoTime();
+        final Backend.Loaded loaded = backend.load(tableName, prefix);
         synchronized (this) {
-            rows = loaded;
+            rows = loaded.rows();
         }
-        tableId = table.id();
-        historyId = history;
+        tableId = loaded.tableId();
+        historyId = loaded.historyId();
+        loadedIndex = loaded.index();
         probe = null;
         probeSentNs = startNs;
         currentAtNs = startNs;
@@ -126,9 +116,8 @@ final class PrefixFollower implements AutoCloseable {
     /** Returns when the keys must be loaded again. */
     private void follow() {
         final List<KeyValueChange> changes = new ArrayList<>();
-        final KeyValueChanges handler = new KeyValueChanges(tableId, prefix, changes::add).withAllEvents();
-        try (ChangeStream stream = backend.changes().subscribe(loadedIndex + 1, tableId, prefix).requireHistory(historyId)) {
-            while (!isClosed && stream.poll(handler, 256, POLL_TIMEOUT) >= 0) {
+        try (Watch stream = backend.watch(loadedIndex + 1, historyId, tableId, prefix, changes::add)) {
+            while (!isClosed && stream.poll(POLL_NS)) {
                 changes.removeIf(change -> change.tableId() != tableId);
                 synchronized (this) {
                     changes.forEach(this::apply);
@@ -145,12 +134,12 @@ final class PrefixFollower implements AutoCloseable {
     }
 
     private void confirm(final long appliedIndex) {
-        if (probe == null && System.nanoTime() - probeSentNs >= PROBE_NS) {
-            probeSentNs = System.nanoTime();
-            probe = backend.probe();
+        if (probe == null && scheduler.nanoTime() - probeSentNs >= PROBE_NS) {
+            probeSentNs = scheduler.nanoTime();
+            probe = Requests.probe(backend.ordered());
         } else if (probe != null && probe.isDone()) {
             try {
-                if (backend.machine().await(probe).index() > appliedIndex || backend.historyId().getAsLong() != historyId) {
+                if (backend.ordered().await(probe).index() > appliedIndex || backend.historyId() != historyId) {
                     return;
                 }
                 currentAtNs = probeSentNs;
@@ -176,9 +165,6 @@ final class PrefixFollower implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        if (Thread.currentThread() != thread) {
-            thread.interrupt();
-            Threads.join(thread, CLOSE_WAIT_MS);
-        }
+        stopThread.run();
     }
 }

@@ -49,6 +49,7 @@ final class ClusterLeasesTest {
             final BlockingQueue<Lease.State> states = new LinkedBlockingQueue<>();
             final Lease lease = leases.grant(TTL).onStateChange(states::add);
             lease.put(store, bytes("s/1"), bytes("here"));
+            lease.lock("job").close();
             Members.await(() -> rig.members.counter(0, EngineCounter.LEASES) == 1);
             try (PrefixCache cache = PrefixCache.open(rig.client, store, bytes("s/"), changed -> { })) {
                 rig.members.stop(0);
@@ -56,6 +57,8 @@ final class ClusterLeasesTest {
                 assertTimesOut(() -> timed.put(bytes("k"), bytes(1)));
                 assertTimesOut(() -> timed.await(timed.getAsync(bytes("k"))));
                 assertTimesOut(() -> timed.transaction(tx -> tx.get(bytes("k"))));
+                final KeyValueException unknown = assertThrows(KeyValueException.class, () -> lease.tryLock("job", Duration.ofSeconds(1)));
+                assertTrue(unknown.getMessage().contains("within the timeout of 1000 ms"), unknown.getMessage());
                 assertEquals(Lease.State.IN_DOUBT, states.take());
                 Members.await(() -> cache.staleness().compareTo(TTL) > 0);
                 assertTrue(cache.isStale());
@@ -63,9 +66,24 @@ final class ClusterLeasesTest {
                 rig.members.restart(0);
                 assertEquals(Lease.State.VALID, states.take());
                 assertNotNull(store.withTimeout(Duration.ofMinutes(1)).get(bytes("s/1")));
+                assertNotNull(lease.tryLock("job", Duration.ofMinutes(1)), "the abandoned attempt has left the queue");
                 lease.close();
                 Members.await(() -> !cache.isStale() && cache.toMap().isEmpty());
             }
+        }
+    }
+
+    @Test
+    void shouldReleaseAllLocksWhenClosedOnAnInterruptedThread() throws InterruptedException {
+        try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store()) {
+            try (Leases leases = awaitLevel(rig)) {
+                for (int i = 0; i < 10; i++) {
+                    leases.grant(Duration.ofHours(1)).lock("job" + i);
+                }
+                Thread.currentThread().interrupt();
+            }
+            assertTrue(Thread.interrupted());
+            assertEquals(0, store.table(Leases.LOCKS_TABLE).count());
         }
     }
 
@@ -95,7 +113,7 @@ final class ClusterLeasesTest {
     void shouldSendWatchersNoCommandOfALease() {
         try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store(); Leases leases = awaitLevel(rig)) {
             final Lease lease = leases.grant(TTL);
-            leases.backend().command(LeaseCommands.renew(lease.id()));
+            leases.backend().ordered().command(LeaseCommands.renew(lease.id()));
             final long index = store.put(bytes("k"), bytes(1));
             final List<Long> indices = new ArrayList<>();
             try (ChangeStream stream = rig.client.subscribe(index - 2)) {
@@ -121,7 +139,7 @@ final class ClusterLeasesTest {
             leases.grant(TTL).close();
             return true;
         } catch (final KeyValueException ex) {
-            assertTrue(ex.status() == ReplyStatus.UNSUPPORTED || Backend.isOutage(ex), ex.getMessage());
+            assertTrue(ex.status() == ReplyStatus.UNSUPPORTED || Requests.isOutage(ex), ex.getMessage());
             return false;
         }
     }

@@ -11,6 +11,7 @@ import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.lease.queue.QueueEntry;
+import io.cairn.fsm.lease.LeaseCommands;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +34,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
 
 import static io.cairn.engine.fixture.StoreRig.bytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -166,10 +168,10 @@ final class LeasesTest {
     @Test
     void shouldRemoveAnAbandonedEntryThatArrivesAfterItsDelete() throws InterruptedException {
         final Lease lease = leases.grant(LONG);
-        final QueueEntry late = new QueueEntry(lease.locksTable().id(), QueueEntry.prefix("job"), 1, 1, lease.id());
+        final QueueEntry late = new QueueEntry(cairn.createTable(Leases.LOCKS_TABLE).id(), QueueEntry.prefix("job"), 1, 1, lease.id());
         final long index = cairn.engine().appliedIndex();
         final List<Long> deletes = new ArrayList<>();
-        lease.deleteOnceWritten(late.key());
+        lease.locksTable().deleteOnceWritten(late);
         try (ChangeStream commands = cairn.engine().subscribe(index + 1)) {
             while (deletes.isEmpty()) {
                 commands.poll((at, term, timeMs, command, offset, length) -> deletes.add(at), 10, Duration.ofSeconds(1));
@@ -177,6 +179,60 @@ final class LeasesTest {
         }
         assertTrue(cairn.write(late.enqueue(bytes(""))).isApplied());
         assertNotNull(leases.grant(LONG).tryLock("job", Duration.ofMinutes(1)));
+    }
+
+    @Test
+    void shouldTellTheHolderOfABrokenLockAndKeepItsOtherLocks() throws InterruptedException {
+        final BlockingQueue<Lease.State> ofLease = new LinkedBlockingQueue<>();
+        final BlockingQueue<Lease.State> ofLock = new LinkedBlockingQueue<>();
+        final Lease lease = leases.grant(LONG).onStateChange(ofLease::add);
+        final FencedLock broken = lease.campaign("a", bytes("me")).onStateChange(ofLock::add);
+        final FencedLock other = lease.lock("b");
+        final KeyValueTable table = cairn.table(Leases.LOCKS_TABLE);
+        table.delete(table.scan(KeyRange.all()).get(0).key());
+        assertEquals(Lease.State.LOST, ofLock.take());
+        assertEquals(Lease.State.IN_DOUBT, ofLease.take());
+        assertEquals(Lease.State.VALID, other.state());
+        broken.close();
+        assertEquals(Lease.State.VALID, ofLease.take());
+
+        cairn.dropTable(Leases.LOCKS_TABLE);
+        assertEquals(Lease.State.IN_DOUBT, ofLease.take());
+        assertEquals(Lease.State.LOST, other.state());
+        lease.tryLock("b", Duration.ofMinutes(1)).onStateChange(ofLock::add);
+        assertEquals(Lease.State.VALID, ofLease.take());
+
+        leases.revoke(lease.id());
+        assertEquals(Lease.State.LOST, ofLock.take());
+        assertEquals(Lease.State.LOST, ofLease.take());
+    }
+
+    @Test
+    void shouldNotAcquireForARevokedLeaseThatStillHasKeys() throws InterruptedException {
+        final FencedLock first = leases.grant(LONG).lock("job");
+        final Lease revoked = leases.grant(LONG);
+        for (int from = 0; from < 100_000; from += 2_000) {
+            final WriteBatch batch = new WriteBatch();
+            IntStream.range(from, from + 2_000).forEach(i -> batch.putLeased(0, bytes(i), bytes(""), revoked.id()));
+            cairn.write(batch);
+        }
+        final Future<FencedLock> waiter = threads.submit(() -> revoked.lock("job"));
+        Members.await(() -> cairn.table(Leases.LOCKS_TABLE).count() == 2);
+        leases.backend().ordered().commandAsync(LeaseCommands.revoke(revoked.id()));
+        first.close();
+        assertInstanceOf(LeaseLostException.class, assertThrows(ExecutionException.class, waiter::get).getCause());
+        assertEquals(Lease.State.LOST, revoked.state());
+    }
+
+    @Test
+    void shouldReleaseALockAfterTheWritesThatWereSentUnderIt() throws InterruptedException {
+        final Lease lease = leases.grant(LONG);
+        for (int round = 1; round <= 20; round++) {
+            try (FencedLock lock = lease.lock("job")) {
+                IntStream.range(0, 200).forEach(i -> cairn.writeAsync(lock.fence(new WriteBatch()).increment(0, bytes("n"), 1)));
+            }
+            assertArrayEquals(bytes(200 * round), cairn.get(bytes("n")));
+        }
     }
 
     @Test

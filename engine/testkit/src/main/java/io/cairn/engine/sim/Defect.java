@@ -70,7 +70,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
 
     /** Returns every defect that the simulator must detect. */
     static List<Defect> all() {
-        return Stream.of(common(), ofVariants(), ofDiskSpace(), rare()).flatMap(List::stream).toList();
+        return Stream.of(common(), ofVariants(), ofDiskSpace(), ofLeaseClients(), rare()).flatMap(List::stream).toList();
     }
 
     private static List<Defect> common() {
@@ -246,6 +246,23 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("count-dead-pages-against-the-capacity", SNAPSHOT + "plan/FileByFileCleaning.java", "use.usedBytes - use.machineBytes",
                 "use.liveStoredBytes - use.machineBytes", 60, hasVolume).startingAt(395))
             .map(Defect::withVariants).toList();
+    }
+
+    static List<Defect> ofLeaseClients() {
+        return List.of(
+            ofLeaseClient("call-a-lease-valid-beyond-its-time-to-live", "Lease", "LeaseRules.certainMs(ttlMs)", "ttlMs * 11 / 10", 1),
+            ofLeaseClient("count-a-lease-from-the-reply", "Lease", "onRenewal(sentNs, answer, failure)",
+                "onRenewal(failure == null ? scheduler.nanoTime() : sentNs, answer, failure)", 1),
+            ofLeaseClient("give-up-a-failed-unlock", "LocksTable", "deleteLater(entry, ex);", "", 1),
+            ofLeaseClient("take-the-entry-of-another-waiter", "LockWaiter", "!entry.isFirstOf(keys)", "keys.isEmpty()", 1),
+            ofLeaseClient("acquire-a-lock-while-in-doubt", "LockWaiter", "lock.state() == Lease.State.VALID", "!lease.isLost()", 1),
+            ofLeaseClient("call-a-lagging-cache-current", "PrefixFollower", ".index() > appliedIndex", ".index() < 0", 1),
+            ofLeaseClient("hide-a-broken-lock-from-its-holder", "FencedLock", " && entry.isFirstOf(QueueRequests.keysOf(answer))", "", 1));
+    }
+
+    private static Defect ofLeaseClient(final String name, final String type, final String from, final String to, final int firstSeed) {
+        return new Defect(name, "engine/core:io/cairn/engine/lease/" + type + ".java", from, to, 100, LeaseScenario::isPartOf).withVariants()
+            .startingAt(firstSeed);
     }
 
     private static List<Defect> rare() {

@@ -2,6 +2,7 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.lease.Leases;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.ReadView;
@@ -10,6 +11,7 @@ import io.cairn.fsm.ScanRange;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -20,6 +22,8 @@ final class Rows {
     /** The name of the only additional table that the workload creates. */
     static final String TABLE_NAME = "side";
     static final long NEVER = Long.MAX_VALUE;
+
+    private static final List<String> NAMED_TABLES = List.of(TABLE_NAME, Leases.LOCKS_TABLE);
 
     private final TreeMap<Integer, TreeMap<String, Value>> tables = new TreeMap<>();
 
@@ -32,19 +36,25 @@ final class Rows {
         final Rows rows = new Rows();
         try (ReadView view = EngineAccess.view(engine)) {
             rows.load(view, 0);
-            final int tableId = view.tableId(TABLE_NAME);
-            if (tableId >= 0) {
-                rows.load(view, tableId);
-            }
+            NAMED_TABLES.stream().mapToInt(view::tableId).filter(tableId -> tableId >= 0).forEach(tableId -> rows.load(view, tableId));
         }
         return rows;
+    }
+
+    /** Copies one table as of the engine's last applied entry. */
+    static TreeMap<String, Value> copyOf(final StorageEngine engine, final int tableId) {
+        final Rows rows = new Rows();
+        try (ReadView view = EngineAccess.view(engine)) {
+            rows.load(view, tableId);
+        }
+        return rows.table(tableId);
     }
 
     /** Copies a version, without the keys that have expired by its time. */
     static Rows copyOf(final Version version) {
         final Rows rows = new Rows();
         VersionScan.tables(version).forEach((name, tableId) -> {
-            if (tableId == 0 || TABLE_NAME.equals(name)) {
+            if (tableId == 0 || NAMED_TABLES.contains(name)) {
                 rows.createTable(tableId);
                 VersionScan.rows(version, tableId, new ScanRange(), row -> {
                     rows.table(tableId).put(text(row.key()), new Value(text(row.value()), row.expiryMs()));

@@ -42,7 +42,7 @@ final class RareEvents {
             case CRASH_ON_A_FULL_VOLUME, POWER_LOSS_ON_A_FULL_VOLUME -> variant.hasVolume() && isSynced && variant.isSingleNode();
             case TWO_LEADERS, READ_FROM_A_DEPOSED_LEADER -> variant.isApplication() && !variant.isUpgrade() && mix.members() >= 3 &&
                 mix.partitionMeanNs() > 0 && mix.crashMeanNs() == 0 && mix.isClockDrifting() && mix.timeoutMaxMs() < 200;
-            case FORMER_HOLDER_REFUSED, CRASH_BESIDE_A_LOCK, PARTITION_BESIDE_A_LOCK -> LeaseScenario.isPartOf(mix);
+            case FORMER_HOLDER_REFUSED, CRASH_BESIDE_A_LOCK, PARTITION_BESIDE_A_LOCK, BROKEN_LOCK_REPORTED -> LeaseScenario.isPartOf(mix);
             default -> true;
         };
     }

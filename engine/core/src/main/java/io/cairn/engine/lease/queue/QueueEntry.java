@@ -1,10 +1,10 @@
 package io.cairn.engine.lease.queue;
 
-import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.WriteBatch;
 
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -55,21 +55,44 @@ public final class QueueEntry {
         return HexFormat.fromHexDigitsToLong(digits, 0, DIGITS);
     }
 
+    public int tableId() {
+        return tableId;
+    }
+
     public byte[] key() {
         return key;
     }
 
     /** Returns the batch that adds this entry at the end of the queue. Its reply is the fencing token. */
     public WriteBatch enqueue(final byte[] value) {
-        final byte[] end = prefix.clone();
-        end[end.length - 1] = 1;
-        return new WriteBatch().ifLeaseAlive(leaseId).ifCount(tableId, Arrays.copyOf(key, prefix.length + DIGITS), end, 0)
+        return new WriteBatch().ifLeaseAlive(leaseId).ifCount(tableId, Arrays.copyOf(key, prefix.length + DIGITS), end(), 0)
             .putLeased(tableId, key, value, leaseId);
     }
 
-    /** Returns the range whose rows are this entry, if it still exists, and then its predecessor, if it has one. */
-    public KeyRange selfAndPredecessor() {
-        return KeyRange.between(prefix, Arrays.copyOf(key, key.length + 1)).reversed().atMost(2);
+    /** Returns the command that removes this entry. */
+    public byte[] delete() {
+        return QueueRequests.delete(tableId, key);
+    }
+
+    /** Returns the query whose keys are this entry's, if it still exists, and then its predecessor's, if it has one. */
+    public byte[] selfAndPredecessor() {
+        return QueueRequests.lastTwoKeys(tableId, prefix, Arrays.copyOf(key, key.length + 1));
+    }
+
+    /** Returns true if the keys that {@link #selfAndPredecessor} found show that this entry exists. */
+    public boolean isFirstOf(final List<byte[]> keys) {
+        return !keys.isEmpty() && Arrays.equals(keys.get(0), key);
+    }
+
+    /** Returns the query whose first key is the last one in the queue. */
+    public byte[] endOfQueue() {
+        return QueueRequests.lastTwoKeys(tableId, prefix, end());
+    }
+
+    private byte[] end() {
+        final byte[] end = prefix.clone();
+        end[end.length - 1] = 1;
+        return end;
     }
 
     /** Adds the conditions that this entry, which has been first, still holds the lock. */

@@ -1,2 +1,2 @@
-/** The keys and batches of a lock's queue, without threads or clocks, so that the simulator runs them too. */
+/** The keys of a lock's queue, and the requests that read and change it. */
 package io.cairn.engine.lease.queue;
