@@ -45,12 +45,15 @@ public final class CairnCli {
 
     /**
      * Stops the running command on SIGINT or SIGTERM. The process exits with the signal's code, except that a command that runs until signalled exits
-     * with 0, or with 1 if it fails to stop.
+     * with 0, or with 1 if it fails to stop, and {@code lock} exits with the code of the program that it ran.
      */
     private static void onSignal(final Console console) {
         final Interruption interruption = console.interruption();
         if (!interruption.request()) {
             return;
+        }
+        if (interruption.exitCode() != null) {
+            Runtime.getRuntime().halt(interruption.exitCode());
         }
         if (interruption.isSignalExpected()) {
             if (!interruption.isFinished()) {
@@ -154,7 +157,7 @@ public final class CairnCli {
         return ExitCode.SOFTWARE;
     }
 
-    private static void printError(final Console console, final String message) {
+    static void printError(final Console console, final String message) {
         console.fail("cairn: " + ErrorMessages.oneLine(message));
     }
 }

@@ -20,6 +20,7 @@ final class Interruption {
     private volatile boolean isExitDeferred;
     private volatile boolean isSignalExpected;
     private volatile long stopTimeoutNs = STOP_TIMEOUT_NS;
+    private volatile Integer exitCode;
 
     /** Returns true if a signal has asked the command to stop. */
     boolean isRequested() {
@@ -57,6 +58,16 @@ final class Interruption {
     /** Returns true if the command is meant to run until signalled. */
     boolean isSignalExpected() {
         return isSignalExpected;
+    }
+
+    /** Makes the process exit with this code after a signal, instead of the signal's. */
+    void exitWith(final int code) {
+        exitCode = code;
+    }
+
+    /** Returns the code given to {@link #exitWith}, or null. */
+    Integer exitCode() {
+        return exitCode;
     }
 
     boolean isFinished() {

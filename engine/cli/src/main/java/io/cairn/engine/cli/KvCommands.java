@@ -10,6 +10,8 @@ import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.KeyValueReplies;
+import io.cairn.fsm.lease.LeaseCommands;
+import io.cairn.fsm.lease.LeaseListing;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.IdleStrategy;
@@ -74,6 +76,26 @@ final class KvCommands implements ReplyHandler {
     void delete(final String keyText) {
         final UnsafeBuffer key = key(keyText);
         call(client -> client.delete(tableId, key, 0, key.capacity()));
+        printIndex();
+    }
+
+    /** Ends a lease, and waits until its keys are gone. */
+    void revoke(final long leaseId) {
+        final UnsafeBuffer command = new UnsafeBuffer(LeaseCommands.revoke(leaseId));
+        try (AsyncKeyValue client = node.newClient()) {
+            call(client, to -> to.command(command, 0, command.capacity()));
+            if (status != ApplyStatus.OK) {
+                throw new CliFailure("no such lease: " + Long.toHexString(leaseId) + "; 'cairn kv leases' lists them");
+            }
+            final LeaseListing listing = new LeaseListing(query -> {
+                call(client, to -> to.query(new UnsafeBuffer(query), 0, query.length));
+                return body;
+            });
+            final long deadlineNs = System.nanoTime() + node.timeoutNs();
+            while (listing.find(leaseId) != null) {
+                await(client, deadlineNs, "the lease has ended, but its keys are still being deleted; 'cairn kv leases' counts them");
+            }
+        }
         printIndex();
     }
 

@@ -239,6 +239,14 @@ final class KvGroup extends Subcommand {
         }
     }
 
+    @Command(name = "revoke", description = "Ends a lease, which deletes its keys and releases its locks; exit code 1 if it is not alive.")
+    void revoke(@Parameters(paramLabel = "ID", description = "As 'kv leases' prints it.", converter = KvLeases.Id.class) final long leaseId) {
+        rejectTableOption("revoke covers all tables");
+        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+            commands(node, false).revoke(leaseId);
+        }
+    }
+
     @Command(name = "tables", description = "Prints the names of the tables, one per line.")
     void tables(
         @Option(names = "--sizes", description = "Add estimates of each table's rows, and of the bytes of its keys and values, separated by tabs.")

@@ -7,16 +7,16 @@ import io.cairn.engine.lease.Leases;
 import io.cairn.engine.lease.queue.QueueEntry;
 import io.cairn.fsm.lease.LeaseRules;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Implements {@code cairn lock}, which holds a lock of a cluster while another program runs. */
 @Command(
@@ -26,11 +26,15 @@ import java.util.stream.Stream;
     footer = {
         "",
         "Example: cairn lock --cluster 10.0.0.1:24000 nightly -- ./report.sh --all",
-        "The command gets the fencing token in CAIRN_LOCK_TOKEN. If the lease is in doubt or lost, the command and its descendants get",
-        "SIGTERM, then SIGKILL after a tenth of --ttl, and the exit code is 1. Nothing stops them if this process is paused or killed."
+        "The command gets the fencing token in CAIRN_LOCK_TOKEN. On SIGTERM, SIGINT or SIGHUP, the command and its descendants",
+        "get SIGTERM, and the lock is kept until they have ended. If the lock is in doubt or lost, they get SIGTERM, then",
+        "SIGKILL after a tenth of --ttl (at most 1s if it is lost), and the exit code is 1.",
+        "Nothing stops them if this process is paused or killed."
     })
 final class LockCommand extends ClusterClientCommand implements Callable<Integer> {
-    private static final long POLL_MS = 20;
+    private static final int EXIT_CODE_MAX = 255;
+    /** Another command may already run under a lost lock, however long the time to live is. */
+    private static final long LOST_GRACE_MAX_MS = 1_000;
     /** A lease cannot expire within this share of its time to live after it has come into doubt. */
     private static final int GRACE_PER_TTL = 10;
 
@@ -38,9 +42,13 @@ final class LockCommand extends ClusterClientCommand implements Callable<Integer
         description = "How long the lock outlasts this process if it dies; at least 2s (default: ${DEFAULT-VALUE}).")
     private long ttlMs;
 
-    @Option(names = "--wait", paramLabel = "DURATION", converter = TtlOption.Millis.class,
-        description = "Fail if the lock is not acquired in this time (default: wait for ever).")
+    @Option(names = "--wait", paramLabel = "DURATION", converter = WaitMillis.class,
+        description = "Fail if the lock is not acquired in this time; 0 to take only a free lock (default: wait for ever).")
     private long waitMs = Long.MAX_VALUE;
+
+    @Option(names = {"-E", "--busy-exit-code"}, paramLabel = "CODE", defaultValue = "1",
+        description = "The exit code if another holds the lock after --wait; with 0 nothing is printed (default: ${DEFAULT-VALUE}).")
+    private int busyExitCode;
 
     @Parameters(index = "0", paramLabel = "NAME", description = "The name of the lock.")
     private String name;
@@ -48,19 +56,41 @@ final class LockCommand extends ClusterClientCommand implements Callable<Integer
     @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND", description = "The program and its arguments, after --.")
     private List<String> command;
 
+    /** Parses a duration that may be zero. */
+    static final class WaitMillis implements ITypeConverter<Long> {
+        @Override
+        public Long convert(final String value) {
+            try {
+                return value.matches("0+(ns|us|ms|s|m|h|d)?") ? 0 : new TtlOption.Millis().convert(value);
+            } catch (final TypeConversionException ex) {
+                throw new TypeConversionException("'" + value + "' is not a time to wait: give 0, or at least 1ms with its unit, such as 30s");
+            }
+        }
+    }
+
     @Override
     public Integer call() throws InterruptedException {
         checkArguments();
         final Interruption interruption = root.console().interruption();
         try (CairnClient client = connect(); Leases leases = Leases.of(client)) {
             interruption.deferExit(true);
-            interruption.extendTimeout(TimeUnit.MILLISECONDS.toNanos(ttlMs / GRACE_PER_TTL));
             // Closing the leases releases the lock.
-            return run(acquire(leases.grant(Duration.ofMillis(ttlMs)), interruption), interruption);
+            final FencedLock lock = acquire(leases.grant(Duration.ofMillis(ttlMs)), interruption);
+            return lock == null ? reportBusy() : run(lock, interruption);
         }
     }
 
+    private int reportBusy() {
+        if (busyExitCode != 0) {
+            CairnCli.printError(root.console(), "lock '" + name + "' is held by another; the command was not run: try again, or raise --wait");
+        }
+        return busyExitCode;
+    }
+
     private void checkArguments() {
+        if (busyExitCode < 0 || busyExitCode > EXIT_CODE_MAX) {
+            throw usageError("--busy-exit-code is out of bounds; it takes 0 to " + EXIT_CODE_MAX);
+        }
         if (ttlMs < LeaseRules.TTL_MIN_MS || ttlMs > LeaseRules.TTL_MAX_MS) {
             throw usageError("--ttl is out of bounds; it takes 2s to 365d");
         }
@@ -75,7 +105,7 @@ final class LockCommand extends ClusterClientCommand implements Callable<Integer
         parse(() -> QueueEntry.prefix(name));
     }
 
-    /** A signal closes the lease, which ends the wait and leaves the queue at once. */
+    /** Returns null if another holds the lock. A signal closes the lease, which ends the wait and leaves the queue at once. */
     private FencedLock acquire(final Lease lease, final Interruption interruption) throws InterruptedException {
         final Thread closer = new Thread(() -> {
             if (interruption.awaitRequest(Long.MAX_VALUE)) {
@@ -93,8 +123,8 @@ final class LockCommand extends ClusterClientCommand implements Callable<Integer
             closer.interrupt();
             closer.join();
         }
-        if (lock == null) {
-            throw new CliFailure("lock '" + name + "' is held by another; the command was not run: try again, or raise --wait");
+        if (lock == null && lease.state() != Lease.State.VALID) {
+            throw new CliFailure("the lease of lock '" + name + "' could not be renewed; the command was not run: check the cluster, or raise --ttl");
         }
         return lock;
     }
@@ -111,27 +141,32 @@ final class LockCommand extends ClusterClientCommand implements Callable<Integer
         } catch (final IOException ex) {
             throw new CliFailure(ex.getMessage() + "; check COMMAND", ex);
         }
-        boolean hasExited = false;
-        while (!hasExited) {
-            hasExited = process.waitFor(POLL_MS, TimeUnit.MILLISECONDS);
-            final Lease.State state = lock.lease().state();
-            if (state != Lease.State.VALID || interruption.isRequested() && !hasExited) {
-                stop(process);
-                throw new CliFailure(state == Lease.State.VALID ? "interrupted" : "lock '" + name + "' " +
-                    (state == Lease.State.LOST ? "was lost" : "could not be renewed in time") +
-                    ", so the command was stopped if it still ran; check the cluster, or raise --ttl");
+        interruption.extendTimeout(Long.MAX_VALUE);
+        final CommandProcesses processes = new CommandProcesses(process);
+        boolean hasEnded = false;
+        while (!hasEnded) {
+            hasEnded = processes.awaitEnd();
+            final Lease.State state = lock.state();
+            if (state != Lease.State.VALID) {
+                interruption.exitWith(1);
+                throw stop(processes, state);
+            }
+            if (interruption.isRequested()) {
+                processes.terminate();
             }
         }
+        interruption.exitWith(process.exitValue());
         return process.exitValue();
     }
 
-    private void stop(final Process process) throws InterruptedException {
-        final List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
-        all.forEach(ProcessHandle::destroy);
-        final long untilNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ttlMs / GRACE_PER_TTL);
-        while (all.stream().anyMatch(ProcessHandle::isAlive) && System.nanoTime() - untilNs < 0) {
-            Thread.sleep(POLL_MS);
+    private CliFailure stop(final CommandProcesses processes, final Lease.State state) throws InterruptedException {
+        if (state == Lease.State.LOST) {
+            processes.stop(Math.min(ttlMs / GRACE_PER_TTL, LOST_GRACE_MAX_MS));
+            return new CliFailure("lock '" + name + "' was lost, so the command was stopped if it still ran; unless someone deleted its key or " +
+                "revoked its lease, check the cluster, or raise --ttl");
         }
-        all.stream().flatMap(each -> Stream.concat(Stream.of(each), each.descendants())).toList().forEach(ProcessHandle::destroyForcibly);
+        processes.stop(ttlMs / GRACE_PER_TTL);
+        return new CliFailure(
+            "lock '" + name + "' could not be renewed in time, so the command was stopped if it still ran; check the cluster, or raise --ttl");
     }
 }

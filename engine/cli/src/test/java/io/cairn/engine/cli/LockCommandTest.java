@@ -1,6 +1,8 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.StoreRig;
 import io.cairn.engine.lease.Lease;
@@ -55,14 +57,21 @@ final class LockCommandTest {
         final Lease lease = leases.grant(Duration.ofHours(1));
         assertTrue(lease.tryLock("job", Duration.ZERO).token() > Long.parseLong(Files.readString(file).strip()));
         assertTrue(CliRun.refusal(1, "lock", cluster, "--wait=100ms", "job", "--", "true").contains("is held by another"));
+        assertTrue(CliRun.refusal(75, "lock", cluster, "--wait=0", "--busy-exit-code=75", "job", "--", "true").contains("is held by another"));
+        assertEquals(7, CliRun.of("lock", cluster, "--wait=0s", "-E", "75", "free", "--", "sh", "-c", "exit 7").code);
+        assertTrue(CliRun.refusal(2, "lock", cluster, "--wait=5", "job", "--", "true").contains("not a time to wait"));
+        assertTrue(CliRun.refusal(2, "lock", cluster, "-E", "256", "job", "--", "true").contains("0 to 255"));
         assertTrue(CliRun.refusal(2, "lock", cluster, "--ttl=1s", "job", "--", "true").contains("2s to 365d"));
     }
 
     @Test
     void shouldStopTheCommandWhenTheLockIsLost() throws IOException, InterruptedException {
-        try (CairnProcess holder = CairnProcess.start(dir, Map.of(), "lock", cluster, "--ttl=5s", "job", "--", "sh", "-c", "echo in; sleep 600")) {
+        try (CairnProcess holder = CairnProcess.start(dir, Map.of(), "lock", cluster, "--ttl=1h", "job", "--", "sh", "-c", "echo in; sleep 600")) {
             assertEquals("in", holder.readLine());
-            assertTrue(leases.revoke(leases.list().get(0).id()));
+            try (KeyValueStore store = rig.store()) {
+                final KeyValueTable locks = store.table(Leases.LOCKS_TABLE);
+                locks.delete(locks.scan(KeyRange.all()).get(0).key());
+            }
             assertEquals(1, holder.await());
             assertNull(holder.readLine(), "no descendant keeps the pipe open");
             assertTrue(holder.errors().startsWith("cairn: lock 'job' was lost"), holder.errors());
@@ -80,6 +89,21 @@ final class LockCommandTest {
     }
 
     @Test
+    void shouldPassASignalOnAndKeepTheLockUntilTheCommandEnds() throws IOException, InterruptedException {
+        final Path done = dir.resolve("done");
+        final String script = "trap 'echo signalled' TERM; echo in; until [ -e '" + done + "' ]; do sleep 0.1; done; exit 7";
+        try (CairnProcess holder = CairnProcess.start(dir, Map.of(), "lock", cluster, "--ttl=5s", "job", "--", "sh", "-c", script)) {
+            assertEquals("in", holder.readLine());
+            holder.terminate();
+            assertEquals("signalled", holder.readLine());
+            assertNull(leases.grant(Duration.ofHours(1)).tryLock("job", Duration.ofSeconds(2)));
+            Files.createFile(done);
+            assertEquals(7, holder.await());
+            assertEquals(1, leases.list().size());
+        }
+    }
+
+    @Test
     void shouldListLeasesAndTheirKeys() {
         final Lease lease = leases.grant(Duration.ofHours(1));
         final String id = Long.toHexString(lease.id());
@@ -91,7 +115,8 @@ final class LockCommandTest {
         assertTrue(CliRun.success("kv", cluster, "leases", "--json").out.contains("\"id\": \"" + id + "\""));
         assertTrue(CliRun.success("watch", cluster, "--from=1", "--limit=2", "--all-events").out.endsWith("\there\tlease=" + id + "\n"));
         assertTrue(CliRun.refusal(2, "kv", cluster, "leases", "17").contains("is not a lease id"));
-        lease.close();
+        assertTrue(CliRun.success("kv", cluster, "revoke", id).out.startsWith("OK index="));
+        assertTrue(CliRun.refusal(1, "kv", cluster, "revoke", id).contains("no such lease"));
         assertTrue(CliRun.refusal(1, "kv", cluster, "leases", id).contains("no such lease"));
     }
 }
