@@ -60,7 +60,7 @@ final class StoreBackend implements Backend {
                 "leases and caches need a client with its own thread and current reads; connect one without invoker and ReadFrom.LOCAL");
         }
         return new StoreBackend(
-            client.keyValueStore(), client.machineClient(), client::machineClient, client::subscribe, client::historyId);
+            client.keyValueStore(), client.machineClient(), () -> EngineAccess.urgentMachineClient(client), client::subscribe, client::historyId);
     }
 
     static Backend of(final StorageEngine engine) {

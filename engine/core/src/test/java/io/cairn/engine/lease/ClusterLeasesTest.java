@@ -25,6 +25,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 
 import static io.cairn.engine.fixture.StoreRig.bytes;
@@ -85,6 +88,33 @@ final class ClusterLeasesTest {
             assertTrue(Thread.interrupted());
             assertEquals(0, store.table(Leases.LOCKS_TABLE).count());
         }
+    }
+
+    /** The member is down while the requests are made, so that all puts are queued before the renewal. */
+    @Test
+    void shouldRenewAheadOfTheClientsOwnLargePuts() throws Exception {
+        try (StoreRig rig = StoreRig.remote(dir, 1); CairnClient client = CairnClient.connect(rig.members.context().bufferLength(2 << 20));
+            KeyValueStore store = client.keyValueStore(); Leases leases = Leases.of(client)) {
+            Members.await(() -> isServing(leases));
+            store.put(bytes("large"), new byte[200_000]);
+            final Lease lease = leases.grant(Duration.ofHours(1));
+            rig.members.stop(0);
+            final List<Future<Long>> puts = new ArrayList<>();
+            for (int i = 0; i < 60; i++) {
+                puts.add(startUntilParked(() -> store.put(bytes("large"), new byte[200_000])));
+            }
+            final Future<Long> renewal = startUntilParked(() -> leases.backend().urgent().command(LeaseCommands.renew(lease.id())).index());
+            rig.members.restart(0);
+            assertTrue(renewal.get() < puts.get(puts.size() / 2).get());
+        }
+    }
+
+    private static Future<Long> startUntilParked(final Callable<Long> call) {
+        final FutureTask<Long> task = new FutureTask<>(call);
+        final Thread thread = new Thread(task);
+        thread.start();
+        Members.await(() -> thread.getState() == Thread.State.TIMED_WAITING || task.isDone());
+        return task;
     }
 
     @Test
