@@ -3,11 +3,11 @@ package io.cairn.snapshot;
 import java.util.stream.Stream;
 
 /**
- * Keeps the fallback of a store that an older release wrote without parity, until the newest chain is verified and has parity. On a volume that is
+ * Keeps the fallback that an older release or another profile has left, until the newest chain is verified and has parity. On a volume that is
  * short of space, the chain is verified at once, and that is enough if its parity does not fit. Runs on the store's thread.
  *
- * <p>Crash safety: nothing is stored but the parity itself, which is published only after its snapshot was verified. So a start finds either a
- * snapshot of the chain without it, and the fallback and its log untouched, or a chain that no longer needs them.
+ * <p>Crash safety: nothing is stored but the parity itself, which is published only after its snapshot was verified. Nothing is deleted before
+ * the whole chain has it, and a start that still finds the fallback verifies the chain again.
  */
 final class InheritedFallback {
     private final SnapshotContext context;
@@ -22,8 +22,13 @@ final class InheritedFallback {
     }
 
     void onOpened() {
-        isKept = context.fallbackUntilProtected() && !context.fallback() && !newestChain().allMatch(scrub::isProtected);
+        if (!context.fallbackUntilProtected() || context.fallback()) {
+            return;
+        }
+        final boolean wouldDeleteFallback = inventory.catalog.fallback() != null && context.retain() <= 2;
+        isKept = wouldDeleteFallback || !newestChain().allMatch(scrub::isProtected);
         if (isKept) {
+            newestChain().forEach(scrub::requireCheck);
             context.fallback(true);
         }
     }

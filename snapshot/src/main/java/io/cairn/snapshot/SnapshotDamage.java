@@ -95,6 +95,11 @@ public final class SnapshotDamage {
         maintenance.scrub.onNotice = onNotice;
     }
 
+    /** Has the scrub keep a snapshot whose damage beyond repair affects no live data, if there is no fallback. The listener must then compact. */
+    public void reportDeadDataTo(final Consumer<SnapshotFinding> listener) {
+        maintenance.scrub.onDeadDataDamaged = listener;
+    }
+
     /** Has {@link SnapshotStore#doWork} verify every snapshot and its parity, a slice at a time, and replace the files that are damaged. */
     public void scrub() {
         maintenance.scrub.requestAll();

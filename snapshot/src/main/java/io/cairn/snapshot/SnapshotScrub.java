@@ -1,5 +1,7 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.chain.ChainReader;
+import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.parity.ParityLayout;
@@ -26,6 +28,8 @@ final class SnapshotScrub implements SnapshotMending.Owner {
     private static final long RETRY_MAX_NS = TimeUnit.HOURS.toNanos(1);
 
     Consumer<SnapshotFinding> onRepair = finding -> { };
+    /** Null unless the store's owner can compact. */
+    Consumer<SnapshotFinding> onDeadDataDamaged;
     Consumer<String> onNotice = text -> { };
     Consumer<String> onPageFileReplaced = snapshot -> { };
 
@@ -36,7 +40,7 @@ final class SnapshotScrub implements SnapshotMending.Owner {
     private final Pacer rate;
     private final Deque<String> queue = new ArrayDeque<>();
     private final Set<String> postponed = new TreeSet<>();
-    /** The snapshots that have had no parity since the store was opened, and those of them that have not been verified either. */
+    /** The snapshots whose required check has not ended with intact parity, and those of them that are not verified either. */
     private final Set<String> unprotected = new HashSet<>();
     private final Set<String> unverified = new HashSet<>();
     private SnapshotMending mending;
@@ -58,14 +62,20 @@ final class SnapshotScrub implements SnapshotMending.Owner {
     void onOpened() {
         for (final SnapshotManifest manifest : inventory.catalog.withParts()) {
             if (!context.storageIo().exists(context.dir().resolve(manifest.name()).resolve(ParityLayout.FILE_NAME))) {
-                unprotected.add(manifest.name());
-                unverified.add(manifest.name());
-                queue.addFirst(manifest.name());
+                requireCheck(manifest);
             }
         }
     }
 
-    /** Returns true if the snapshot was verified and has parity. New snapshots are written with it, and older ones get it only once verified. */
+    /** Puts a snapshot first, and counts it as neither verified nor protected until it is checked. */
+    void requireCheck(final SnapshotManifest manifest) {
+        unprotected.add(manifest.name());
+        unverified.add(manifest.name());
+        queue.remove(manifest.name());
+        queue.addFirst(manifest.name());
+    }
+
+    /** Returns false if a required check has not yet left the snapshot intact and with parity. */
     boolean isProtected(final SnapshotManifest manifest) {
         return !unprotected.contains(manifest.name());
     }
@@ -169,7 +179,11 @@ final class SnapshotScrub implements SnapshotMending.Owner {
 
     private void onOutcome(final String name, final SnapshotMending.Outcome outcome) {
         if (outcome == SnapshotMending.Outcome.LOST) {
-            onLoss.accept(new DamagedChainException(mending.findings(), null));
+            if (onDeadDataDamaged != null && isOnlyDeadDataDamaged()) {
+                onDeadDataDamaged.accept(mending.findings().get(0));
+            } else {
+                onLoss.accept(new DamagedChainException(mending.findings(), null));
+            }
             return;
         }
         unverified.remove(name);
@@ -181,6 +195,24 @@ final class SnapshotScrub implements SnapshotMending.Owner {
             if (postponed.isEmpty() && queue.isEmpty()) {
                 retryNs = RETRY_MIN_NS;
             }
+        }
+    }
+
+    /**
+     * Returns true if the only chain can read all that it needs from the damaged snapshot. Cleaning then removes the damage, whereas setting the
+     * snapshot aside would leave nothing to restore until a whole copy of the state has found room.
+     */
+    private boolean isOnlyDeadDataDamaged() {
+        final SnapshotManifest newest = inventory.catalog.newest();
+        final int depth = newest == null ? -1 : inventory.catalog.chain(newest).indexOf(mending.manifest);
+        if (depth <= 0 || context.fallback() || mending.findings().get(0).file().equals(SnapshotManifest.FILE_NAME)) {
+            return false;
+        }
+        try (SnapshotChain chain = SnapshotReader.open(context, inventory.catalog.chain(newest))) {
+            if (chain.isValid()) {
+                new ChainReader(newest.pages().pageSize(), (pageId, address) -> { }, 1, this::onRead).readPages(chain.elements().get(depth));
+            }
+            return chain.isValid();
         }
     }
 

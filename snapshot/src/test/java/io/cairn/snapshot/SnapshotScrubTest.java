@@ -1,6 +1,10 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.chain.ChainUsage;
 import io.cairn.snapshot.format.FileBytes;
+import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.format.PageFile;
+import io.cairn.snapshot.format.PageIndex;
 import io.cairn.wal.io.OperationObserver;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageFile;
@@ -15,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 import static io.cairn.snapshot.StoreFixture.DIR;
 import static io.cairn.snapshot.StoreFixture.chain;
@@ -187,6 +192,45 @@ final class SnapshotScrubTest {
             }
             assertEquals(List.of(1L), StoreFixture.indexes(store));
             assertFalse(io.exists(DIR.resolve(base.name() + ".damaged").resolve("PARITY")));
+        }
+    }
+
+    @Test
+    void shouldVerifyAChainWithParityBeforeItGivesUpTheFallbackOfAnotherProfile() {
+        io.damageRunBytes(256);
+        write();
+        damage("pages.dat");
+        try (SnapshotStore store = open(context(io).fallback(false).fallbackUntilProtected(true))) {
+            store.removeExpendable();
+            settle(store);
+            assertEquals(List.of(1L), StoreFixture.indexes(store));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldKeepTheOnlyChainIfNoLivePageIsLost(final boolean isLive) {
+        write();
+        final List<SnapshotFinding> dead = new ArrayList<>();
+        try (SnapshotStore store = open(context(io).fallback(false))) {
+            settle(store);
+            final ChainUsage usage = new ChainUsage(context(io).chainSource());
+            Cleaning.updateUsage(usage, List.of(store.newest().orElseThrow(), base));
+            try (PageIndex index = PageIndex.load(io, DIR.resolve(base.name()), base.layout(), new Findings(base.name()))) {
+                final int page = IntStream.range(0, base.pages().pageCount())
+                    .filter(id -> index.stored().contains(id) && isLive == (usage.depth(id) == 1)).findFirst().orElseThrow();
+                final int offset = PageFile.HEADER_LENGTH + (int)index.lengthBytes(0, index.stored().rank(page));
+                StoreFixture.damageBeyondRepair(io, file("pages.dat"), offset, (byte)~io.byteAt(file("pages.dat"), offset));
+            }
+            store.damage().reportDeadDataTo(dead::add);
+            store.damage().scrub();
+            settle(store);
+            assertEquals(isLive ? 0 : 1, dead.size());
+            assertEquals(isLive, store.newest().isEmpty());
+            if (!isLive) {
+                compact(store);
+                verifyAll(io);
+            }
         }
     }
 

@@ -58,7 +58,8 @@ public final class ChainReader {
         return bytesRead.get();
     }
 
-    private void readPages(final ChainElement element) {
+    /** Reads the pages that the chain takes from one of its snapshots. */
+    public void readPages(final ChainElement element) {
         final int pageCount = element.assigned().pageCount();
         final long pages = element.assigned().cardinality();
         if (threads == 1 || pages * pageSize < (long)threads * READ_LENGTH) {

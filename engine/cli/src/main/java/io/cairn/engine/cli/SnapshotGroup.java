@@ -156,7 +156,7 @@ final class SnapshotGroup extends DirectoryCommand {
                 found.forEach(finding -> root.console().out().println(finding));
                 root.console().out().println(name + (!found.isEmpty() ? " is damaged" : isRestorable ? " is whole" :
                     isPart ? " is intact, but " + PART : " was removed meanwhile"));
-                printRemedy(name, !found.isEmpty() && isReadable, !hasParity && isReadable);
+                printRemedy(name, !found.isEmpty() && isReadable, !hasParity && isReadable && (isRestorable || isPart));
             }
         }
         json.endArray();
@@ -176,7 +176,7 @@ final class SnapshotGroup extends DirectoryCommand {
     private void printRemedy(final String name, final boolean isRepairable, final boolean lacksParity) {
         if (isRepairable) {
             root.console().out().println(name + " has lost no data; a node replaces a damaged file when it reads or scrubs it, or run cairn compact");
-        } else if (lacksParity && root.console().showsProgress()) {
+        } else if (lacksParity) {
             root.console().err().println(name + " has no intact parity; a node's scrub or the next backup writes it");
         }
     }

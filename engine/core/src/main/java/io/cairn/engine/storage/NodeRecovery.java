@@ -77,7 +77,7 @@ final class NodeRecovery {
         this.snapshotRemoval = snapshotRemoval;
         this.state = state;
         this.resources = resources;
-        this.earlierDamage = List.copyOf(earlierDamage);
+        this.earlierDamage = new ArrayList<>(earlierDamage);
         configuration = settings.configuration();
         storageIo = settings.storageIo();
         walDirectory = NodeStorage.walDirectory(settings);
@@ -265,7 +265,7 @@ final class NodeRecovery {
                     "; run 'cairn wal verify " + dir + "', or open without verify.on.open to see what recovery makes of it");
         }
         for (final SnapshotManifest manifest : snapshots.listWithParts()) {
-            snapshots.verify(manifest).forEach(finding -> warnings.add(finding.toString()));
+            snapshots.verify(manifest).forEach(finding -> earlierDamage.add(finding.toString()));
         }
     }
 

@@ -150,6 +150,7 @@ public final class SnapshotterAgent implements Agent {
         plan = planner.plan;
         store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
         store.damage().reportRepairsTo(statistics::onRepair, statistics::onSnapshotNotice);
+        store.damage().reportDeadDataTo(this::onDeadDataDamaged);
         rebuild = new StateRebuild(storage, positions, syncer, applier, statistics);
         localSnapshots = new LocalSnapshots(
             settings, storage, positions, syncer, applier, statistics, schedule, outcomes, compaction, this::onPublished);
@@ -349,6 +350,11 @@ public final class SnapshotterAgent implements Agent {
     private void onDamage(final SnapshotFinding finding) {
         Scrubber.report(finding, statistics);
         planner.history.requestSnapshot();
+    }
+
+    private void onDeadDataDamaged(final SnapshotFinding finding) {
+        statistics.onDamage(new SnapshotException("snapshot damaged: " + finding + "; no live data is affected, and a compaction removes the file"));
+        compaction.requests.add();
     }
 
     private int awaitRebuild(final long nowNs) {
