@@ -254,7 +254,8 @@ public final class BackupWriter implements SnapshotCopy.Target {
         if (includesLog) {
             copyLogBetweenSnapshots(incoming);
         }
-        final boolean needsTail = tail != null && (includesLog || hasNewWrites(snapshot));
+        // A backup that ends at index 0 would count as unfinished.
+        final boolean needsTail = tail != null && (includesLog || top.index() == 0 || hasNewWrites(snapshot));
         if (needsTail && !copyLog(snapshot, tail.end())) {
             throw new UnreadableTailException("the log was compacted or truncated while it was read");
         }

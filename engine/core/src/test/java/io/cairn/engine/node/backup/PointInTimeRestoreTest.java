@@ -75,6 +75,17 @@ final class PointInTimeRestoreTest {
     }
 
     @Test
+    void shouldRestoreTheBackupOfAStoreThatWasNeverWritten() {
+        rig.launch(BackupRig.DATA);
+        while (rig.engine.appliedIndex() == 0) {
+            rig.step();
+        }
+        rig.digests.put(0L, rig.engine.digest(false).value());
+        rig.backup().take(BackupRig.DATA);
+        assertEquals(rig.engine.appliedIndex(), rig.verified(rig.backup()::restore));
+    }
+
+    @Test
     void shouldStopAtATimeThatTheBackupCovers() {
         final long beforeMs = rig.timeMs;
         begin();
