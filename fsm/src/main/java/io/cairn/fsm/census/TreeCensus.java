@@ -6,7 +6,7 @@ package io.cairn.fsm.census;
  * @param height the levels of the tallest tree, including its leaves.
  * @param branchPages the branch pages of all trees, and all pages of the catalog.
  * @param leafPages the leaves of all tables.
- * @param overflowPages the other pages, which hold long keys and large values.
+ * @param overflowPages the overflow pages that two values may share.
  */
 public record TreeCensus(int height, long branchPages, long leafPages, long overflowPages) {
     /** Holds without reading a page, for any tree with more than a few keys in each branch. */

@@ -11,6 +11,7 @@ final class TreeCounter {
     private int height;
     private long branches;
     private long leaves;
+    private long rows;
 
     private TreeCounter(final PageArena arena) {
         this.arena = arena;
@@ -20,12 +21,17 @@ final class TreeCounter {
         final TreeCounter counter = new TreeCounter(tables.arena());
         counter.addTree(tables.catalogRootPageId());
         final long catalogLeaves = counter.leaves;
-        tables.forEach((tableId, name, size) -> counter.addTree(tables.table(tableId).rootPageId()));
+        tables.forEach((tableId, name, size) -> {
+            counter.addTree(tables.table(tableId).rootPageId());
+            counter.rows += size;
+        });
         if (counter.branches > VISITED_BRANCHES_MAX) {
             return TreeCensus.uncounted(counter.height);
         }
         final long otherPages = Math.max(0, tables.arena().livePages() - counter.branches - counter.leaves);
-        return new TreeCensus(counter.height, counter.branches + catalogLeaves, counter.leaves - catalogLeaves, otherPages);
+        // A row has at most one shared page. Its other overflow pages are freed, but never changed.
+        final long sharedPages = Math.min(otherPages, counter.rows);
+        return new TreeCensus(counter.height, counter.branches + catalogLeaves, counter.leaves - catalogLeaves, sharedPages);
     }
 
     private void addTree(final int rootPageId) {

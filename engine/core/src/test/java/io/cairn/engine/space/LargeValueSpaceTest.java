@@ -5,6 +5,7 @@ import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.engine.pipeline.link.SpaceLedger;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,19 @@ final class LargeValueSpaceTest {
         }
         assertEquals(ReplyStatus.NO_SPACE, status);
         return count;
+    }
+
+    @Test
+    void shouldReserveForDeletesByTheNumberOfValuesRatherThanTheirPages() {
+        rig.launch();
+        for (int i = 0; i < 5; i++) {
+            assertEquals(ReplyStatus.OK, put(i));
+        }
+        final SpaceLedger ledger = EngineInternals.positions(rig.members[0]).space;
+        rig.await(rig.members[0].takeSnapshot());
+        ledger.requestCensus();
+        rig.driveUntil("the pages are counted", () -> ledger.isCensusCurrent);
+        assertTrue(ledger.census.overflowPages() < 10, ledger.census::toString);
     }
 
     @Test
