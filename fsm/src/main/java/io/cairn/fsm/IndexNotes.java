@@ -47,6 +47,11 @@ final class IndexNotes {
         indexes = tableId < 0 ? null : tables.tree(tableId);
     }
 
+    boolean mayNoteAny() {
+        final int[] ids = reserved;
+        return ids == null || ids.length > 0;
+    }
+
     /** Returns true if a put that is logged now needs space for a note. */
     boolean mayNote(final int tableId) {
         final int[] ids = reserved;

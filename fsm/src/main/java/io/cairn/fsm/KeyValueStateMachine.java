@@ -261,6 +261,15 @@ public final class KeyValueStateMachine implements StateMachine {
         return notes.mayNote(tableId);
     }
 
+    /**
+     * Returns true if {@link #mayNote} holds for some table. Any thread may call this.
+     *
+     * @hidden
+     */
+    public boolean mayNoteAny() {
+        return notes.mayNoteAny();
+    }
+
     /** Decodes a table name that has already been validated as ASCII. */
     static String tableName(final Bytes name) {
         return name.buffer().getStringWithoutLengthAscii(name.offset(), name.length());

@@ -48,8 +48,6 @@ public final class DiskBudget {
         }
     }
 
-    /** A byte of log adds at most this many bytes to the stored state: a key with a time to live is stored twice. */
-    public static final int STORED_PER_LOG_BYTE_MAX = 2;
     /** On a volume that is short of space, cleaning divides the state into about this many files. */
     public static final int FILES_PER_CHAIN = 32;
 

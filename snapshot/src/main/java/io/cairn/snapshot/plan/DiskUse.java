@@ -31,6 +31,8 @@ public final class DiskUse {
     public long liveStoredBytes;
     public long shrunkBytes;
     public long grownBytes;
+    /** The most that a byte of log adds to the stored state. */
+    public int storedPerLogByte = 2;
     /** The bytes that a compaction would free in the newest chain, and in total including the fallback and the log. */
     public long deadBytes;
     public long wasteBytes;

@@ -54,6 +54,7 @@ final class SpaceCheck {
         ledger.isCensusCurrent = false;
         if (state.machine() instanceof KeyValueStateMachine keyValue) {
             ledger.mayNote = keyValue::mayNote;
+            ledger.mayNoteAny = keyValue::mayNoteAny;
         }
         endPause();
     }
@@ -99,7 +100,7 @@ final class SpaceCheck {
     }
 
     void onApplied(final int payloadLength) {
-        chargedBytes += EntryCost.recordBytes(payloadLength);
+        chargedBytes += cost.recordBytes(payloadLength);
         endPause();
     }
 

@@ -4,7 +4,6 @@ import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.space.DirtyPageBound;
-import io.cairn.snapshot.plan.DiskBudget;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
@@ -27,8 +26,8 @@ public final class EntryCost {
     }
 
     /** Returns what is charged for a record, whatever it does to the pages. */
-    public static long recordBytes(final int payloadLength) {
-        return (1L + DiskBudget.STORED_PER_LOG_BYTE_MAX) * RecordDescriptor.alignedLength(payloadLength);
+    public long recordBytes(final int payloadLength) {
+        return (1L + ledger.storedPerLogByte()) * RecordDescriptor.alignedLength(payloadLength);
     }
 
     /**

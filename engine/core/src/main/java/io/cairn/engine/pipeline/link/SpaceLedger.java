@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.census.TreeCensus;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 
 /**
@@ -72,6 +73,7 @@ public final class SpaceLedger {
     public volatile long timerPages;
     /** The tables of the state in which a put may also write a note for secondary indexes. Writer: Applier. */
     public volatile IntPredicate mayNote = tableId -> false;
+    public volatile BooleanSupplier mayNoteAny = () -> false;
 
     /** The dirty bytes and the page cache's changed bytes when the last snapshot was captured. Writer: Applier, before it hands over the state. */
     public volatile long capturedDirtyBytes;
@@ -90,6 +92,11 @@ public final class SpaceLedger {
     public Request openRequest() {
         final Request posted = request;
         return posted == refusedRequest ? Request.NONE : posted;
+    }
+
+    /** Returns the most that a byte of log adds to the stored state. A key is stored again for its time to live, and again as an index's note. */
+    public int storedPerLogByte() {
+        return mayNoteAny.getAsBoolean() ? 3 : 2;
     }
 
     /** Asks the Applier for a current {@link #census}. Any agent may call this. */

@@ -98,6 +98,7 @@ final class DiskSpace {
         request = ledger.openRequest();
         use.commandBytes = request.bytes();
         use.isCommandGrowth = request.isGrowth();
+        use.storedPerLogByte = ledger.storedPerLogByte();
         use.entryBytes = ledger.awaitedEntryBytes;
         use.isLargestDeleteGuessed = ledger.census == TreeCensus.UNKNOWN;
         use.largestDeleteBytes = cost.deletesBytes(deletesMax);
