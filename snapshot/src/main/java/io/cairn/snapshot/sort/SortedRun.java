@@ -10,6 +10,10 @@ import java.nio.ByteBuffer;
  * does, so a merge needs one block of memory per run whatever the size of the values. Not thread-safe.
  */
 final class SortedRun implements Comparable<SortedRun> {
+    /** All runs are read side by side, so each is freed in at least this many steps, or the sink would get no space until the end. */
+    private static final int FREEING_STEPS_MIN = 16;
+    private static final int FREED_BYTES_MIN = 16 << 10;
+
     private final SpillFile file;
     private final long start;
     private final long end;
@@ -89,7 +93,8 @@ final class SortedRun implements Comparable<SortedRun> {
     private void readBlock() {
         readPosition = file.read(readPosition, memory);
         offset = 0;
-        final long freeablePosition = readPosition == end ? end : readPosition - readPosition % SpillFile.CHUNK_BYTES;
+        final long stepBytes = Math.max(FREED_BYTES_MIN, Math.min(SpillFile.CHUNK_BYTES, Long.highestOneBit((end - start) / FREEING_STEPS_MIN)));
+        final long freeablePosition = readPosition == end ? end : readPosition - readPosition % stepBytes;
         if (freeablePosition > freedPosition) {
             file.free(freedPosition, freeablePosition - freedPosition);
             freedPosition = freeablePosition;

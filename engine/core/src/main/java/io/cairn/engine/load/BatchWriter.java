@@ -83,7 +83,9 @@ final class BatchWriter {
         try {
             store.write(batch);
         } catch (final KeyValueException ex) {
-            if (!isBeyondLimit(ex)) {
+            // A batch reserves pages for each of its rows, so fewer rows may still fit.
+            final boolean mayFitInParts = ex.status() == ReplyStatus.NO_SPACE && count > 1;
+            if (!isBeyondLimit(ex) && !mayFitInParts) {
                 throw ex;
             }
             if (count > 1) {

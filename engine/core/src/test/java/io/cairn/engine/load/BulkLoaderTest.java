@@ -16,6 +16,8 @@ import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.StoreRig;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
+import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.StorageIo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,7 +39,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 import static io.cairn.engine.fixture.StoreRig.bytes;
@@ -281,6 +285,34 @@ final class BulkLoaderTest {
         try (Cairn cairn = open(dir); BulkLoader loader = cairn.bulkLoader()) {
             loadScattered(loader, cairn, rows);
             assertEquals(rows, cairn.count());
+        }
+    }
+
+    @Test
+    void shouldLoadWhatPlainPutsCanStore() {
+        final long rows;
+        try (Cairn cairn = open(dir.resolve("puts"), "disk.max", "48m", "durability", "os")) {
+            assertRefused(ReplyStatus.NO_SPACE, () -> LongStream.range(0, 100_000).mapToObj(StoreRig::bytes).forEach(k -> cairn.put(k, valueOf(k))));
+            // Keys in random order fill their pages less.
+            rows = cairn.count() * 2 / 3;
+        }
+        try (Cairn cairn = open(dir.resolve("load"), "disk.max", "48m", "durability", "os"); BulkLoader loader = cairn.bulkLoader(SMALL)) {
+            loadScattered(loader, cairn, (int)rows);
+            assertEquals(rows, cairn.count());
+        }
+    }
+
+    @Test
+    void shouldKeepAFinishedLoadThroughAPowerLoss() {
+        final Function<StorageIo, Cairn> opener = disk -> Cairn.open(new EngineContext().dataDirectory(Path.of("/data")).storageIo(disk)
+            .profile("small").set("durability", "os").set("threading.mode", "invoker").handDriven(1));
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1); Cairn cairn = opener.apply(disk); BulkLoader loader = cairn.bulkLoader(SMALL)) {
+            loadScattered(loader, cairn, 100);
+            for (int seed = 0; seed < 4; seed++) {
+                try (SimulatedStorageIo after = disk.afterPowerLoss(seed); Cairn restarted = opener.apply(after)) {
+                    assertEquals(100, restarted.count());
+                }
+            }
         }
     }
 
