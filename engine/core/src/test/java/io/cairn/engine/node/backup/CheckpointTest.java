@@ -113,6 +113,22 @@ final class CheckpointTest {
     }
 
     @Test
+    void shouldRefuseAnOlderSnapshotIfTheOneThatWasTakenForItIsLost() {
+        rig.settings.put("snapshot.retain", "3");
+        fill();
+        rig.io.observer((number, operation, path) -> {
+            if (path.startsWith(TARGET)) {
+                rig.io.observer(OperationObserver.NONE);
+                final Path newest = DATA.resolve("snapshots").resolve(EngineAccess.snapshots(rig.engine).newest().orElseThrow().name());
+                rig.io.list(newest).forEach(name -> rig.io.delete(newest.resolve(name)));
+                rig.io.delete(newest);
+            }
+        });
+        assertRefused("the newest readable snapshot of the source ends at", () -> EngineAccess.takeCheckpoint(rig.engine, TARGET, rig::step));
+        assertRefused("has not finished", () -> rig.digestOf(rig.io, TARGET));
+    }
+
+    @Test
     void shouldRefuseATargetThatIsInUseAndASourceThatIsNoStore() {
         fill();
         rig.take(rig.backup(), Source.ENGINE);
