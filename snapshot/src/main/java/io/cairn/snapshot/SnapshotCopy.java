@@ -169,12 +169,22 @@ public final class SnapshotCopy {
      * @hidden
      */
     public void restore(final String name) {
+        restore(name, Long.MAX_VALUE);
+    }
+
+    /**
+     * Like {@link #restore(String)}, for a node that may take no more than {@code limitBytes}. Returns the disk space that the copy takes.
+     *
+     * @hidden
+     */
+    public long restore(final String name, final long limitBytes) {
         final SnapshotSplit split = new SnapshotSplit(sourceIo, source, name, io, target);
-        if (split.isNeeded()) {
+        if (split.isNeeded(limitBytes)) {
             split.run(throttle, progress);
         } else {
             run(name);
         }
+        return split.targetBytes();
     }
 
     /**

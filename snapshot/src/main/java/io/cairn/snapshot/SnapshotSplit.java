@@ -39,14 +39,29 @@ final class SnapshotSplit {
         chain = top == null ? null : catalog.chain(top);
     }
 
-    /** Returns true if the chain can be split, and has a file that the target's volume could hardly clean. The target directory must exist. */
-    boolean isNeeded() {
+    /**
+     * Returns true if the chain can be split, and has a file that the target could hardly clean, or more dead pages than it has room for. The target
+     * directory must exist.
+     */
+    boolean isNeeded(final long limitBytes) {
         if (chain == null || !top.layout().header().hasRecords() || !MachineFiles.of(top.layout()).isEmpty()) {
             return false;
         }
         final long largestBytes = chain.stream().mapToLong(SnapshotManifest::storedBytes).max().orElse(0);
-        final long leftBytes = target.storageIo().usableSpaceBytes(target.dir()) - chain.stream().mapToLong(SnapshotManifest::storedBytes).sum();
-        return largestBytes > Math.max(2 * partBytes(), leftBytes / FREE_BYTES_PER_FILE_BYTE);
+        final long deadBytes = chain.stream().mapToLong(SnapshotManifest::contentBytes).sum() - top.liveStoredBytes();
+        final long leftBytes = Math.min(limitBytes, target.usableBytes()) - diskBytes(chain);
+        return largestBytes > Math.max(2 * partBytes(), leftBytes / FREE_BYTES_PER_FILE_BYTE) || deadBytes > Math.max(partBytes(), leftBytes);
+    }
+
+    /** Returns the disk space of the snapshots in the target directory. */
+    long targetBytes() {
+        final SnapshotCatalog catalog = new SnapshotCatalog();
+        new CatalogReader(target, catalog).readAll();
+        return diskBytes(catalog.withParts());
+    }
+
+    private long diskBytes(final List<SnapshotManifest> snapshots) {
+        return snapshots.stream().mapToLong(SnapshotManifest::storedBytes).sum();
     }
 
     private long partBytes() {

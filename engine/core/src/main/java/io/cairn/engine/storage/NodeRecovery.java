@@ -204,7 +204,8 @@ final class NodeRecovery {
     }
 
     private void openSnapshots(final long clusterId) {
-        snapshots = new SnapshotStore(snapshotContext().clusterId(clusterId).conclude());
+        final SnapshotContext context = snapshotContext(settings, snapshotRemoval).releasableLogBytes(this::compactableLogBytes);
+        snapshots = new SnapshotStore(context.clusterId(clusterId).conclude());
         resources.accept(snapshots);
     }
 
@@ -212,15 +213,16 @@ final class NodeRecovery {
      * Builds the snapshot store's settings. With a rate limit, small slices keep the Snapshotter from occupying a core for long. Frequent small
      * fsyncs keep it from delaying the log's fsyncs, which wait for the writes queued before them.
      */
-    private SnapshotContext snapshotContext() {
+    static SnapshotContext snapshotContext(final NodeSettings settings, final GradualRemoval snapshotRemoval) {
+        final EffectiveConfiguration configuration = settings.configuration();
         final long rate = configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE);
         return new SnapshotContext()
             .anyCluster(settings.member())
             .sliceBytes(rate == 0 ? SNAPSHOT_SLICE_MAX : SNAPSHOT_SLICE_MIN)
             .forceBytes(
             Math.min(SNAPSHOT_SYNC_BYTES_MAX, rate != 0 ? Math.max(SNAPSHOT_SYNC_BYTES_MIN, rate / SNAPSHOT_SYNCS_PER_SECOND) : Long.MAX_VALUE))
-            .dir(snapshotDirectory)
-            .storageIo(storageIo)
+            .dir(NodeStorage.snapshotDirectory(settings))
+            .storageIo(settings.storageIo())
             .machineName(settings.stateMachineName())
             .retain((int)configuration.integer(ConfigKeys.SNAPSHOT_RETAIN))
             .chainMax(configuration.bool(ConfigKeys.SNAPSHOT_INCREMENTAL) ? (int)configuration.integer(ConfigKeys.SNAPSHOT_CHAIN_MAX) : 0)
@@ -233,8 +235,7 @@ final class NodeRecovery {
             .memory(CacheSize.LIMITS.usableBytes(), CacheSize.automaticBytes(configuration))
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
             .fallback(configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK))
-            .fallbackUntilProtected(LogRetention.mayInheritFallback(configuration))
-            .releasableLogBytes(this::compactableLogBytes);
+            .fallbackUntilProtected(LogRetention.mayInheritFallback(configuration));
     }
 
     /** Returns the log bytes that compaction up to {@code coveredIndex} would free. If the volume is short of space, no trailing log is kept. */

@@ -45,11 +45,17 @@ public final class StateFactory {
     private static final long HEAP_BASE_BYTES = 32L << 20;
 
     private final NodeSettings settings;
+    private final boolean isMember;
     private final EffectiveConfiguration configuration;
     /** One cache per page size, because a snapshot from a peer may use a different page size than this node. */
     private final Map<Integer, PageCache> caches = new ConcurrentHashMap<>();
 
     StateFactory(final NodeSettings settings) {
+        this(settings, settings.member());
+    }
+
+    StateFactory(final NodeSettings settings, final boolean isMember) {
+        this.isMember = isMember;
         this.settings = settings;
         configuration = settings.configuration();
     }
@@ -72,7 +78,7 @@ public final class StateFactory {
     /** Creates an empty state. A cluster member uses page format 1 until its log raises the feature level. */
     Tables newTables() {
         final PageArena arena = newArena((int)configuration.sizeBytes(ConfigKeys.STATE_PAGE_SIZE));
-        if (settings.member()) {
+        if (isMember) {
             PageFormat.restrictToVersion1(arena);
         }
         return new Tables(arena);
@@ -81,7 +87,7 @@ public final class StateFactory {
     /** Restricts a member to page format 1 if its snapshot is at the base feature level, at which older members must be able to read the pages. */
     LoadedSnapshot withFormat(final LoadedSnapshot loaded) {
         final SnapshotManifest manifest = loaded.manifest();
-        if (settings.member() && manifest.formatVersion() == 1 &&
+        if (isMember && manifest.formatVersion() == 1 &&
             ConfigurationCodec.decode(manifest.configuration()).featureLevel() == FeatureLevel.BASE) {
             PageFormat.restrictToVersion1(loaded.tables().arena());
         }

@@ -91,14 +91,18 @@ record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal, String
 
     /** Deletes the snapshots, the log and the state machine's name that an unfinished attempt has written. */
     void clear() {
-        for (final Path location : List.of(snapshots, wal)) {
-            if (io.exists(location)) {
-                contents(location).forEach(this::delete);
-                io.forceDirectory(location);
-            }
-        }
+        clear(snapshots);
+        clear(wal);
         if (io.exists(dir.resolve(MachineIdentity.FILE_NAME))) {
             io.delete(dir.resolve(MachineIdentity.FILE_NAME));
+        }
+    }
+
+    /** Empties the directory of the snapshots or of the log. */
+    void clear(final Path location) {
+        if (io.exists(location)) {
+            contents(location).forEach(this::delete);
+            io.forceDirectory(location);
         }
     }
 

@@ -61,6 +61,10 @@ final class NewLog implements AutoCloseable {
         }
     }
 
+    long appendedBytes() {
+        return appendedBytes;
+    }
+
     /** Returns the newest configuration entry that was appended, or null. */
     ClusterConfiguration configuration() {
         return configuration;
