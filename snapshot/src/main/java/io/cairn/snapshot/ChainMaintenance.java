@@ -3,6 +3,7 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.chain.ChainUsage;
 import io.cairn.snapshot.format.SnapshotLayout;
 import io.cairn.snapshot.plan.CleaningPace;
+import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.wal.io.StorageException;
 
 import java.util.Arrays;
@@ -100,8 +101,10 @@ final class ChainMaintenance {
 
     /** Returns the free space that remains on the volume after writing the changed pages and the state machine's files. */
     private long freeBytes(final SnapshotManifest base, final int changedPages) {
-        return Math.max(0, context.usableBytes() - context.spaceReserveBytes() - base.machineBytes() -
-            (long)changedPages * base.pages().pageSize() - SnapshotBuild.overheadBytes(base.pages().pageCount(), base.pages().livePages()));
+        final long indexBytes = SnapshotBuild.overheadBytes(base.pages().pageCount(), base.pages().livePages());
+        final long overheadBytes = context.spaceReserveBytes() + indexBytes + SnapshotParity.fixedBytes(context.storageIo(), indexBytes);
+        final long contentBytes = DiskUse.withoutParity(context.usableBytes() - overheadBytes);
+        return Math.max(0, contentBytes - base.machineBytes() - (long)changedPages * base.pages().pageSize());
     }
 
     private long stepBytes() {

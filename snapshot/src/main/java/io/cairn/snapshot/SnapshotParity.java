@@ -8,9 +8,6 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 /** Completes and measures the parity of a snapshot. It is counted even where it is missing, because it is then about to be made. */
 final class SnapshotParity {
-    /** Parity grows by at most a byte for this many bytes of a file, beyond {@link #fixedBytes}. */
-    static final int BYTES_PER_PARITY_BYTE = 32;
-
     /** More than a manifest without machine files takes, together with the directory of its parity. */
     private static final int MANIFEST_BYTES = 1024;
 
@@ -40,10 +37,5 @@ final class SnapshotParity {
     static long fixedBytes(final StorageIo io, final long indexBytes) {
         final ParityLayout layout = ParityLayout.of(io);
         return MANIFEST_BYTES + layout.rowLength() + layout.bytesFor(PageIndex.FILE_NAME, indexBytes);
-    }
-
-    /** Returns the most that this many more bytes of a file take on disk. */
-    static long withParity(final long bytes) {
-        return bytes + bytes / BYTES_PER_PARITY_BYTE;
     }
 }

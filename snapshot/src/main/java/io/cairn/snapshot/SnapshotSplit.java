@@ -61,7 +61,7 @@ final class SnapshotSplit {
     }
 
     private long diskBytes(final List<SnapshotManifest> snapshots) {
-        return snapshots.stream().mapToLong(SnapshotManifest::storedBytes).sum();
+        return snapshots.stream().mapToLong(target::diskBytes).sum();
     }
 
     private long partBytes() {

@@ -4,10 +4,13 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.cache.PinnedSpace;
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.pace.Pacer;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.snapshot.plan.CleaningPace;
 import io.cairn.snapshot.plan.DiskBudget;
+import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 
@@ -32,6 +35,8 @@ public final class SnapshotUpkeep {
     private static final long NOT_CHECKED = -1;
     /** After this many consecutive snapshots have failed to read their base chain, the next one is a full snapshot. */
     private static final int READ_FAILURES_MAX = 3;
+    /** A snapshot's directory and its four files take whole blocks. */
+    private static final long ROUNDING_BYTES = 5 * 4096;
 
     final ChainMaintenance chain;
     final SnapshotScrub scrub;
@@ -206,6 +211,11 @@ public final class SnapshotUpkeep {
         return inventory.catalog.newest() == null ? List.of() : inventory.catalog.chain(inventory.catalog.newest());
     }
 
+    /** Returns the most that the file system adds to the lengths of the published files. */
+    public long roundingBytes() {
+        return ROUNDING_BYTES * snapshotCount();
+    }
+
     /** Returns the number of published snapshots, parts included. */
     public int snapshotCount() {
         return inventory.catalog.size();
@@ -298,6 +308,14 @@ public final class SnapshotUpkeep {
         return context.spaceReserveBytes() + indexBytes + SnapshotParity.fixedBytes(context.storageIo(), indexBytes);
     }
 
+    /** Returns the disk space, with parity, that the state machine's files add in each snapshot. A linked file adds only its parity. */
+    public long rewrittenMachineBytes() {
+        final ParityLayout layout = ParityLayout.of(context.storageIo());
+        return Stream.ofNullable(inventory.newest()).flatMap(newest -> newest.files().stream())
+            .filter(file -> file.name().startsWith(MachineFiles.DIRECTORY + '/'))
+            .mapToLong(file -> (file.linked() ? 0 : file.lengthBytes()) + layout.bytesFor(file.name(), file.lengthBytes())).sum();
+    }
+
     /** Returns the bytes that a compaction would free in the newest chain. Thread-safe. */
     public long deadBytes() {
         final SnapshotManifest newest = inventory.newest();
@@ -329,13 +347,13 @@ public final class SnapshotUpkeep {
      */
     public long unwrittenBytes() {
         final long stepBytes = rewrite == null ? 0 : Math.max(0, rewrite.bytesExpected() - rewrite.bytesWritten());
-        return SnapshotParity.withParity(writer != null ? writer.bytesLeftMax() : stepBytes);
+        return DiskUse.withParity(writer != null ? writer.bytesLeftMax() : stepBytes);
     }
 
     /** Returns the bytes that the running snapshot, compaction step or repair has written. */
     public long unpublishedBytes() {
         final long stepBytes = rewrite == null ? 0 : rewrite.bytesWritten();
-        return SnapshotParity.withParity(writer != null ? writer.bytesWritten() : stepBytes) + scrub.temporaryBytes();
+        return DiskUse.withParity(writer != null ? writer.bytesWritten() : stepBytes) + scrub.temporaryBytes();
     }
 
     /** Measures the disk space that the arena's views keep in use, and returns the stored size of their dead pages. */

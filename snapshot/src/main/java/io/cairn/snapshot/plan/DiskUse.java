@@ -1,7 +1,13 @@
 package io.cairn.snapshot.plan;
 
-/** What each holder keeps on disk, and what waits for space: the input of the {@link DiskBudget}. One class fills it, on the Snapshotter. */
+/**
+ * What each holder keeps on disk, and what waits for space: the input of the {@link DiskBudget}. Whatever is or will be in a snapshot file counts
+ * with its parity, here and in the budget's grants. Owned by the Snapshotter.
+ */
 public final class DiskUse {
+    /** Parity grows by at most a byte for this many bytes of a file. Its fixed part is in {@link #overheadBytes}. */
+    private static final int BYTES_PER_PARITY_BYTE = 32;
+
     /** The free space on the snapshot volume, and the space that this node uses there, including an unfinished snapshot. */
     public long freeBytes = Long.MAX_VALUE / 4;
     public long usedBytes;
@@ -74,6 +80,16 @@ public final class DiskUse {
     /** The cost of the largest batch of deletes, and whether it is still a loose guess. */
     public long largestDeleteBytes;
     public boolean isLargestDeleteGuessed;
+
+    /** Returns the most that this many more bytes of a snapshot file take on disk. */
+    public static long withParity(final long contentBytes) {
+        return contentBytes + contentBytes / BYTES_PER_PARITY_BYTE;
+    }
+
+    /** Returns the most content that fits into this space: the inverse of {@link #withParity}. */
+    public static long withoutParity(final long diskBytes) {
+        return diskBytes - (diskBytes + 1) / (BYTES_PER_PARITY_BYTE + 1);
+    }
 
     /** Returns the space that both the volume and {@code disk.max} leave; negative beyond that limit. */
     public long roomBytes() {

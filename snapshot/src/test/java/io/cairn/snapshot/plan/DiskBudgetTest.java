@@ -56,6 +56,14 @@ final class DiskBudgetTest {
         assertTrue(strictCount > INPUTS / 2 && excessCount > INPUTS / 1_000, strictCount + " without the exception, " + excessCount + " in excess");
     }
 
+    @Test
+    void shouldGrantExactlyTheContentThatFitsWithItsParity() {
+        for (long bytes = 0; bytes < 1_000; bytes++) {
+            assertEquals(bytes, DiskUse.withoutParity(DiskUse.withParity(bytes)));
+            assertTrue(DiskUse.withParity(DiskUse.withoutParity(bytes)) <= bytes);
+        }
+    }
+
     /** Returns what the next snapshot and its cleaning need, from the inputs alone. */
     private long neededBytes() {
         final long changedBytes = use.capturedDirtyBytes + use.nextDirtyBytes;

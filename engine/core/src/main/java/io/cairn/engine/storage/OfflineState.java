@@ -15,7 +15,8 @@ public final class OfflineState implements AutoCloseable {
     public OfflineState(final NodeSettings settings, final SnapshotManifest origin) {
         // A member's pages keep the format that its log prescribes.
         final StateFactory states = new StateFactory(settings, ConfigurationCodec.decode(origin.configuration()).clusterId() != 0);
-        store = new SnapshotStore(NodeRecovery.snapshotContext(settings, null).clusterId(origin.clusterId()).fallback(false).conclude());
+        store = new SnapshotStore(NodeRecovery.snapshotContext(settings, null).clusterId(origin.clusterId()).fallback(false)
+            .fallbackUntilProtected(false).conclude());
         try {
             store.upkeep().shortOfSpace(true);
             store.upkeep().unthrottle(true);

@@ -5,6 +5,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.sim.StoredSnapshots.Element;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;
@@ -50,7 +51,7 @@ final class SpaceInvariant {
         measureChain(store, disk);
         final long freeBytes = disk.usableSpaceBytes(dir);
         final long snapshotBytes = EngineAccess.unwrittenSnapshotBytes(engine);
-        final long stepBytes = mustKeepFallback ? 0 : Math.max(0, cleaningBytes - store.upkeep().copyingBytes());
+        final long stepBytes = mustKeepFallback ? 0 : DiskUse.withParity(Math.max(0, cleaningBytes - store.upkeep().copyingBytes()));
         final boolean isSatisfied = freeBytes >= snapshotBytes + stepBytes ||
             freeBytes >= snapshotBytes && freeBytes + reclaimableBytes(disk) >= snapshotBytes + stepBytes;
         if (wasSatisfied && !isSatisfied) {

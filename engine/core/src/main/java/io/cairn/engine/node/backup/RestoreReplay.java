@@ -77,7 +77,7 @@ final class RestoreReplay implements AutoCloseable {
 
     private long roomBytes() {
         final long freeBytes = settings.storageIo().usableSpaceBytes(NodeStorage.snapshotDirectory(settings));
-        return Math.max(0, Math.min(freeBytes, limitBytes - store.allBytes()));
+        return Math.max(0, Math.min(freeBytes, limitBytes - store.allBytes() - store.upkeep().roundingBytes()));
     }
 
     private void apply(final EntryCursor entry) {

@@ -7,6 +7,7 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.plan.DiskUse;
 
 /**
  * Fills a {@link NewDataDirectory} from a backup: a snapshot, and a log with the entries after it. The node applies those entries when it starts, so
@@ -42,8 +43,9 @@ public final class RestoreWriter {
         final SnapshotManifest snapshot = plan.snapshot();
         final long maxBytes = settings.configuration().sizeBytes(ConfigKeys.DISK_MAX);
         final long limitBytes = maxBytes == 0 ? Long.MAX_VALUE : maxBytes;
-        if (snapshot.liveStoredBytes() > limitBytes) {
-            throw new EngineException(target.dir() + ": the backup's state takes " + snapshot.liveStoredBytes() + " bytes, more than disk.max=" +
+        final long stateBytes = DiskUse.withParity(snapshot.liveStoredBytes());
+        if (stateBytes > limitBytes) {
+            throw new EngineException(target.dir() + ": the backup's state takes " + stateBytes + " bytes, more than disk.max=" +
                 limitBytes + "; raise disk.max and run the restore again");
         }
         final long limitRoomBytes = limitBytes - copySnapshot(snapshot, limitBytes);

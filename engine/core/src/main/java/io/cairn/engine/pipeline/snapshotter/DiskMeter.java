@@ -7,12 +7,10 @@ import io.cairn.engine.pipeline.link.SpaceLedger;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.page.PageArena;
-import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotUpkeep;
 import io.cairn.snapshot.SnapshotWriter;
-import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.PlanLimits;
@@ -24,6 +22,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
+import static io.cairn.snapshot.plan.DiskUse.withParity;
+
 /** Measures the files of a node, and who holds them, into the {@link DiskUse}. It knows nothing of the budget's state. Runs on the Snapshotter. */
 final class DiskMeter {
     private static final long SAMPLE_AMPLE_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -32,8 +32,6 @@ final class DiskMeter {
     private static final long FREEING_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long FREEING_MAX_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long LINKS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
-    /** A snapshot's directory and its three files take whole blocks. */
-    private static final long ROUNDING_BYTES = 4 * 4096;
 
     final NodeVolumes volumes;
 
@@ -107,8 +105,8 @@ final class DiskMeter {
         if (isSampleDue || log.diskBytes() != use.logUsedBytes || isPollDue(nowNs, pollsWhenIdle)) {
             sample(nowNs);
         }
-        use.cleaningSpaceBytes = needsDetail() ? maintenance.cleaningRoomBytes() : use.liveStoredBytes;
-        use.cycleSpaceBytesMin = needsDetail() ? maintenance.roomBesideFallbackBytes() : 2 * use.liveStoredBytes;
+        use.cleaningSpaceBytes = needsDetail() ? withParity(maintenance.cleaningRoomBytes()) : use.liveStoredBytes;
+        use.cycleSpaceBytesMin = needsDetail() ? withParity(maintenance.roomBesideFallbackBytes()) : 2 * use.liveStoredBytes;
     }
 
     /** Makes the next {@link #measure} sample the free space. */
@@ -126,7 +124,7 @@ final class DiskMeter {
     private boolean measureSnapshots(final long nowNs) {
         use.lacksFallback = lacksFallback();
         use.liveBytes = store.liveBytes();
-        use.liveStoredBytes = store.liveStoredBytes();
+        use.liveStoredBytes = withParity(store.liveStoredBytes());
         final long stateBytes = reports.counts().livePages.get() * storage.state().tables().arena().pageSize();
         use.shrunkBytes = stateBytes == 0 ? 0 : Math.max(0, use.liveBytes - stateBytes);
         use.grownBytes = Math.max(0, stateBytes - use.liveBytes);
@@ -143,16 +141,15 @@ final class DiskMeter {
         measuredIndex = store.releasableIndex() + store.newestIndex();
         measuredMode = mode;
         use.overheadBytes = maintenance.overheadBytes();
-        use.deadBytes = maintenance.cleanableBytes();
+        use.deadBytes = withParity(maintenance.cleanableBytes());
         use.wasteBytes = maintenance.wasteBytes();
-        use.machineBytes = store.newest().stream().flatMap(newest -> newest.files().stream())
-            .filter(file -> file.name().startsWith(MachineFiles.DIRECTORY + '/') && !file.linked()).mapToLong(SnapshotFile::lengthBytes).sum();
+        use.machineBytes = maintenance.rewrittenMachineBytes();
         // The first cycle of a compaction frees only the old fallback, which may be smaller than what the second writes if the state has grown.
         if (mustKeepFallback) {
             if (!input.isCompacting) {
                 nextFallback = store.newest().orElse(null);
             }
-            final long leftBytes = input.isCompacting ? maintenance.compactionBytesLeft() : 2 * use.liveStoredBytes;
+            final long leftBytes = input.isCompacting ? withParity(maintenance.compactionBytesLeft()) : 2 * use.liveStoredBytes;
             use.cycleSpaceBytes = leftBytes <= use.liveStoredBytes ? leftBytes : leftBytes - Math.min(use.liveStoredBytes, freedBytes(nextFallback));
         }
         return true;
@@ -180,16 +177,16 @@ final class DiskMeter {
     private void measureWriter(final LocalSnapshots snapshots) {
         final SnapshotWriter writer = snapshots.writer();
         final boolean hasChosenPages = writer != null && writer.state() != SnapshotWriter.State.WALKING;
-        use.nextDirtyBytes = input.dirtyBytes;
+        use.nextDirtyBytes = withParity(input.dirtyBytes);
         use.capturedDirtyBytes = 0;
         // A page that changes after the capture is written twice. The dirty bytes were read first, so they are complete if there is no capture yet.
         if (snapshots.isCaptured()) {
             final long changedBytes = storage.cache().changedBytes(storage.state().tables().arena()) - ledger.capturedChangedBytes;
-            use.nextDirtyBytes = Math.max(0, Math.min(input.dirtyBytes, changedBytes));
-            use.capturedDirtyBytes = hasChosenPages ? 0 : ledger.capturedDirtyBytes;
+            use.nextDirtyBytes = Math.max(0, withParity(Math.min(input.dirtyBytes, changedBytes)));
+            use.capturedDirtyBytes = hasChosenPages ? 0 : withParity(ledger.capturedDirtyBytes);
         }
-        use.copyingBytes = maintenance.copyingBytes();
-        final long writingBytes = hasChosenPages ? Math.max(1, writer.bytesExpected()) : writer == null ? use.copyingBytes : 0;
+        use.copyingBytes = withParity(maintenance.copyingBytes());
+        final long writingBytes = hasChosenPages ? Math.max(1, withParity(writer.bytesExpected())) : writer == null ? use.copyingBytes : 0;
         isSampleDue |= (writingBytes == 0) != (use.writingBytes == 0);
         use.writingBytes = writingBytes;
     }
@@ -214,7 +211,7 @@ final class DiskMeter {
         if (hasViews || input.isWriting) {
             lastPinnedNs = nowNs;
         }
-        use.pinnedBytes = maintenance.measureHeldBytes(arena, hasViews, nowNs);
+        use.pinnedBytes = withParity(maintenance.measureHeldBytes(arena, hasViews, nowNs));
         use.isFreeingPinned = maintenance.isFreeingHeldBytes() && nowNs - Math.max(lastPinnedNs, lastDeletionNs) < FREEING_MAX_NS;
     }
 
@@ -253,7 +250,7 @@ final class DiskMeter {
             final DiskHolders holders = ledger.holders;
             holders.deletedOpenBytes = heldByBackupsBytes + maintenance.deletedOpenBytes(storage.state().tables().arena());
             volumes.sample(use, maintenance.unpublishedBytes() + store.incomingBytes() + holders.deletedOpenBytes + holders.unlistedBytes +
-                holders.spillBytes() + ROUNDING_BYTES * maintenance.snapshotCount());
+                holders.spillBytes() + maintenance.roundingBytes());
         } catch (final StorageException unknown) {
             // The old values stay. On a broken volume the next write fails and reports it.
             return;
@@ -270,7 +267,7 @@ final class DiskMeter {
         }
         final long logBytes = use.isLogOnOtherVolume ? 0 : log.sizeBytesBefore(fallback.index()) - log.sizeBytesBefore(store.releasableIndex());
         final long olderBytes = store.listWithParts().stream().filter(each -> each.name().compareTo(fallback.name()) <= 0)
-            .mapToLong(SnapshotManifest::storedBytes).sum();
+            .mapToLong(store::diskBytes).sum();
         return Math.max(0, logBytes) + olderBytes - store.chainBytes(fallback);
     }
 

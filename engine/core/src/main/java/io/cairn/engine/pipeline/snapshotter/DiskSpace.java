@@ -24,6 +24,9 @@ import io.cairn.wal.io.StorageException;
 
 import java.util.concurrent.TimeUnit;
 
+import static io.cairn.snapshot.plan.DiskUse.withParity;
+import static io.cairn.snapshot.plan.DiskUse.withoutParity;
+
 /**
  * Connects the {@link DiskBudget} to the node: gives it the ledger's requests and the {@link DiskMeter}'s measurements, passes its grants to the
  * holders, and deletes what it gives up. Runs on the Snapshotter.
@@ -96,12 +99,12 @@ final class DiskSpace {
         spilledTotalBytes = ledger.holders.spilledTotalBytes();
         use.spilledBytes = ledger.holders.spillBytes();
         request = ledger.openRequest();
-        use.commandBytes = request.bytes();
+        use.commandBytes = withParity(request.bytes());
         use.isCommandGrowth = request.isGrowth();
         use.storedPerLogByte = ledger.storedPerLogByte();
-        use.entryBytes = ledger.awaitedEntryBytes;
+        use.entryBytes = withParity(ledger.awaitedEntryBytes);
         use.isLargestDeleteGuessed = ledger.census == TreeCensus.UNKNOWN;
-        use.largestDeleteBytes = cost.deletesBytes(deletesMax);
+        use.largestDeleteBytes = withParity(cost.deletesBytes(deletesMax));
     }
 
     /** Fills in the {@link DiskUse}, after the planner's other measurements. */
@@ -136,7 +139,7 @@ final class DiskSpace {
             // The trailing log, spare segments and older snapshots are deleted now.
             onFilesDeleted(nowNs);
         }
-        maintenance.limitCleaning(plan.cleaningBytes);
+        maintenance.limitCleaning(withoutParity(plan.cleaningBytes));
         maintenance.limitScratch(plan.scratchBytes);
         maintenance.shortOfSpace(budget.state().isShort());
         // Pause a compaction that has no space for its next step. A user's compaction is left to fail instead, unless space is being freed.
@@ -166,12 +169,12 @@ final class DiskSpace {
         final String noInodes = use.isLogFull ? FileRefusal.describeLackOfInodes(log.allocator().spaceFailure()) : null;
         ledger.remedy = plan.isPinnedByViews ? "close the iterators and views that hold deleted data" :
             plan.isPinnedByLinks ? "delete the checkpoints that share this store's files" : noInodes;
-        ledger.deleteReserveBytes = plan.deleteReserveBytes;
+        ledger.deleteReserveBytes = withoutParity(plan.deleteReserveBytes);
         final boolean isReclaiming = plan.awaitsFreeing || input.isWriting || input.isCompacting;
         ledger.holders.limitSpills(spilledTotalBytes + plan.spillBytes, plan.spilledBytesMax, isReclaiming);
-        ledger.applyLimit = chargedBytes + plan.applyBytes;
-        ledger.deleteLimit = chargedBytes + plan.deleteBytes;
-        ledger.growthLimit = chargedBytes + plan.growthBytes;
+        ledger.applyLimit = chargedBytes + withoutParity(plan.applyBytes);
+        ledger.deleteLimit = chargedBytes + withoutParity(plan.deleteBytes);
+        ledger.growthLimit = chargedBytes + withoutParity(plan.growthBytes);
         ledger.answerCount += use.commandBytes > 0 ? 1 : 0;
         if (plan.refusesCommand) {
             ledger.refusedRequest = request;

@@ -26,6 +26,7 @@ import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.pace.Pacer;
+import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.Planner;
 import io.cairn.wal.WriteAheadLog;
@@ -520,7 +521,7 @@ public final class SnapshotterAgent implements Agent {
 
         @Override
         public long incomingBytesMax() {
-            return plan.incomingBytes;
+            return DiskUse.withoutParity(plan.incomingBytes);
         }
 
         @Override
