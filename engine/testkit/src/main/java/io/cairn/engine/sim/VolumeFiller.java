@@ -35,7 +35,7 @@ import java.util.stream.IntStream;
  */
 final class VolumeFiller implements ReplyHandler {
     /** The part of a volume that is loaded before the updates, and the part if the fallback must be kept. One so small is full at about 0.4. */
-    private static final double LOADED_SHARE = 0.25;
+    private static final double LOADED_SHARE = 0.35;
     private static final double LOADED_SHARE_BESIDE_FALLBACK = 0.1;
     /** If writes are rejected for this long, the volume counts as full rather than waiting for a snapshot. */
     private static final long FULL_AFTER_NS = 200 * Timeline.MS;
