@@ -102,8 +102,9 @@ final class SpaceTerms {
 
         final long compactionBytes = model.compactionBytes(stepBytes, margin, previous.refusesGrowth());
         final boolean hasDeletedAll = previous.isShort() && !isFreeing && !isWriting() && !hasOptionalFallback();
-        // A follower that has filled up within its limit stops up to one overhead short of the room to clean.
-        final long recoveryBytes = use.snapshotBytes() + compactionBytes + (input.hasPeers ? -use.overheadBytes : use.overheadBytes);
+        // Dividing a file takes a snapshot and two steps. A follower that has filled up within its limit stops up to one overhead short instead.
+        final int overheads = hasLargeFile() ? 2 : input.hasPeers ? -1 : 0;
+        final long recoveryBytes = use.snapshotBytes() + compactionBytes + overheads * use.overheadBytes;
         excessBytes = excess.update(hasDeletedAll && use.limitRoomBytes < recoveryBytes, neededBytes, margin);
         freeBytes = use.usableBytes(excessBytes);
         canCompact = copySpaceBytes() > compactionBytes;
@@ -191,6 +192,10 @@ final class SpaceTerms {
     /** Returns true if no command waits, or its grant covers it. */
     boolean fitsCommand(final long deleteBytes) {
         return use.commandBytes <= (use.isCommandGrowth ? growthBytes : deleteBytes);
+    }
+
+    boolean hasLargeFile() {
+        return use.cleaningSpaceBytes > fileBytesMax + margin;
     }
 
     boolean isReservedDelete() {

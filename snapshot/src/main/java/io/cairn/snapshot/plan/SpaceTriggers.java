@@ -42,7 +42,15 @@ final class SpaceTriggers {
     boolean wantsSnapshot(final boolean wasFull) {
         final boolean isUrgent = terms.isAwaited || (wasFull && input.ageNs >= FULL_INTERVAL_NS);
         final long dueBytes = isUrgent ? 0 : (terms.writableHeadroom + (wasFull ? terms.tighterMargin : 0)) / 2;
-        return terms.isShort && snapshotContentBytes() >= Math.max(terms.tighterMargin / 8, dueBytes);
+        final boolean isWorthIt = snapshotContentBytes() >= Math.max(terms.tighterMargin / 8, dueBytes);
+        return terms.isShort && (isWorthIt || unblocksDivision());
+    }
+
+    /** A compaction leaves the files of the newest index alone, so a large one whose reserve stops writers is divided only after a snapshot. */
+    private boolean unblocksDivision() {
+        final boolean stopsWriters = terms.hasLargeFile() && (terms.isLow || terms.isAwaited);
+        final boolean canDivide = !terms.keepsFallback() && terms.cleaningBytes > 0 && terms.freeBytes >= terms.neededBytes + use.overheadBytes;
+        return input.isCompactionBlocked && stopsWriters && canDivide;
     }
 
     private long snapshotContentBytes() {

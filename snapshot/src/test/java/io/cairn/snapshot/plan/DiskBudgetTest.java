@@ -64,6 +64,26 @@ final class DiskBudgetTest {
         }
     }
 
+    @Test
+    void shouldExceedTheLimitOnlyUntilTheNodeFirstFits() {
+        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, false, false, false, 0, 0), new WriteLimit());
+        use = planner.budget.use;
+        use.usedBytes = 600;
+        use.liveStoredBytes = 600;
+        assertTrue(planWith(600, 400).excessBytes > 200 && planner.plan.growthBytes > 0 && planner.plan.cleaningBytes > 0);
+        assertEquals(0, planWith(300, 400).excessBytes);
+        assertEquals(0, planWith(300, 0).excessBytes);
+    }
+
+    /** The first plan on a short volume waits for the trailing log to be deleted. */
+    private Plan planWith(final long cleaningSpaceBytes, final long limitRoomBytes) {
+        use.cleaningSpaceBytes = cleaningSpaceBytes;
+        use.limitRoomBytes = limitRoomBytes;
+        planner.plan();
+        planner.plan();
+        return planner.plan;
+    }
+
     /** Returns what the next snapshot and its cleaning need, from the inputs alone. */
     private long neededBytes() {
         final long changedBytes = use.capturedDirtyBytes + use.nextDirtyBytes;

@@ -407,6 +407,9 @@ final class PlannerTest {
         start(NO_FALLBACK);
         use.cleaningSpaceBytes = use.liveStoredBytes;
         assertEquals(Action.COMPACT, planWithHeadroom(0).plan.action);
+        input.isCompactionBlocked = true;
+        assertPlan(Action.SNAPSHOT, Reason.SPACE);
+        assertEquals(Action.NONE, planWithHeadroom(MARGIN).plan.action, "writers bring the next snapshot");
     }
 
     @Test
