@@ -8,8 +8,11 @@ import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Limits;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.wal.io.SimulatedCrash;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
@@ -37,6 +40,9 @@ final class VolumeFiller implements ReplyHandler {
     /** The part of a volume that is loaded before the updates, and the part if the fallback must be kept. One so small is full at about 0.4. */
     private static final double LOADED_SHARE = 0.35;
     private static final double LOADED_SHARE_BESIDE_FALLBACK = 0.1;
+    /** The smallest margin before scaling, and the pages that a delete may change: its leaf, an overflow page and a leaf of the expiry index. */
+    private static final long MARGIN_BYTES = 8 << 20;
+    private static final int PAGES_PER_DELETE = 3;
     /** If writes are rejected for this long, the volume counts as full rather than waiting for a snapshot. */
     private static final long FULL_AFTER_NS = 200 * Timeline.MS;
     private static final long FULL_MAX_NS = 800 * Timeline.MS;
@@ -351,12 +357,13 @@ final class VolumeFiller implements ReplyHandler {
 
     private void advancePhase() {
         final long nowNs = timeline.nowNs();
+        final boolean isRefused = answeredNs - refusedSinceNs >= FULL_AFTER_NS;
         if (phase == Phase.LOADING && rows.acknowledgedBytes() >= loadedBytes) {
             rowsToWrite = load.updateBatches() * load.rowsPerBatch();
             enter(Phase.UPDATING);
         } else if (phase == Phase.UPDATING && rowsToWrite <= 0) {
             enter(Phase.FILLING);
-        } else if (phase == Phase.FILLING && answeredNs - refusedSinceNs >= FULL_AFTER_NS) {
+        } else if (isRefused && expectsRefusal()) {
             fullUntilNs = nowNs + random.nextLong(FULL_MAX_NS);
             enter(Phase.FULL, Coverage.Event.VOLUME_FULL);
         } else if (phase == Phase.FILLING && rows.acknowledgedBytes() > cluster.mix.variant().volume()) {
@@ -371,6 +378,24 @@ final class VolumeFiller implements ReplyHandler {
             disconnect();
             enter(Phase.DONE, Coverage.Event.WRITABLE_AFTER_DELETES);
         }
+    }
+
+    private boolean expectsRefusal() {
+        final boolean isBeforeFilling = phase == Phase.LOADING || phase == Phase.UPDATING;
+        return phase == Phase.FILLING || (isBeforeFilling && members.stream().anyMatch(one -> one.isUp() && exceedsCapacity(one.engine())));
+    }
+
+    /** Returns true if the live data alone leaves less than the reserves. It asks nothing of the budget, and counts no dead byte. */
+    private boolean exceedsCapacity(final StorageEngine node) {
+        final long volumeBytes = cluster.mix.variant().volume();
+        final int divisor = DrawnSettings.draw(cluster.mix).thresholdDivisor();
+        final SnapshotStore store = EngineAccess.snapshots(node);
+        final long liveBytes = DiskUse.withParity(store.liveStoredBytes());
+        final long marginBytes = Math.min(MARGIN_BYTES / divisor, volumeBytes / 8);
+        final long deletesBytes = (long)Limits.BATCH_OPERATIONS_MAX / divisor * PAGES_PER_DELETE * PageDamage.PAGE_BYTES;
+        final long slackBytes = Math.max(marginBytes + liveBytes / 8, deletesBytes + marginBytes / 2);
+        final long cleaningBytes = 2 * (marginBytes + store.upkeep().overheadBytes());
+        return liveBytes + slackBytes + cleaningBytes + EngineAccess.log(node).diskBytesMin() > volumeBytes;
     }
 
     private void enter(final Phase next, final Coverage.Event event) {
