@@ -1,9 +1,16 @@
 package io.cairn.engine.space;
 
 import io.cairn.engine.Backup;
+import io.cairn.engine.ClusterContext;
+import io.cairn.engine.ClusterRecovery;
+import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
+import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.fixture.MemoryNetwork;
+import io.cairn.engine.fixture.RowsMachine;
 import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.fsm.StateMachine;
 import io.cairn.wal.io.OperationObserver;
 import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.AfterAll;
@@ -14,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
+import java.util.function.Supplier;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -33,10 +41,14 @@ final class RestoreSpaceTest {
     private static String firstName;
     private static long lastIndex;
 
+    private static VolumeRig keepingItsLog(final int memberCount) {
+        return new VolumeRig(memberCount, LARGE_BYTES).set("log.trailing.bytes", "64m").set("snapshot.incremental", "false")
+            .set("snapshot.trigger.bytes", "0").set("snapshot.trigger.ratio", "0").set("snapshot.trigger.replay", "0");
+    }
+
     @BeforeAll
     static void backUp() {
-        source = new VolumeRig(1, LARGE_BYTES).set("log.trailing.bytes", "64m").set("snapshot.incremental", "false")
-            .set("snapshot.trigger.bytes", "0").set("snapshot.trigger.ratio", "0").set("snapshot.trigger.replay", "0").launch();
+        source = keepingItsLog(1).launch();
         backup = EngineInternals.newBackup(source.disks[0], Path.of("/backup")).includeLog(true);
         source.load(KEYS);
         firstName = EngineInternals.take(backup, source.members[0], source::cycle).manifest().name();
@@ -85,6 +97,38 @@ final class RestoreSpaceTest {
             restore(target, true);
             target.crash(0, true);
             target.launch().verify();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,false", "1,true", "3,false", "3,true"})
+    void shouldApplyTheLogOfACustomMachineAndOfACluster(final int memberCount, final boolean hasSnapshot) {
+        final Supplier<StateMachine> machine = memberCount == 1 ? () -> new RowsMachine(() -> { }) : null;
+        try (VolumeRig origin = keepingItsLog(memberCount).machine(machine).launch();
+            VolumeRig target = new VolumeRig(1, LARGE_BYTES).machine(machine).set("disk.max", "1m")) {
+            origin.load(50);
+            final int leader = origin.leader();
+            if (hasSnapshot) {
+                origin.await(origin.members[leader].takeSnapshot());
+            }
+            origin.overwrite(300, 50);
+            final Backup copy = EngineInternals.newBackup(origin.disks[leader], Path.of("/backup"));
+            copy.take(VolumeRig.DATA);
+
+            final Backup.Restored restored = copy.restore(target.context(target.disks[0]));
+            final EngineContext context = target.context(target.disks[0]);
+            if (memberCount > 1) {
+                ClusterRecovery.examine(target.context(target.disks[0]), leader).accept();
+                final MemoryNetwork network = new MemoryNetwork(memberCount, true);
+                context.cluster(new ClusterContext().memberId(leader).member(leader, "127.0.0.1:" + (20_000 + 10 * leader))
+                    .transport(clusterId -> network.join(leader, clusterId), 1));
+            }
+            target.members[0] = StorageEngine.launch(context);
+            assertEquals(hasSnapshot, restored.snapshot().index() > 0);
+            assertEquals(restored.index(), target.snapshots(0).newestIndex(), "the restore has applied the log");
+            target.versions.putAll(origin.versions);
+            target.overwrite(5, 50);
+            target.verify();
         }
     }
 
