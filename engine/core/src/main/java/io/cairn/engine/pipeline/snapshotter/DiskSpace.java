@@ -158,7 +158,8 @@ final class DiskSpace {
 
     private void publishToWriters() {
         positions.headroomBytes.set(plan.headroomBytes);
-        final long freeBytes = use.isLogOnOtherVolume ? Math.min(plan.freeBytes, use.logFreeBytes) : plan.freeBytes;
+        final long roomBytes = Math.max(0, use.roomBytes());
+        final long freeBytes = use.isLogOnOtherVolume ? Math.min(roomBytes, use.logFreeBytes) : roomBytes;
         if (budget.state().refusesGrowth() != (positions.volumeFull.get() != 0)) {
             positions.volumeFull.set(budget.state().refusesGrowth() ? 1 : 0);
             reports.statistics().onVolume(budget.state().refusesGrowth(), freeBytes, freeBytes - plan.growthHeadroomBytes);
