@@ -142,7 +142,7 @@ final class DiskLimitTest {
 
     @Test
     void shouldLearnAQuotaFromItsError() {
-        rig = new VolumeRig(1, VOLUME_BYTES).launch();
+        rig = new VolumeRig(1, VOLUME_BYTES).set("snapshot.fallback", "auto").launch();
         rig.disks[0].observer((number, operation, path) -> {
             final boolean takesSpace =
                 operation == SimulatedOperation.ALLOCATE || operation == SimulatedOperation.WRITE && path.endsWith("pages.dat");
