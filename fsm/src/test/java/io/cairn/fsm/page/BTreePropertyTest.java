@@ -8,6 +8,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Millions of changes against a model, with pages so small that every few of them split or merge.
  * {@code -Dcairn.property.seeds=N} runs more seeds, and {@code -Dcairn.property.seed=S} begins with another one.
  */
+@Tag("background")
 class BTreePropertyTest {
     private static final int SEEDS = Integer.getInteger("cairn.property.seeds", 1);
     private static final long FIRST_SEED = Long.getLong("cairn.property.seed", 1);

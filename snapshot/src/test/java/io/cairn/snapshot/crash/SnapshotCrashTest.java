@@ -17,6 +17,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /**
  * Every operation of the snapshot store, crashed at every operation of the disk.
  */
+@Tag("background")
 final class SnapshotCrashTest {
     @AfterAll
     static void report() {

@@ -27,6 +27,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * file and offset; a restore gives the newest state, or says what is wrong and falls back to an older one, whole; never a wrong value. A second run
  * with {@code -Dcairn.crash.seeds=N} flips N bits of each byte.
  */
+@Tag("background")
 final class SnapshotDamageTest {
     private static final int BITS = Math.min(8, Math.max(1, Integer.getInteger("cairn.crash.seeds", 1)));
     /** A short run flips one in so many bytes of padding, and of format 2. */

@@ -18,6 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
  * published stays, the next one succeeds, and a power loss at any of these moments is survived.
  */
 @Tag("full")
+@Tag("background")
 final class SnapshotFaultTest {
     /** Every operation in long runs, every other one for each kind of failure otherwise. */
     private static final int STEP = Integer.getInteger("cairn.crash.seeds", 1) > 1 ? 1 : 2;

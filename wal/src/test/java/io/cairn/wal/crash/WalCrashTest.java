@@ -16,7 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
  * Every operation of the log, crashed at every operation of the disk: nothing forced is lost, nothing torn is read, what was truncated stays away,
  * promises do not regress, and the node always starts.
  */
-@Tag("c2")
+@Tag("background")
 final class WalCrashTest {
     private static final int SEGMENT_BYTES = 32 * 1024;
 

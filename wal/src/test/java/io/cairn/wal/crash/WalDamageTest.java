@@ -29,6 +29,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * names the file, the offset and the index, and opening refuses with an error that does, or is unharmed: every forced entry comes back as it was,
  * never another value, never a log that ends earlier without a word.
  */
+@Tag("background")
 final class WalDamageTest {
     private static final int SEGMENT_BYTES = 16 * 1024;
     private static final Path DIR = LogChecker.DIR;

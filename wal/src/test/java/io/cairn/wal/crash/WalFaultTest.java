@@ -30,7 +30,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * exception or goes on keeping its promises, never forces again what it failed to force, gives every file, mapping and lock back, and opens again
  * with everything that was durable.
  */
-@Tag("c2")
+@Tag("background")
 final class WalFaultTest {
     private static final int SEGMENT_BYTES = 32 * 1024;
     private static final Set<SimulatedOperation> FORCES =

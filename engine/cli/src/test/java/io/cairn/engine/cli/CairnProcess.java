@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -28,15 +29,30 @@ final class CairnProcess implements AutoCloseable {
         this.out = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
 
+    /** What makes the launcher run the code under test, from the class-data archive of {@code .ci/run} if there is one. */
+    static Map<String, String> environment() {
+        final Map<String, String> environment = new HashMap<>(environmentWithoutArchive());
+        final String archive = System.getenv("CAIRN_TEST_ARCHIVE");
+        if (archive != null) {
+            // An archive is used only if the class path begins with its jars.
+            environment.put("CAIRN_CLASSPATH", System.getenv("CAIRN_TEST_ARCHIVED_JARS") + ":" + environment.get("CAIRN_CLASSPATH"));
+            environment.merge("CAIRN_JVM_OPTS", " -XX:SharedArchiveFile=" + archive + " -Xlog:cds*=off", String::concat);
+        }
+        return environment;
+    }
+
+    private static Map<String, String> environmentWithoutArchive() {
+        return Map.of("CAIRN_CLASSPATH", System.getProperty("java.class.path"), "JAVA_HOME", System.getProperty("java.home"),
+            "CAIRN_JVM_OPTS", "-XX:TieredStopAtLevel=1");
+    }
+
     static CairnProcess start(final Path scratch, final Map<String, String> environment, final String... arguments) throws IOException {
         final List<String> command = new ArrayList<>();
         command.add(Path.of("..", "bin", "cairn").toAbsolutePath().toString());
         command.addAll(List.of(arguments));
         final Path err = Files.createTempFile(scratch, "err", "");
         final ProcessBuilder builder = new ProcessBuilder(command).directory(scratch.toFile()).redirectError(err.toFile());
-        builder.environment().put("CAIRN_CLASSPATH", System.getProperty("java.class.path"));
-        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().put("CAIRN_JVM_OPTS", "-XX:TieredStopAtLevel=1");
+        builder.environment().putAll(environment.containsKey("CAIRN_CLASSPATH") ? environmentWithoutArchive() : environment());
         builder.environment().putAll(environment);
         return new CairnProcess(builder.start(), err);
     }

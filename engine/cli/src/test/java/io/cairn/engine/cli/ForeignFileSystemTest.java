@@ -31,9 +31,7 @@ class ForeignFileSystemTest {
         final String launcher = Path.of("..", "bin", "cairn").toAbsolutePath().toString();
         final ProcessBuilder builder = new ProcessBuilder("bash", "-c", "cairn() { '" + launcher + "' \"$@\"; }; " + script)
             .directory(dir.toFile()).redirectErrorStream(true).redirectOutput(dir.resolve("out").toFile());
-        builder.environment().put("CAIRN_CLASSPATH", System.getProperty("java.class.path"));
-        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().put("CAIRN_JVM_OPTS", "-XX:TieredStopAtLevel=1");
+        builder.environment().putAll(CairnProcess.environment());
         final Process process = builder.start();
         assertTrue(process.waitFor(120, TimeUnit.SECONDS), "still running");
         return Files.readString(dir.resolve("out"), StandardCharsets.UTF_8) + (process.exitValue() == 0 ? "" : "exit " + process.exitValue());

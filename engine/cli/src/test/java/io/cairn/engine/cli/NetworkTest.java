@@ -61,10 +61,9 @@ final class NetworkTest {
         final Map<String, String> environment = builder.environment();
         environment.put("PATH", environment.get("PATH") + ":/usr/sbin:/sbin");
         environment.put("LC_ALL", "C");
-        environment.put("JAVA_HOME", System.getProperty("java.home"));
         environment.put("CAIRN", Path.of("..", "bin", "cairn").toAbsolutePath().toString());
-        environment.put("CAIRN_CLASSPATH", System.getProperty("java.class.path"));
-        environment.put("CAIRN_JVM_OPTS", "-XX:TieredStopAtLevel=1 -Xmx256m -Djava.io.tmpdir=" + dir.resolve("tmp"));
+        environment.putAll(CairnProcess.environment());
+        environment.merge("CAIRN_JVM_OPTS", " -Xmx256m -Djava.io.tmpdir=" + dir.resolve("tmp"), String::concat);
         environment.put("ELECTION_MS", ELECTION_MS);
         final Process process = builder.start();
         try {

@@ -44,9 +44,7 @@ class ProcessErrorsTest {
         final String launcher = Path.of("..", "bin", "cairn").toAbsolutePath().toString();
         final ProcessBuilder builder = new ProcessBuilder("bash", "-c", "set -o pipefail; cairn() { '" + launcher + "' \"$@\"; }; " + script)
             .directory(dir.toFile()).redirectOutput(out.toFile()).redirectError(err.toFile());
-        builder.environment().put("CAIRN_CLASSPATH", System.getProperty("java.class.path"));
-        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().put("CAIRN_JVM_OPTS", "-XX:TieredStopAtLevel=1");
+        builder.environment().putAll(CairnProcess.environment());
         final Process process = builder.start();
         try {
             assertTrue(process.waitFor(120, TimeUnit.SECONDS), "still running");

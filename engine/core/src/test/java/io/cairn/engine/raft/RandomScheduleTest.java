@@ -19,7 +19,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
  * disks, compaction, installs, changes of members, hand-overs, reads, records of a minority that rot. The cluster checks the paper's safety
  * properties after every delivery; at the end everything heals and must make progress.
  */
-@Tag("c2")
+@Tag("background")
 final class RandomScheduleTest {
     private static final int STEPS = 1_500;
     private static final int MEMBERS = 5;

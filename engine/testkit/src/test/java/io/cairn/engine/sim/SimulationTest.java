@@ -26,7 +26,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * Whole clusters, simulated: a fixed range of seeds ({@code -Dsim.first} and {@code -Dsim.runs} choose another), every seed that once failed,
  * and the same seed in two JVMs and in two threads.
  */
-@Tag("c2")
+@Tag("background")
 final class SimulationTest {
     private static final int RUNS = 100;
     private static final int WORKERS = 2;

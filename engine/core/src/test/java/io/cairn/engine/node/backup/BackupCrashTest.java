@@ -29,6 +29,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Backup and restore are killed, or lose power, at every file operation. */
 @Tag("full")
+@Tag("background")
 final class BackupCrashTest {
     private final BackupRig rig = new BackupRig();
 
