@@ -53,6 +53,7 @@ final class InstallCrashTest {
     private int answered;
     private int written;
     private boolean increments;
+    private boolean hasFallback;
 
     @AfterEach
     void close() {
@@ -91,6 +92,7 @@ final class InstallCrashTest {
             .set("snapshot.trigger.bytes", "0")
             .set("snapshot.trigger.ratio", "0")
             .set("snapshot.incremental", "false")
+            .set("snapshot.fallback", hasFallback ? "auto" : null)
             .set("snapshot.rate", "0")
             .set("cluster.snapshot.rate", "0")
             .set("cluster.snapshot.increments", String.valueOf(increments))
@@ -197,6 +199,8 @@ final class InstallCrashTest {
     @ParameterizedTest
     @ValueSource(ints = {64, 256})
     void shouldRefuseAnIncrementThatWouldTakeTheReserve(final int spareKib) {
+        // The state grows by almost all of the smaller spare space. The member makes room for further entries by giving up its fallback.
+        hasFallback = true;
         increments = true;
         final int away = leaveOneBehind();
         launch(away);
