@@ -5,6 +5,7 @@ import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageIndex;
+import io.cairn.snapshot.parity.ParityWriter;
 import io.cairn.wal.io.OperationObserver;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageFile;
@@ -129,6 +130,22 @@ final class SnapshotScrubTest {
             assertEquals(freeBytes, io.usableSpaceBytes(DIR));
         }
         verifyAll(io);
+    }
+
+    @Test
+    void shouldReplaceIntactParityThatBelongsToAnotherManifestOfTheSameName() {
+        write();
+        StoreFixture.removeParity(io, file("pages.dat"));
+        try (ParityWriter foreign = new ParityWriter(io, DIR.resolve(base.name()))) {
+            foreign.finish(base.name(), ~ManifestText.checksum(base));
+        }
+        try (SnapshotStore store = open(context(io))) {
+            store.damage().scrub();
+            settle(store);
+        }
+        assertEquals(List.of("verified the snapshot " + base.name() + " and wrote its parity"), notices);
+        damage("pages.dat");
+        assertRestores(io.afterProcessCrash());
     }
 
     @Test
