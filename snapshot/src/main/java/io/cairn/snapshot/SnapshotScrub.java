@@ -180,6 +180,7 @@ final class SnapshotScrub implements SnapshotMending.Owner {
     private void onOutcome(final String name, final SnapshotMending.Outcome outcome) {
         if (outcome == SnapshotMending.Outcome.LOST) {
             if (onDeadDataDamaged != null && isOnlyDeadDataDamaged()) {
+                unverified.remove(name);
                 onDeadDataDamaged.accept(mending.findings().get(0));
             } else {
                 onLoss.accept(new DamagedChainException(mending.findings(), null));
@@ -205,7 +206,7 @@ final class SnapshotScrub implements SnapshotMending.Owner {
     private boolean isOnlyDeadDataDamaged() {
         final SnapshotManifest newest = inventory.catalog.newest();
         final int depth = newest == null ? -1 : inventory.catalog.chain(newest).indexOf(mending.manifest);
-        if (depth <= 0 || context.fallback() || mending.findings().get(0).file().equals(SnapshotManifest.FILE_NAME)) {
+        if (depth <= 0 || inventory.hasFallback() || mending.findings().get(0).file().equals(SnapshotManifest.FILE_NAME)) {
             return false;
         }
         try (SnapshotChain chain = SnapshotReader.open(context, inventory.catalog.chain(newest))) {

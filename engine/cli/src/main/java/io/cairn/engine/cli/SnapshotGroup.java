@@ -177,7 +177,7 @@ final class SnapshotGroup extends DirectoryCommand {
         if (isRepairable) {
             root.console().out().println(name + " has lost no data; a node replaces a damaged file when it reads or scrubs it, or run cairn compact");
         } else if (lacksParity) {
-            root.console().err().println(name + " has no intact parity; a node's scrub or the next backup writes it");
+            root.console().err().println(name + " has no intact parity; a node's scrub writes it, and in a backup the next run");
         }
     }
 

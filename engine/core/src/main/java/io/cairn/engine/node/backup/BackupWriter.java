@@ -354,7 +354,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
 
     @Override
     public void onRepaired(final String what) {
-        warnings.add(what + "; the new backup is intact, but check the disk");
+        warnings.add(what + "; the new backup is intact, but check that disk, and if it is the source's, run cairn compact there");
     }
 
     @Override
