@@ -35,6 +35,7 @@ final class LeaderSearch {
     private final ReadFrom readFrom;
     private final boolean isUrgent;
     private final long livenessNs;
+    private final Bypass bypass = new Bypass();
     private boolean isShared;
     private int nextTargetIndex;
     private int failuresInRow;
@@ -84,7 +85,13 @@ final class LeaderSearch {
             standby.listener(listener);
             return standby;
         }
-        return agent.connect(target, connectFlags() | (isUrgent ? ClientMessage.FLAG_SHORT_REPLIES : 0), isShared, listener, nowNs);
+        final int flags = connectFlags() | (isUrgent ? ClientMessage.FLAG_SHORT_REPLIES : 0);
+        return agent.connect(target, flags, isShared && !bypass.isActive(), listener, nowNs);
+    }
+
+    /** Returns true if an urgent link must reconnect, to leave the shared connection or to return to it. See {@link Bypass#update}. */
+    boolean updateBypass(final RemoteLink link, final Subchannel connection, final long nowNs) {
+        return isUrgent && bypass.update(connection, link.waitedNs(), agent.isSharedConnectionBusy(link), nowNs);
     }
 
     /** Gives the link its own connections from now on, because it has a request that is too long for a shared one. */
@@ -174,6 +181,7 @@ final class LeaderSearch {
      */
     void onFailed(final Subchannel connection, final long nowNs) {
         final String target = connection.target();
+        bypass.onConnectionLost();
         if (readFrom != ReadFrom.LEADER && connection.closeReason() == CloseReason.NOT_LEADER && !leaderAtConnect.isEmpty()) {
             // The member has lost its leader, so that leader is probably down.
             avoid(leaderAtConnect, nowNs);

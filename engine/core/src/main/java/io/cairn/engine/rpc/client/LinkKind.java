@@ -6,6 +6,6 @@ public enum LinkKind {
     EXCLUSIVE,
     /** The client's stores. They use the shared connection, unless a request is too long for it. */
     STORES,
-    /** Short requests that must not wait behind those of the stores. They use the shared connection, and are sent first. */
+    /** Short requests that must not wait behind those of the stores. They are sent first on the shared connection, or {@link Bypass} it. */
     URGENT
 }

@@ -168,6 +168,16 @@ public final class RemoteAgent implements Agent {
         return work;
     }
 
+    /** Returns true if a link other than the given one awaits replies on a shared connection. */
+    boolean isSharedConnectionBusy(final RemoteLink except) {
+        for (int i = 0; i < links.size(); i++) {
+            if (links.get(i) != except && links.get(i).awaitsSharedReplies()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     private int runStandbys(final long nowNs) {
         boolean isWanted = false;
         long serving = 0;

@@ -110,6 +110,15 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         return isConnected ? connection.memberId() : -1;
     }
 
+    /** Returns the age of the oldest unanswered request, or -1 if there is none. */
+    long waitedNs() {
+        return store.head() < store.tail() ? nowNs + settings.timeoutNs() - store.deadlineNs(store.head()) : -1;
+    }
+
+    boolean awaitsSharedReplies() {
+        return isConnected && outstanding > 0 && connection.isShared();
+    }
+
     ClientChannel channel() {
         return channel;
     }
@@ -165,6 +174,10 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
         if (connection.isClosed()) {
             onLost();
+            return work + 1;
+        }
+        if (search.updateBypass(this, connection, nowNs)) {
+            disconnect();
             return work + 1;
         }
         search.measureSilence(connection, isConnected && outstanding > 0, nowNs);

@@ -140,6 +140,10 @@ final class Subchannel {
         return id;
     }
 
+    boolean isShared() {
+        return id != 0;
+    }
+
     int flags() {
         return flags;
     }
