@@ -1,29 +1,44 @@
 package io.cairn.engine.cli;
 
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
-/** The program that {@code cairn lock} runs and, once it is asked to end, its descendants, which may outlive it. Not thread-safe. */
+/**
+ * The program that {@code cairn lock} runs, and its descendants. They are listed while it runs, because a signal to the whole process group can end
+ * it first, and an orphan cannot be traced to it. Not thread-safe.
+ */
 final class CommandProcesses {
     private static final long POLL_MS = 20;
+    /** Listing reads the whole process table, so it is done only twice a second. */
+    private static final long LIST_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Process process;
-    private final Set<ProcessHandle> ending = new LinkedHashSet<>();
+    /** Parents come before their children. */
+    private final Set<ProcessHandle> known = new LinkedHashSet<>();
+    private long listedNs = System.nanoTime();
     private boolean isTerminated;
 
     CommandProcesses(final Process process) {
         this.process = process;
+        known.add(process.toHandle());
     }
 
-    /** Waits briefly. Returns true if all have ended. */
+    /** Waits briefly. Returns true if the program has ended and, after {@link #terminate}, its descendants too. */
     boolean awaitEnd() throws InterruptedException {
+        if (System.nanoTime() - listedNs > LIST_NS) {
+            list();
+        }
         if (!isTerminated) {
             return process.waitFor(POLL_MS, TimeUnit.MILLISECONDS);
         }
         Thread.sleep(POLL_MS);
-        return !process.isAlive() && ending.stream().noneMatch(CommandProcesses::isRunning);
+        return !isAnyRunning();
+    }
+
+    boolean isAnyRunning() {
+        return process.isAlive() || known.stream().anyMatch(CommandProcesses::isRunning);
     }
 
     /** An orphan that has ended stays alive until it is reaped, which may never happen in a container. It has no command line by then. */
@@ -32,13 +47,19 @@ final class CommandProcesses {
         return handle.isAlive() && info.command().or(info::commandLine).isPresent();
     }
 
+    private void list() {
+        known.removeIf(each -> !each.isAlive());
+        final List<ProcessHandle> roots = known.stream().filter(each -> each.parent().filter(known::contains).isEmpty()).toList();
+        roots.stream().filter(root -> root.pid() == process.pid() || isRunning(root)).flatMap(ProcessHandle::descendants).forEach(known::add);
+        listedNs = System.nanoTime();
+    }
+
     /** Sends SIGTERM to all, unless that was done before. */
     void terminate() {
         if (!isTerminated) {
             isTerminated = true;
-            ending.add(process.toHandle());
-            process.descendants().forEach(ending::add);
-            ending.forEach(ProcessHandle::destroy);
+            list();
+            known.forEach(ProcessHandle::destroy);
         }
     }
 
@@ -50,6 +71,7 @@ final class CommandProcesses {
         while (!hasEnded && System.nanoTime() - startNs < TimeUnit.MILLISECONDS.toNanos(graceMs)) {
             hasEnded = awaitEnd();
         }
-        ending.stream().flatMap(each -> Stream.concat(Stream.of(each), each.descendants())).toList().forEach(ProcessHandle::destroyForcibly);
+        list();
+        known.forEach(ProcessHandle::destroyForcibly);
     }
 }

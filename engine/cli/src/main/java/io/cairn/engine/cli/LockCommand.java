@@ -37,6 +37,8 @@ final class LockCommand extends ClusterClientCommand implements Callable<Integer
     private static final long LOST_GRACE_MAX_MS = 1_000;
     /** A lease cannot expire within this share of its time to live after it has come into doubt. */
     private static final int GRACE_PER_TTL = 10;
+    /** A signal to the process group can end the command before this process has noticed that signal. */
+    private static final long SIGNAL_DELAY_MAX_NS = Duration.ofMillis(500).toNanos();
 
     @Option(names = "--ttl", paramLabel = "DURATION", defaultValue = "10s", converter = TtlOption.Millis.class,
         description = "How long the lock outlasts this process if it dies; at least 2s (default: ${DEFAULT-VALUE}).")
@@ -151,8 +153,10 @@ final class LockCommand extends ClusterClientCommand implements Callable<Integer
                 interruption.exitWith(1);
                 throw stop(processes, state);
             }
-            if (interruption.isRequested()) {
+            final boolean hasLeftOrphans = hasEnded && processes.isAnyRunning();
+            if (interruption.awaitRequest(hasLeftOrphans ? SIGNAL_DELAY_MAX_NS : 0)) {
                 processes.terminate();
+                hasEnded &= !hasLeftOrphans;
             }
         }
         interruption.exitWith(process.exitValue());

@@ -79,6 +79,18 @@ final class LockCommandTest {
     }
 
     @Test
+    void shouldKillACommandThatIgnoresTheSignalWhenItsKeyIsDeleted() throws IOException, InterruptedException {
+        final String script = "trap '' TERM; echo $$; exec sleep 150";
+        try (CairnProcess holder = CairnProcess.start(dir, Map.of(), "lock", cluster, "--ttl=1h", "job", "--", "sh", "-c", script)) {
+            final ProcessHandle command = ProcessHandle.of(Long.parseLong(holder.readLine())).orElseThrow();
+            final String key = CliRun.success("kv", cluster, "--table=cairn.locks", "--escaped", "scan").out.split("\t")[0];
+            CliRun.success("kv", cluster, "--table=cairn.locks", "--escaped", "delete", key);
+            assertEquals(1, holder.await());
+            Members.await(() -> command.info().command().isEmpty());
+        }
+    }
+
+    @Test
     void shouldReleaseTheLockOnASignal() throws IOException, InterruptedException {
         try (CairnProcess holder = CairnProcess.start(dir, Map.of(), "lock", cluster, "--ttl=1h", "job", "--", "sh", "-c", "echo in; sleep 600")) {
             assertEquals("in", holder.readLine());
@@ -100,6 +112,26 @@ final class LockCommandTest {
             Files.createFile(done);
             assertEquals(7, holder.await());
             assertEquals(1, leases.list().size());
+        }
+    }
+
+    /** A signal to the process group, as from Ctrl-C or systemd, ends a wrapping shell before its worker in the same way. */
+    @Test
+    void shouldKeepTheLockAfterASignalUntilAnOrphanEnds() throws IOException, InterruptedException {
+        final Path done = dir.resolve("done");
+        final Path worker = Files.writeString(dir.resolve("worker"),
+            "trap '' TERM; echo $PPID; while [ -e \"$0\" ] && [ ! -e '" + done + "' ]; do sleep 0.1; done");
+        final Lease rival = leases.grant(Duration.ofHours(1));
+        try (CairnProcess holder = CairnProcess.start(dir, Map.of(), "lock", cluster, "--ttl=1h", "job", "--", "sh", "-c",
+            "sh -c 'sh \"$0\"; true' \"$0\"; echo orphaned; sleep 600", worker.toString())) {
+            final ProcessHandle wrapper = ProcessHandle.of(Long.parseLong(holder.readLine())).orElseThrow();
+            assertNull(rival.tryLock("job", Duration.ofSeconds(2)));
+            wrapper.destroy();
+            assertEquals("orphaned", holder.readLine());
+            holder.terminate();
+            assertNull(rival.tryLock("job", Duration.ofSeconds(2)));
+            Files.createFile(done);
+            assertEquals(143, holder.await());
         }
     }
 
