@@ -109,6 +109,24 @@ final class ClusterLeasesTest {
         }
     }
 
+    /** The member is down, so that the release is queued while the writes still are. */
+    @Test
+    void shouldNotReleaseAheadOfTheWritesUnderTheLock() throws Exception {
+        try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store(); Leases leases = awaitLevel(rig)) {
+            final FencedLock lock = leases.grant(Duration.ofHours(1)).lock("job");
+            rig.members.stop(0);
+            for (int i = 0; i < 100; i++) {
+                store.writeAsync(lock.fence(new WriteBatch()).put(bytes(i), new byte[5_000]));
+            }
+            final Future<Long> written = startUntilParked(() -> {
+                lock.close();
+                return store.count();
+            });
+            rig.members.restart(0);
+            assertEquals(100, written.get());
+        }
+    }
+
     private static Future<Long> startUntilParked(final Callable<Long> call) {
         final FutureTask<Long> task = new FutureTask<>(call);
         final Thread thread = new Thread(task);

@@ -208,6 +208,19 @@ final class LeasesTest {
     }
 
     @Test
+    void shouldDoubtAndFenceABrokenLockWhoseKeyWasNotReadAgain() {
+        final Lease lease = leases.grant(LONG);
+        final QueueEntry deleted = new QueueEntry(cairn.createTable(Leases.LOCKS_TABLE).id(), QueueEntry.prefix("job"), 1, 1, lease.id());
+        final FencedLock lock = new FencedLock(lease, "job", deleted, 1, System.nanoTime() - LONG.toNanos() * 7 / 10);
+        assertEquals(Lease.State.VALID, lease.state());
+        assertEquals(Lease.State.IN_DOUBT, lock.state());
+        assertThrows(LeaseLostException.class, () -> cairn.transaction(tx -> {
+            lock.fence(tx);
+            return null;
+        }));
+    }
+
+    @Test
     void shouldNotAcquireForARevokedLeaseThatStillHasKeys() throws InterruptedException {
         final FencedLock first = leases.grant(LONG).lock("job");
         final Lease revoked = leases.grant(LONG);
