@@ -10,6 +10,9 @@ import io.cairn.engine.net.driver.GivenAeron;
 import io.cairn.engine.net.driver.HostAddresses;
 import io.cairn.engine.net.driver.TransportChannels;
 import io.cairn.engine.net.tls.MemberTls;
+import io.cairn.engine.net.tls.TestCa;
+import io.cairn.engine.net.tls.TlsPeer;
+import io.cairn.engine.net.tls.TlsService;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Message;
@@ -30,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -59,6 +63,9 @@ final class AeronTransportTest {
     private final Map<String, String> places = new ConcurrentHashMap<>();
     private long connectionTimeoutNs = 60_000_000_000L;
     private MediaDriver driver;
+    /** Null unless the members use TLS. */
+    private TestCa ca;
+    private final List<TlsService> services = new ArrayList<>();
     private final List<Aeron> clients = new ArrayList<>();
     private final List<AeronTransport> transports = new ArrayList<>();
     private final Map<Integer, PeerAuthenticator> guards = new TreeMap<>();
@@ -66,6 +73,7 @@ final class AeronTransportTest {
     @AfterEach
     void close() {
         transports.forEach(AeronTransport::close);
+        services.forEach(TlsService::close);
         clients.forEach(Aeron::close);
         if (driver != null) {
             driver.close();
@@ -114,10 +122,22 @@ final class AeronTransportTest {
             .driverAgentInvoker(driver.sharedAgentInvoker()));
         clients.add(aeron);
         final AeronTransport transport = new AeronTransport(
-            new GivenAeron(aeron, driver), new MessageCodec(5), id, channels, guard, MemberTls.disabled(), null, System::nanoTime);
+            new GivenAeron(aeron, driver), new MessageCodec(5), id, channels, guard, tlsOf(id, self), ca == null ? null : self, System::nanoTime);
         transport.configure(configuration(members));
         transports.add(transport);
         return transport;
+    }
+
+    private MemberTls tlsOf(final int id, final String self) {
+        if (ca == null) {
+            return MemberTls.disabled();
+        }
+        final TlsPeer member = TlsPeer.member(Integer.toString(id), self);
+        final TestCa.Identity identity = ca.issue("CN=member,OU=member", TestCa.names(member.host()));
+        final TlsService service = new TlsService(identity.save(dir, "tls-" + id, ca), member, (isWarning, line) -> { }, System::currentTimeMillis);
+        services.add(service);
+        service.start();
+        return new MemberTls(service, true, MemberTls.disabled().refusals());
     }
 
     /** Those that prove themselves need each other for that. */
@@ -310,6 +330,31 @@ final class AeronTransportTest {
         final AeronTransport moved = join(Way.UDP, 1, 2, "127.0.0.2:" + (port + TransportChannels.PORTS));
         assertEquals(moved, transports.get(1));
         exchange(2, term);
+    }
+
+    @Test
+    void shouldEndTheSessionOfAnUnlistedHostOnceTheListIsCurrent() {
+        ca = new TestCa("ca");
+        launch(Way.UDP, 0);
+        final AeronTransport member = join(Way.UDP, 0, 2);
+        final AeronTransport elsewhere = join(Way.UDP, 1, 2, "127.0.0.2:" + (port + TransportChannels.PORTS));
+        final List<Long> terms = new ArrayList<>();
+        final LongConsumer askForVote = term -> {
+            elsewhere.send(message(Message.VOTE, 1, 0, term), new RecordRun().empty());
+            work();
+            elsewhere.poll((message, records) -> true, 10);
+            member.poll((message, records) -> terms.add(message.term), 10);
+        };
+        while (terms.isEmpty()) {
+            askForVote.accept(1);
+        }
+        member.setListCurrent(true);
+        askForVote.accept(1);
+        final long refused = member.refusedCount();
+        while (member.refusedCount() < refused + 100) {
+            askForVote.accept(2);
+            assertFalse(terms.contains(2L));
+        }
     }
 
     private void exchange(final long wanted, final long[] term) {
