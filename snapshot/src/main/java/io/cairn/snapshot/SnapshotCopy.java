@@ -181,6 +181,7 @@ public final class SnapshotCopy {
         final SnapshotSplit split = new SnapshotSplit(sourceIo, source, name, io, target);
         if (split.isNeeded(limitBytes)) {
             split.run(throttle, progress);
+            split.repairs().forEach(repair -> owner.onRepaired(source + ": " + repair));
         } else {
             run(name);
         }

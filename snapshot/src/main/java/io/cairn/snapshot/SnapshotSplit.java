@@ -53,6 +53,11 @@ final class SnapshotSplit {
         return largestBytes > Math.max(2 * partBytes(), leftBytes / FREE_BYTES_PER_FILE_BYTE) || deadBytes > Math.max(partBytes(), leftBytes);
     }
 
+    /** Returns the damage in the source that {@link #run} has repaired from parity. */
+    List<SnapshotFinding> repairs() {
+        return source.repairs.pending().stream().map(Repairs::describe).toList();
+    }
+
     /** Returns the disk space of the snapshots in the target directory. */
     long targetBytes() {
         final SnapshotCatalog catalog = new SnapshotCatalog();

@@ -11,16 +11,23 @@ import io.cairn.engine.fixture.MemoryNetwork;
 import io.cairn.engine.fixture.RowsMachine;
 import io.cairn.engine.fixture.VolumeRig;
 import io.cairn.fsm.StateMachine;
+import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.OperationObserver;
+import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -130,6 +137,19 @@ final class RestoreSpaceTest {
             target.overwrite(5, 50);
             target.verify();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {LARGE_BYTES, TARGET_BYTES})
+    void shouldWarnOfARepairWhetherItCopiesOrDividesTheFile(final long volumeBytes) {
+        final List<String> warnings = new ArrayList<>();
+        try (SimulatedStorageIo damaged = source.disks[0].afterProcessCrash(); VolumeRig target = new VolumeRig(1, volumeBytes)) {
+            try (StorageFile pages = damaged.open(Path.of("/backup", firstName, "pages.dat"), OpenMode.READ_WRITE)) {
+                pages.write(100_000, new UnsafeBuffer(new byte[100]), 0, 100);
+            }
+            EngineInternals.newBackup(damaged, Path.of("/backup")).onWarning(warnings::add).restore(target.context(target.disks[0]), firstName);
+        }
+        assertTrue(warnings.size() == 1 && warnings.get(0).contains("parity"), warnings::toString);
     }
 
     @Test

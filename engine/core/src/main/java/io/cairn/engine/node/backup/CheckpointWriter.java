@@ -90,7 +90,7 @@ public final class CheckpointWriter {
 
     private SnapshotCopy copy() {
         return new SnapshotCopy(io, source.snapshots(), target.snapshots()).throttle(options.throttle()).progress(options.progress())
-            .holds(source.holds());
+            .holds(source.holds()).target(new RepairWarnings(options.onWarning()));
     }
 
     /** @param snapshot null if the log holds the whole state. */

@@ -63,7 +63,7 @@ public final class RestoreWriter {
             return 0;
         }
         return new SnapshotCopy(options.io(), options.directory(), target.io(), target.snapshots()).throttle(options.throttle())
-            .progress(options.progress()).restore(snapshot.name(), limitBytes);
+            .progress(options.progress()).target(new RepairWarnings(options.onWarning())).restore(snapshot.name(), limitBytes);
     }
 
     /** Returns the last entry, or null as soon as the entries exceed {@code bytesMax}. */
