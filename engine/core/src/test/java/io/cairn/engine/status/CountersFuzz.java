@@ -30,11 +30,16 @@ public final class CountersFuzz implements FuzzTarget {
 
     /** With a file of its own. */
     public CountersFuzz() {
-        final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(CountersDescriptor.fileLength(ERROR_LOG_LENGTH), 64));
-        CountersDescriptor.writeHeader(buffer, ERROR_LOG_LENGTH, 3, new ProcessIdentity(7, 8), 9);
         final int max = CountersDescriptor.COUNTERS_MAX;
-        final CountersManager manager = new CountersManager(CountersDescriptor.metaData(buffer, max), CountersDescriptor.values(buffer, max));
+        final int furtherCount = Math.max(0, EngineCounter.values().length - max);
+        final int statedLength = CountersDescriptor.statedErrorLogLength(ERROR_LOG_LENGTH, furtherCount);
+        final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(CountersDescriptor.fileLength(statedLength), 64));
+        CountersDescriptor.writeHeader(buffer, statedLength, 3, new ProcessIdentity(7, 8), 9);
+        CountersDescriptor.furtherCounters(buffer, furtherCount);
+        final CountersManager first = new CountersManager(CountersDescriptor.metaData(buffer, max), CountersDescriptor.values(buffer, max));
+        final CountersManager further = CountersDescriptor.furtherCounters(buffer, CountersManager::new);
         for (final EngineCounter counter : EngineCounter.values()) {
+            final CountersManager manager = counter.ordinal() < max ? first : further;
             manager.newCounter(counter.label(), counter.typeId(), CountersDescriptor.key(3, CountersDescriptor.NO_AGENT))
                 .setRelease(counter.typeId());
         }
@@ -58,7 +63,8 @@ public final class CountersFuzz implements FuzzTarget {
         return List.of(
             new byte[] {0}, new byte[] {1}, patch(12, 1, 0, 0, 0), patch(16, 0, 0, 0, 127), patch(counters, 1, 0, 0, 0),
             patch(counters + 24, 255, 255, 255, 127), patch(counters + 512 + 124, 255, 255, 255, 255), patch(errors, 1, 0, 0, 0),
-            patch(errors, 255, 255, 255, 127), patch(errors + 8, 255, 255, 255, 255), patch(errors + 24, 200));
+            patch(errors, 255, 255, 255, 127), patch(errors + 8, 255, 255, 255, 255), patch(errors + 24, 200),
+            patch(56, 1, 0, 0, 0), patch(56, 255, 255, 255, 255));
     }
 
     private static byte[] patch(final int offset, final int... bytes) {
