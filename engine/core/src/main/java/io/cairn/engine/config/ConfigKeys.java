@@ -73,9 +73,9 @@ public final class ConfigKeys {
         .cost("A separate device keeps snapshot I/O from slowing down the log's fsyncs."));
 
     /** The maximum size of a log segment. */
-    public static final ConfigKey WAL_SEGMENT_SIZE = register(ConfigKey.size("wal.segment.size", "64m").between("64k", "1g").powerOfTwo()
+    public static final ConfigKey WAL_SEGMENT_SIZE = register(ConfigKey.size("wal.segment.size", "32m").between("64k", "1g").powerOfTwo()
         .auto().doc("Maximum size of a log segment. Segments are smaller while little is written or the volume is short of space, down to what one "
-            + "record of wal.record.max needs. auto is 64m, or more if wal.record.max needs it.")
+            + "record of wal.record.max needs. auto is 32m, or more if wal.record.max needs it.")
         .cost("Larger segments take more disk under load and a longer scan of the tail at start; smaller ones roll more often."));
 
     /** The number of log segments to preallocate. */

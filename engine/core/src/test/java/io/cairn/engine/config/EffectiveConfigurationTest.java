@@ -90,7 +90,7 @@ class EffectiveConfigurationTest {
         final EffectiveConfiguration configuration = builder().conclude();
         assertEquals("balanced", configuration.profileName());
         assertEquals(Durability.GROUP, configuration.choice(ConfigKeys.DURABILITY, Durability.class));
-        assertEquals(64L << 20, configuration.sizeBytes(ConfigKeys.WAL_SEGMENT_SIZE));
+        assertEquals(32L << 20, configuration.sizeBytes(ConfigKeys.WAL_SEGMENT_SIZE));
         assertEquals(10_000_000L, configuration.durationNs(ConfigKeys.DURABILITY_INTERVAL));
         assertEquals(8192, configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX));
         assertEquals(4.0, configuration.decimal(ConfigKeys.SNAPSHOT_TRIGGER_RATIO));
