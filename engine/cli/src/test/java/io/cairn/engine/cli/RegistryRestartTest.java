@@ -51,6 +51,8 @@ final class RegistryRestartTest {
     private static final int MEMBERS = 3;
     private static final int CLIENTS = Integer.getInteger("registry.clients", 100);
     private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
+    /** The {@code minReadySeconds} of the Kubernetes manifest. */
+    private static final Duration MIN_READY = Duration.ofSeconds(15);
 
     @TempDir
     Path scratch;
@@ -79,7 +81,7 @@ final class RegistryRestartTest {
         final long idleBytes = sharedBytesOfMembers();
         final List<KeyValueTable> tables = IntStream.range(0, CLIENTS).mapToObj(this::register).toList();
         printCost("at the start", idleBytes);
-        holdLeases(TIME_TO_LIVE.multipliedBy(3));
+        holdLeases(MIN_READY);
         printCost("settled", idleBytes);
 
         for (int id = MEMBERS - 1; id >= 0; id--) {
@@ -89,8 +91,9 @@ final class RegistryRestartTest {
             publishNames();
             start(id);
             awaitReady(id);
+            holdLeases(MIN_READY);
         }
-        holdLeases(TIME_TO_LIVE.multipliedBy(2));
+        holdLeases(TIME_TO_LIVE);
         IntStream.range(0, CLIENTS).forEach(service -> leases.get(service).put(tables.get(service), new byte[] {(byte)service, 1}, new byte[1]));
         Members.await(() -> caches.stream().allMatch(cache -> cache.toMap().size() == 2 * CLIENTS));
         Members.await(() -> IntStream.range(0, MEMBERS).allMatch(id -> connections(id) == CLIENTS));
@@ -107,6 +110,9 @@ final class RegistryRestartTest {
         lease.put(services, new byte[] {(byte)service}, new byte[1]);
         leases.add(lease);
         caches.add(keep(PrefixCache.open(client, services, new byte[0], changed -> { })));
+        if (leases.size() % 20 == 0) {
+            System.out.println(leases.size() + " clients have registered");
+        }
         return services;
     }
 

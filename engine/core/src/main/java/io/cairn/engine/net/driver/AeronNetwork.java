@@ -3,6 +3,7 @@ package io.cairn.engine.net.driver;
 import io.aeron.Aeron;
 import io.aeron.CncFileDescriptor;
 import io.aeron.CommonContext;
+import io.aeron.ExclusivePublication;
 import io.aeron.Subscription;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
@@ -89,6 +90,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private DriverSockets sockets;
     /** Null unless the current driver runs in invoker mode. */
     private DatagramBurst burst;
+    private ClientBacklog backlog;
     /** The first of a member's ports, known before any is opened; 0 on a client. */
     private int basePort;
     private int mtuLength;
@@ -100,6 +102,9 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private volatile Aeron aeron;
     /** The last error reported by the Aeron client, which may have closed itself as a result. Any thread may write it. */
     private volatile Throwable clientError;
+    private boolean preallocates;
+    /** The driver's conductor reads it. */
+    private volatile boolean defersAllocation;
     private boolean isOnline;
     private boolean areLinksDropped;
     private boolean isCncFileMissing;
@@ -152,6 +157,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         try {
             driver = mode == DriverMode.EXTERNAL ? null : launchOrCleanUp();
             burst = mode == DriverMode.INVOKER ? new DatagramBurst(driver.sharedAgentInvoker().agent()) : null;
+            backlog = mode == DriverMode.INVOKER ? new ClientBacklog(driver.context(), sockets) : null;
             aeron = connect();
         } catch (final RuntimeException ex) {
             closeClientAndDriver();
@@ -188,6 +194,18 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     @Override
     public AdmissionControl admission() {
         return admission;
+    }
+
+    /** Makes new publications take their memory only in {@link #allocate}, which the caller must then call for each. */
+    public void deferAllocation() {
+        defersAllocation = true;
+    }
+
+    @Override
+    public void allocate(final ExclusivePublication publication) {
+        if (preallocates && defersAllocation) {
+            AllocatedLogs.complete(directory, publication);
+        }
     }
 
     @Override
@@ -253,6 +271,9 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
                 turn = runDutyCycle(invoker, invoker.agent(), driver.context().errorHandler());
                 if (i == 0 && turn >= DatagramBurst.FULL_BYTES && isOnline) {
                     work += runDutyCycle(invoker, burst, driver.context().errorHandler());
+                }
+                if (isOnline) {
+                    turn += runDutyCycle(invoker, backlog, driver.context().errorHandler());
                 }
                 work += turn;
             }
@@ -360,6 +381,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         aeron = null;
         driver = null;
         burst = null;
+        backlog = null;
     }
 
     private boolean isDriverActive() {
@@ -420,7 +442,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
             .dirDeleteOnShutdown(true);
         sockets = new DriverSockets(context, admission, socketSelector, pathFaults, SocketBuffers.granted());
         sockets.onMember(basePort, mtuLength);
-        AllocatedLogs.install(context);
+        preallocates = AllocatedLogs.install(context, () -> defersAllocation);
         return MediaDriver.launch(context);
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.engine.net.driver;
 
 import io.aeron.Aeron;
+import io.aeron.ExclusivePublication;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
 import io.cairn.engine.net.auth.AdmissionControl;
@@ -50,5 +51,9 @@ public interface AeronSource {
         if (sleeper != null) {
             sleeper.wake();
         }
+    }
+
+    /** Allocates the memory that a client's publication has done without until it connected. Throws an AeronException if there is no room. */
+    default void allocate(final ExclusivePublication publication) {
     }
 }

@@ -72,6 +72,11 @@ final class DriverSockets {
         return controlFrames != null;
     }
 
+    /** Returns the socket that all of a member's clients send to, or null. */
+    ReceivingSocket clientPort() {
+        return shared[SharedSockets.CLIENT_PORT];
+    }
+
     private AdmissionControl.Port purposeOf(final UdpChannel channel) {
         return TransportChannels.purposeOf(channel.remoteData().getPort() - basePort);
     }

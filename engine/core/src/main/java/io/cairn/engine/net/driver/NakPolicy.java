@@ -21,7 +21,8 @@ final class NakPolicy {
 
     /** A gap counts as slow to repair once its NAK backoff has reached this value, which takes about half this time or more. */
     private static final long SLOW_NS = TimeUnit.MILLISECONDS.toNanos(8);
-    private static final int SLOTS = 64;
+    /** Many more than a member has clients, because two sessions in one slot repeat their NAKs without a pause. */
+    private static final int SLOTS = 1_024;
 
     /** The most recent gap of one Aeron session, and its NAK backoff. */
     private static final class Gap {

@@ -40,6 +40,7 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     private final NakPolicy naks = new NakPolicy();
     private final NanoClock clock;
     private final ByteBuffer ticket = ByteBuffer.allocate(TicketDescriptor.LENGTH);
+    private boolean hasReceived;
 
     ReceivingSocket(
         final UdpChannel channel,
@@ -76,6 +77,18 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         senders.remove(sender.peer(), sender);
     }
 
+    /** Returns the number of addresses that this socket sends to. */
+    int peerCount() {
+        return senders.size();
+    }
+
+    /** Returns true if a datagram has arrived since the last call. */
+    boolean takeReceived() {
+        final boolean taken = hasReceived;
+        hasReceived = false;
+        return taken;
+    }
+
     /** Keeps a shared socket open after its last subscription closes, because publications still send through it. */
     @Override
     public boolean shouldBeClosed() {
@@ -84,6 +97,7 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
 
     @Override
     public void receiveHook(final UnsafeBuffer datagram, final int length, final InetSocketAddress source) {
+        hasReceived = true;
         final int type = FrameDescriptor.frameType(datagram, 0);
         if (type != HeaderFlyweight.HDR_TYPE_SM && type != HeaderFlyweight.HDR_TYPE_NAK && type != HeaderFlyweight.HDR_TYPE_EXT) {
             return;

@@ -28,6 +28,7 @@ final class ConnectionStreams {
 
     /** Null with an external driver. */
     private final PendingSetups pending;
+    private final AeronSource network;
     private final Aeron aeron;
     private final PathFaults pathFaults;
     private final boolean sharesSocket;
@@ -39,9 +40,11 @@ final class ConnectionStreams {
     private long publicationId = Aeron.NULL_VALUE;
     private Subscription subscription;
     private ExclusivePublication publication;
+    private boolean isAllocated;
     private boolean isClosed;
 
     ConnectionStreams(final AeronSource network, final RemoteSettings settings, final long connectionId) {
+        this.network = network;
         pending = network.pendingSetups();
         aeron = network.current();
         pathFaults = network.pathFaults();
@@ -86,7 +89,7 @@ final class ConnectionStreams {
         return publicationId != Aeron.NULL_VALUE;
     }
 
-    /** Picks up the streams that the driver has created. Throws if the driver refused one. */
+    /** Picks up the streams that the driver has created. Throws if the driver refused one, or there is no memory for it. */
     void poll() {
         if (subscription == null) {
             subscription = aeron.getSubscription(subscriptionId);
@@ -94,10 +97,14 @@ final class ConnectionStreams {
         if (publication == null) {
             publication = aeron.getExclusivePublication(publicationId);
         }
+        if (!isAllocated && publication != null && publication.isConnected()) {
+            network.allocate(publication);
+            isAllocated = true;
+        }
     }
 
     boolean isConnected() {
-        return subscription != null && publication != null && publication.isConnected() && responsePort() >= 0;
+        return subscription != null && isAllocated && publication.isConnected() && responsePort() >= 0;
     }
 
     /** Returns the reply subscription, or null until the driver has created it. */

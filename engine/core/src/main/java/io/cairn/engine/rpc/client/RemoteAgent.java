@@ -46,6 +46,8 @@ public final class RemoteAgent implements Agent {
 
     /** Driver duty cycles per call. Each cycle reads only one datagram from each socket. */
     private static final int DRIVER_CYCLES_MAX = 4;
+    /** The driver counts bytes as its work, and the heartbeats of one cycle take fewer than this. */
+    private static final int HEARTBEAT_WORK_MAX = 512;
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final RemoteSettings settings;
@@ -68,6 +70,7 @@ public final class RemoteAgent implements Agent {
     private final Watches watches;
     private final Wakeup wakeup;
     private Aeron aeron;
+    /** When there was last more to do than heartbeats, which start no short timer. An idle client gets about sixty of those a second. */
     private long lastWorkNs;
     private volatile String refusal;
     private volatile long historyId;
@@ -95,6 +98,7 @@ public final class RemoteAgent implements Agent {
         view = new ClusterView(settings);
         refusals = new RefusedTargets(settings.tls());
         network = AeronNetwork.open(driverMode, IdleKind.BACKOFF, driverDirectory, AdmissionControl.ofClient(settings.authenticator()), errorHandler);
+        network.deferAllocation();
         aeron = network.current();
         lastWorkNs = clock.nanoTime();
         pool = new ConnectionPool(this::newConnection, view);
@@ -145,15 +149,16 @@ public final class RemoteAgent implements Agent {
     }
 
     private int runDutyCycle() {
-        int work = runNetwork();
+        final int networkWork = runNetwork();
+        int work = 0;
         for (Runnable command = commands.poll(); command != null; command = commands.poll()) {
             command.run();
             work++;
         }
         final long nowNs = clock.nanoTime();
         // Short requests go first, because the stores may fill all the room that a shared connection has gained since the last cycle.
-        work += pool.doWork(nowNs) + channels.flush();
-        work += survey.doWork(nowNs) + runStandbys(nowNs);
+        final int connectionWork = pool.doWork(nowNs);
+        work += channels.flush() + survey.doWork(nowNs) + runStandbys(nowNs);
         for (int i = 0; i < links.size(); i++) {
             work += links.get(i).doWork(nowNs);
         }
@@ -164,8 +169,10 @@ public final class RemoteAgent implements Agent {
             }
         }
         work += watches.doWork(nowNs) + channels.doWork(nowNs);
-        lastWorkNs = work > 0 ? nowNs : lastWorkNs;
-        return work;
+        if (work > 0 || networkWork > HEARTBEAT_WORK_MAX) {
+            lastWorkNs = nowNs;
+        }
+        return work + networkWork + connectionWork;
     }
 
     /** Returns true if a link other than the given one awaits replies on a shared connection. */

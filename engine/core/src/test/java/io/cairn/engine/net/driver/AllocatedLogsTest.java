@@ -1,8 +1,14 @@
 package io.cairn.engine.net.driver;
 
+import io.aeron.ExclusivePublication;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.buffer.LogFactory;
 import io.aeron.driver.buffer.RawLog;
+import io.cairn.engine.config.DriverMode;
+import io.cairn.engine.config.IdleKind;
+import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.net.auth.AdmissionControl;
+import org.agrona.LangUtil;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,13 +24,14 @@ final class AllocatedLogsTest {
     private static final int SHORT_TERM = 1 << 16;
     private static final int LONG_TERM = 4 << 20;
 
-    @TempDir
+    @TempDir(factory = MemoryDirectory.class)
     Path dir;
 
     @Test
     void shouldTakeTheRoomOfALogWhenItIsMade() throws IOException, ReflectiveOperationException {
         final MediaDriver.Context context = new MediaDriver.Context().aeronDirectoryName(Files.createDirectory(dir.resolve("driver")).toString());
-        assertTrue(AllocatedLogs.install(context), "Aeron does not let its logs be made by others any more");
+        assertTrue(AllocatedLogs.install(context, () -> false),
+            "Aeron does not let its logs be made by others any more");
         context.conclude();
         try {
             final Method setting = MediaDriver.Context.class.getDeclaredMethod("logFactory");
@@ -43,6 +50,20 @@ final class AllocatedLogsTest {
             }
         } finally {
             context.close();
+        }
+    }
+
+    @Test
+    void shouldTakeTheRoomOfAClientsPublicationOnlyWhenItIsAskedTo() throws IOException {
+        final Path driver = dir.resolve("driver");
+        try (AeronNetwork network =
+            AeronNetwork.open(DriverMode.INVOKER, IdleKind.PARK, () -> driver, AdmissionControl.ofClient(null), LangUtil::rethrowUnchecked)) {
+            network.deferAllocation();
+            final ExclusivePublication publication = network.current().addExclusivePublication("aeron:ipc?term-length=1m", 1);
+            final Path file = driver.resolve("publications").resolve(publication.registrationId() + ".logbuffer");
+            assertTrue(allocatedBytes(file) < 3 << 20);
+            network.allocate(publication);
+            assertTrue(allocatedBytes(file) >= Files.size(file));
         }
     }
 
