@@ -12,12 +12,12 @@ package io.cairn.snapshot.plan;
  * @param unitBytes the least amount of log or dirty pages that is worth a snapshot. Other small thresholds are multiples of it.
  * @param mayDropFallback true if the fallback may be dropped when the volume is short of space.
  * @param hasFallback true if a fallback snapshot is kept while there is space.
- * @param boundsFallbackLog true if, beside a fallback, the ratio trigger also fires once a copy of the state is clearly smaller than the new log.
+ * @param boundsLogByCopy true if the ratio trigger also fires once a copy of the state is clearly smaller than the new log.
  * @param backoffMinNs the pause after a failed snapshot, which doubles with each further failure up to {@code backoffMaxNs}.
  */
 public record PlanLimits(
     long entries, long logBytes, int ratioPercent, long ratioBytesMin, long intervalNs, long replayNs, long unitBytes, boolean mayDropFallback,
-    boolean hasFallback, boolean boundsFallbackLog, long backoffMinNs, long backoffMaxNs) {
+    boolean hasFallback, boolean boundsLogByCopy, long backoffMinNs, long backoffMaxNs) {
 
     public boolean mustKeepFallback() {
         return hasFallback && !mayDropFallback;

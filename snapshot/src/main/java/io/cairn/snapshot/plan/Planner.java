@@ -21,7 +21,7 @@ public final class Planner {
     private static final double COMPLETION_TARGET = 0.7;
     private static final double HEAD_START = 0.1;
     private static final int IDLE_WASTE_UNITS = 4;
-    /** Beside a fallback, a snapshot starts once the new log is this many times as large as a copy of the state. */
+    /** Beside a fallback, a snapshot starts once the new log is this many times as large as a copy of the state, else a little later. */
     private static final double NEW_LOG_PER_COPY_MAX = 1.35;
     /** When writes have ended, a state of up to this many units is written whole if one page in so many has changed. */
     private static final int REWRITTEN_UNITS_MAX = 256;
@@ -164,7 +164,8 @@ public final class Planner {
         }
         // A fallback keeps the log for two snapshots instead of one.
         final double copyBytes = use.liveStoredBytes * (1 + (double)use.grownBytes / Math.max(1, use.liveBytes));
-        final boolean exceedsCopy = limits.boundsFallbackLog() && space.keepsFallback() && input.logBytes >= NEW_LOG_PER_COPY_MAX * copyBytes;
+        final double copies = space.keepsFallback() ? NEW_LOG_PER_COPY_MAX : CleaningPace.LOG_PER_COPY_MAX;
+        final boolean exceedsCopy = limits.boundsLogByCopy() && input.logBytes >= copies * copyBytes;
         final boolean exceedsRatio = exceedsCopy || input.logBytes >= input.chainBytes / 100.0 * limits.ratioPercent();
         if (limits.ratioPercent() > 0 && input.logBytes >= limits.ratioBytesMin() && exceedsRatio) {
             return Reason.RATIO;

@@ -163,7 +163,7 @@ final class PlannerTest {
     }
 
     @Test
-    void shouldSnapshotOnceACopyIsClearlySmallerThanTheLogThatAFallbackKeeps() {
+    void shouldSnapshotOnceACopyIsClearlySmallerThanTheLog() {
         start(new PlanLimits(0, 0, 400, 64 * MIB, 0, 0, MIB, true, true, true, 0, 0));
         input.logBytes = 404 * MIB;
         assertPlan(Action.NONE, Reason.NONE);
@@ -174,6 +174,8 @@ final class PlannerTest {
         use.grownBytes = 0;
         use.isFallbackDropped = true;
         assertPlan(Action.NONE, Reason.NONE);
+        input.logBytes = 451 * MIB;
+        assertPlan(Action.SNAPSHOT, Reason.RATIO);
     }
 
     @Test

@@ -128,7 +128,7 @@ public final class ConfigKeys {
         ConfigKey.decimal("snapshot.trigger.ratio", "4").between("0.1", "1000").zeroIsOff()
             .auto().doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m). 0 "
                 + "also turns off snapshot.trigger.replay, snapshot.trigger.idle and snapshot.close.timeout while they are auto. auto is 4, "
-                + "or 1.35 times the stored state while a fallback is kept.")
+                + "or 1.5 times the stored state if that is less; 1.35 times while a fallback is kept.")
             .cost("Lower keeps the disk in proportion to the state; higher writes fewer snapshots."));
 
     /** The time after which a new snapshot starts, if anything has changed. */
