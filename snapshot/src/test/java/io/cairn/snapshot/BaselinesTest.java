@@ -18,15 +18,19 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 @AnalyzeClasses(packages = "io.cairn.snapshot", importOptions = ImportOption.DoNotIncludeTests.class)
 final class BaselinesTest {
     private static final String FORMAT = "io.cairn.snapshot.format";
+    private static final String PARITY = "io.cairn.snapshot.parity";
 
     private BaselinesTest() {
     }
 
     @ArchTest
-    static final ArchRule THE_FORMAT_KNOWS_ONE_SNAPSHOT_ONLY = seesNothingBut(FORMAT);
+    static final ArchRule THE_FORMAT_KNOWS_ONE_SNAPSHOT_ONLY = seesNothingBut(FORMAT, PARITY);
 
     @ArchTest
-    static final ArchRule CHAINS_KNOW_THE_FORMAT = seesNothingBut("io.cairn.snapshot.chain", FORMAT);
+    static final ArchRule PARITY_KNOWS_ONLY_BYTES = seesNothingBut(PARITY);
+
+    @ArchTest
+    static final ArchRule CHAINS_KNOW_THE_FORMAT = seesNothingBut("io.cairn.snapshot.chain", FORMAT, PARITY);
 
     @ArchTest
     static final ArchRule DIRECTORIES_KNOW_THE_FORMAT = seesNothingBut("io.cairn.snapshot.directory", FORMAT);

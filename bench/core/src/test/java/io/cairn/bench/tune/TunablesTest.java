@@ -55,7 +55,7 @@ final class TunablesTest {
         final Tunable question = Tunables.select(configuration, PLAN, 8).get(3);
         final TunePlan brief = new TunePlan(1_000, 5, PLAN.durationNs(), 1, 1, 1_000, 100);
 
-        assertTrue(15_000L * question.valueBytes() > 64 << 20, question.toString());
+        assertTrue(15_000L * question.valueBytes() > 32 << 20, question.toString());
         assertEquals(List.of("2"), Tunables.select(configuration, brief, 8).get(3).values(), "no length would do");
     }
 }

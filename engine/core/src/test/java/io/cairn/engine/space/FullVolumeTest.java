@@ -82,7 +82,7 @@ final class FullVolumeTest {
 
     @Test
     void shouldGiveUpTheFallbackAndKeepOneAgainOnceThereIsRoom() {
-        rig = new VolumeRig(1, VOLUME_BYTES).launch();
+        rig = new VolumeRig(1, VOLUME_BYTES).set("snapshot.fallback", "auto").launch();
         fill();
         assertFalse(hasFallback());
         assertTrue(rig.versions.size() > KEYS_PER_VOLUME / 2, rig::describe);
