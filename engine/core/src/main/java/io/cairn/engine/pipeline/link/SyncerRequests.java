@@ -50,7 +50,7 @@ public final class SyncerRequests {
     private final Position compactBelow = new Position(0);
     /** The last value of {@link #compactBelow} that the Syncer has served. */
     private final Position compactedBelow = new Position(0);
-    /** Like {@link #compactBelow}, but used only while the disk is full. */
+    /** Like {@link #compactBelow}, but used only while space is short. */
     private final Position compactIfFullBelow = new Position(0);
     private final Position followersNeedFrom = new Position(Long.MAX_VALUE);
     private final Position currentFollowersNeedFrom = new Position(Long.MAX_VALUE);
@@ -150,7 +150,7 @@ public final class SyncerRequests {
         wakeup.signal();
     }
 
-    /** Allows further compaction below this index if the disk is full. A verified snapshot covers those entries. Called by the Snapshotter. */
+    /** Allows further compaction below this index if space is short. A verified snapshot covers those entries. Called by the Snapshotter. */
     public void requestCompactionIfFull(final long belowIndex) {
         compactIfFullBelow.set(belowIndex);
         wakeup.signal();

@@ -168,10 +168,11 @@ public final class SyncerAgent implements Agent {
         return isIdle ? parkNs : Math.min(intervalNs, PARK_BUSY_NS);
     }
 
-    /** On a full disk, compacts one segment per cycle until the allocator has a segment to recycle. */
+    /** While space is short, compacts one segment per cycle of those that {@code log.trailing.bytes} would keep. */
     private int compactIfDiskFull() {
         final long firstIndex = log.firstIndex();
-        if (!log.allocator().isOutOfSpace() || requests.compactIfFullBelow() <= firstIndex) {
+        final boolean lacksRoom = log.allocator().isOutOfSpace() || log.allocator().isTrimming();
+        if (!lacksRoom || requests.compactIfFullBelow() <= firstIndex) {
             return 0;
         }
         log.relievePrefix(requests.compactIfFullBelow());
