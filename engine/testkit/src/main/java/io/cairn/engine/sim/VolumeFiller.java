@@ -43,6 +43,7 @@ final class VolumeFiller implements ReplyHandler {
     /** The smallest margin before scaling, and the pages that a delete may change: its leaf, an overflow page and a leaf of the expiry index. */
     private static final long MARGIN_BYTES = 8 << 20;
     private static final int PAGES_PER_DELETE = 3;
+    private static final int BLOCK_BYTES = 4096;
     /** If writes are rejected for this long, the volume counts as full rather than waiting for a snapshot. */
     private static final long FULL_AFTER_NS = 200 * Timeline.MS;
     private static final long FULL_MAX_NS = 800 * Timeline.MS;
@@ -382,11 +383,12 @@ final class VolumeFiller implements ReplyHandler {
 
     private boolean expectsRefusal() {
         final boolean isBeforeFilling = phase == Phase.LOADING || phase == Phase.UPDATING;
-        return phase == Phase.FILLING || (isBeforeFilling && members.stream().anyMatch(one -> one.isUp() && exceedsCapacity(one.engine())));
+        return phase == Phase.FILLING || (isBeforeFilling && members.stream().anyMatch(one -> one.isUp() && exceedsCapacity(one)));
     }
 
     /** Returns true if the live data alone leaves less than the reserves. It asks nothing of the budget, and counts no dead byte. */
-    private boolean exceedsCapacity(final StorageEngine node) {
+    private boolean exceedsCapacity(final SimulatedMember one) {
+        final StorageEngine node = one.engine();
         final long volumeBytes = cluster.mix.variant().volume();
         final int divisor = DrawnSettings.draw(cluster.mix).thresholdDivisor();
         final SnapshotStore store = EngineAccess.snapshots(node);
@@ -395,7 +397,9 @@ final class VolumeFiller implements ReplyHandler {
         final long deletesBytes = (long)Limits.BATCH_OPERATIONS_MAX / divisor * PAGES_PER_DELETE * PageDamage.PAGE_BYTES;
         final long slackBytes = Math.max(marginBytes + liveBytes / 8, deletesBytes + marginBytes / 2);
         final long cleaningBytes = 2 * (marginBytes + store.upkeep().overheadBytes());
-        return liveBytes + slackBytes + cleaningBytes + EngineAccess.log(node).diskBytesMin() > volumeBytes;
+                // Each file takes whole blocks, which costs a volume this small several percent.
+        final long paddingBytes = one.disk().files().stream().mapToLong(file -> Math.floorMod(-one.disk().sizeOf(file), BLOCK_BYTES)).sum();
+        return liveBytes + paddingBytes + slackBytes + cleaningBytes + EngineAccess.log(node).diskBytesMin() > volumeBytes;
     }
 
     private void enter(final Phase next, final Coverage.Event event) {
