@@ -182,6 +182,7 @@ final class Coverage {
         COPY_COMPARED,
         COPY_WARNED,
         COPY_REFUSED,
+        COPY_READ_BY_EVERY_READER,
         LEFT_TO_A_PERSON,
         HEALED
     }

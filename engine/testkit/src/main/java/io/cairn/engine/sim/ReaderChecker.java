@@ -31,7 +31,8 @@ import java.util.stream.Stream;
 /**
  * Uses a writable open as the oracle for every other reader of a single node's directory. At random moments it copies the disk as a crash would leave
  * it, and usually damages one file. A read-only open, a backup with its restore, and a checkpoint must then give the writer's rows and warnings, or
- * refuse. Where the writer refuses, they may succeed only with the rows of the undamaged copy. The run itself is not affected. Single-threaded.
+ * refuse, which none of them may do to an undamaged directory. Where the writer refuses, they may succeed only with the rows of the undamaged copy.
+ * The run itself is not affected. Single-threaded.
  */
 final class ReaderChecker {
     private static final Path DATA = Path.of("/data");
@@ -102,11 +103,14 @@ final class ReaderChecker {
         if (isLogDamaged ? verification.isGood() : isSound && !verification.isGood()) {
             throw new AssertionError("a reader differs from a writable open: wal verify finds " + verification.findings() + context);
         }
-        if (isSound && readOnly.rows == null) {
-            throw new AssertionError("a reader refuses an undamaged directory: a read-only open " + readOnly + context);
-        }
         final Rows expected = writer.rows != null ? writer.rows : attempt(crashed, disk -> open(disk, DATA, null)).rows;
+        // A store that has crashed before its first entry has nothing to copy, and a backup says so.
+        final boolean hasRowsToCopy = writer.rows != null && !writer.rows.table(0).isEmpty();
         readers.forEach((name, reader) -> {
+            final boolean mustSucceed = isSound && (hasRowsToCopy || reader == readOnly);
+            if (mustSucceed && reader.rows == null) {
+                throw new AssertionError("a reader refuses an undamaged directory: " + name + " " + reader + context);
+            }
             final String difference = reader.rows == null ? null : expected == null ? "it succeeds" : reader.rows.differenceFrom(expected);
             final boolean isSilent = reader.rows != null && !writer.warnings.stream().allMatch(warning -> repeats(reader, warning));
             if (difference != null || isSilent) {
@@ -116,6 +120,9 @@ final class ReaderChecker {
             coverage.add(reader.rows == null ? Coverage.Event.COPY_REFUSED :
                 reader.warnings.isEmpty() ? Coverage.Event.COPY_COMPARED : Coverage.Event.COPY_WARNED);
         });
+        if (readers.values().stream().allMatch(reader -> reader.rows != null)) {
+            coverage.add(Coverage.Event.COPY_READ_BY_EVERY_READER);
+        }
     }
 
     /** A writer adds to a log's warning what it has done about it. Of a snapshot, readers may find the same damage in other words. */

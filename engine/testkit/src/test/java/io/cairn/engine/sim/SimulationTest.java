@@ -56,7 +56,7 @@ final class SimulationTest {
     @Tag("full")
     void shouldCompareEveryReaderOfADamagedDirectoryWithAWritableOpen() {
         final Coverage coverage = run(4, Reduction.NONE, mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade());
-        final List<Coverage.Event> expected = List.of(Coverage.Event.COPY_COMPARED, Coverage.Event.COPY_REFUSED);
+        final List<Coverage.Event> expected = List.of(Coverage.Event.COPY_READ_BY_EVERY_READER, Coverage.Event.COPY_REFUSED);
         assertEquals(List.of(), coverage.missing().stream().filter(expected::contains).toList());
     }
 
