@@ -137,7 +137,9 @@ final class HouseTest {
         .that().resideInAnyPackage("io.cairn.engine.embedded..", "io.cairn.engine.rpc..")
         .should().dependOnClassesThat(resideInAPackage("io.cairn.engine.pipeline..")
             .and(not(resideInAnyPackage(
-                "io.cairn.engine.pipeline.link..", "io.cairn.engine.pipeline.ring..", "io.cairn.engine.pipeline.replication..")))
+                "io.cairn.engine.pipeline.link..", "io.cairn.engine.pipeline.local..", "io.cairn.engine.pipeline.mailbox..",
+                "io.cairn.engine.pipeline.report..", "io.cairn.engine.pipeline.signal..", "io.cairn.engine.pipeline.ring..",
+                "io.cairn.engine.pipeline.replication..")))
             // The deprecated former name of a class in pipeline.link.
             .and(not(name("io.cairn.engine.pipeline.ClientChannel"))));
 

@@ -16,7 +16,7 @@ import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.net.driver.DriverDirectory;
 import io.cairn.engine.node.LibraryVersions;
 import io.cairn.engine.node.events.LifecycleEvents;
-import io.cairn.engine.pipeline.link.HeapWait;
+import io.cairn.engine.pipeline.report.HeapWait;
 import io.cairn.engine.rpc.client.ClusterSurvey;
 import io.cairn.engine.rpc.client.LinkKind;
 import io.cairn.engine.rpc.client.RemoteAgent;

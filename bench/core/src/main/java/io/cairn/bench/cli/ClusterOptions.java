@@ -6,7 +6,7 @@ import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.report.Figures;
-import io.cairn.engine.cli.TlsOptions;
+import io.cairn.engine.cli.options.TlsOptions;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;

@@ -11,7 +11,7 @@ import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.status.EngineCounter;
 
 import java.util.ArrayList;

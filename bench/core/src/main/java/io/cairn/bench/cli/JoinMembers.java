@@ -5,7 +5,7 @@ import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.cluster.membership.MemberChange;
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.Role;
 import io.cairn.engine.status.EngineCounter;
 

@@ -8,7 +8,7 @@ import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.ClusterContext;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
-import io.cairn.engine.cli.TlsOptions;
+import io.cairn.engine.cli.options.TlsOptions;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.config.ConfigKeys;
 import org.agrona.CloseHelper;

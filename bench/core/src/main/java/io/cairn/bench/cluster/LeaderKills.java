@@ -5,7 +5,7 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.KeyValueStore;
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.Role;
 import io.cairn.engine.status.EngineCounter;
 

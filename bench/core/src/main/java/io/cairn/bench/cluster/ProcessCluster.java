@@ -4,7 +4,7 @@ import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.process.BackgroundLoop;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
-import io.cairn.engine.cli.TlsOptions;
+import io.cairn.engine.cli.options.TlsOptions;
 import io.cairn.engine.client.SharedSecret;
 import org.agrona.CloseHelper;
 

@@ -5,7 +5,7 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.net.tls.TlsRole;
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Role;
 

@@ -11,7 +11,7 @@ import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadLimits;
 import io.cairn.engine.CairnClientContext;
-import io.cairn.engine.cli.TlsOptions;
+import io.cairn.engine.cli.options.TlsOptions;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;

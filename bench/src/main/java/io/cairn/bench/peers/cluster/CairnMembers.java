@@ -9,7 +9,7 @@ import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.ClusterContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.admin.AdminRequest;
-import io.cairn.engine.cli.TlsOptions;
+import io.cairn.engine.cli.options.TlsOptions;
 import io.cairn.engine.client.ReplyStatus;
 import org.agrona.CloseHelper;
 

@@ -1,7 +1,31 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.cli.backup.BackupCommand;
+import io.cairn.engine.cli.backup.CheckpointCommand;
+import io.cairn.engine.cli.backup.ExportCommand;
+import io.cairn.engine.cli.backup.ImportCommand;
+import io.cairn.engine.cli.backup.RestoreCommand;
+import io.cairn.engine.cli.cluster.ClusterGroup;
+import io.cairn.engine.cli.cluster.NodeCommand;
+import io.cairn.engine.cli.command.Arguments;
+import io.cairn.engine.cli.command.CairnCommand;
+import io.cairn.engine.cli.command.CliFailure;
+import io.cairn.engine.cli.command.Console;
+import io.cairn.engine.cli.command.ErrorMessages;
+import io.cairn.engine.cli.command.EventLogging;
+import io.cairn.engine.cli.command.Interruption;
+import io.cairn.engine.cli.doctor.DoctorCommand;
+import io.cairn.engine.cli.files.CompactCommand;
+import io.cairn.engine.cli.files.SnapshotGroup;
+import io.cairn.engine.cli.files.WalGroup;
+import io.cairn.engine.cli.kv.KvGroup;
+import io.cairn.engine.cli.kv.WatchCommand;
+import io.cairn.engine.cli.lock.LockCommand;
+import io.cairn.engine.cli.options.ConfigurationOptions;
+import io.cairn.engine.cli.stat.StatCommand;
 import io.cairn.wal.platform.OperatingSystem;
 import picocli.CommandLine;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
@@ -24,6 +48,11 @@ public final class CairnCli {
     private static final int OUTPUT_BUFFER_BYTES = 64 * 1024;
     private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
     private static final Pattern TERMINAL = Pattern.compile("/dev/(pts/\\d+|tty.*|console|hvc\\d+)");
+    /** The subcommands, in the order of the help text. */
+    private static final List<Class<?>> SUBCOMMANDS = List.of(
+        KvGroup.class, NodeCommand.class, ClusterGroup.class, WatchCommand.class, LockCommand.class, ProfileGroup.class, WalGroup.class,
+        SnapshotGroup.class, CompactCommand.class, BackupCommand.class, RestoreCommand.class, CheckpointCommand.class, ExportCommand.class,
+        ImportCommand.class, StatCommand.class, DoctorCommand.class);
 
     private CairnCli() {
     }
@@ -57,12 +86,12 @@ public final class CairnCli {
         }
         if (interruption.isSignalExpected()) {
             if (!interruption.isFinished()) {
-                printError(console, "not stopped " + interruption.stopTimeoutSeconds() + " s after the signal: check whether a disk or a pipe hangs");
+                console.printError("not stopped " + interruption.stopTimeoutSeconds() + " s after the signal: check whether a disk or a pipe hangs");
             }
             Runtime.getRuntime().halt(console.hasFailed() ? ExitCode.SOFTWARE : ExitCode.OK);
         }
         if (!console.hasFailed()) {
-            printError(console, "interrupted");
+            console.printError("interrupted");
         }
     }
 
@@ -94,8 +123,8 @@ public final class CairnCli {
         }
         console.out().flush();
         if (code == ExitCode.OK && console.hasOutputFailed() && !console.isPipeClosed()) {
-            printError(
-                console, "standard output: " + console.outputError() + "; the output is incomplete, but any changes that the command made remain");
+            console.printError(
+                "standard output: " + console.outputError() + "; the output is incomplete, but any changes that the command made remain");
             code = ExitCode.SOFTWARE;
         }
         console.err().flush();
@@ -105,7 +134,7 @@ public final class CairnCli {
     /** Builds the parser, with only the subcommand that the arguments start with if they do. */
     static CommandLine commandLine(final Console console, final String... arguments) {
         final CommandLine cairn = new CommandLine(new CairnCommand(console));
-        for (final Class<?> subcommand : CairnCommand.subcommandsFor(arguments.length == 0 ? "" : arguments[0])) {
+        for (final Class<?> subcommand : subcommandsFor(arguments.length == 0 ? "" : arguments[0])) {
             cairn.addSubcommand(subcommand);
         }
         return cairn
@@ -119,6 +148,16 @@ public final class CairnCli {
             .setUsageHelpWidth(120)
             .setParameterExceptionHandler((ex, args) -> reportUsageError(console, ex))
             .setExecutionExceptionHandler((ex, command, result) -> fail(console, ConfigurationOptions.explain(ex, command)));
+    }
+
+    /** Returns the subcommand of that name, or all if there is none. Picocli inspects each by reflection, which takes longer than a short command. */
+    private static List<Class<?>> subcommandsFor(final String name) {
+        for (final Class<?> subcommand : SUBCOMMANDS) {
+            if (subcommand.getAnnotation(Command.class).name().equals(name)) {
+                return List.of(subcommand);
+            }
+        }
+        return SUBCOMMANDS;
     }
 
     private static Path path(final String word) {
@@ -137,7 +176,7 @@ public final class CairnCli {
         } else if (command.getCommandSpec().subcommands().size() > 0 && message.startsWith("Missing required subcommand")) {
             message = "missing command: one of " + String.join(", ", command.getCommandSpec().subcommands().keySet());
         }
-        printError(console, message + "; see " + command.getCommandSpec().qualifiedName() + " --help");
+        console.printError(message + "; see " + command.getCommandSpec().qualifiedName() + " --help");
         return ExitCode.USAGE;
     }
 
@@ -150,14 +189,10 @@ public final class CairnCli {
 
     private static int fail(final Console console, final Throwable ex) {
         console.out().flush();
-        printError(console, ErrorMessages.describe(ex));
+        console.printError(ErrorMessages.describe(ex));
         if (System.getenv("CAIRN_TRACE") != null) {
             ErrorMessages.printTrace(ex, console.err());
         }
         return ExitCode.SOFTWARE;
-    }
-
-    static void printError(final Console console, final String message) {
-        console.fail("cairn: " + ErrorMessages.oneLine(message));
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.cli.command.Console;
 import org.agrona.IoUtil;
 
 import java.io.IOException;

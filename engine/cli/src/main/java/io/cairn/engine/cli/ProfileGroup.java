@@ -1,5 +1,8 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.cli.command.CliFailure;
+import io.cairn.engine.cli.command.Json;
+import io.cairn.engine.cli.command.Subcommand;
 import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;

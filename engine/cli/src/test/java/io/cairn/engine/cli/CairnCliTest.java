@@ -1,6 +1,9 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.build.Build;
+import io.cairn.engine.cli.command.CliFailure;
+import io.cairn.engine.cli.command.Console;
+import io.cairn.engine.cli.command.ErrorMessages;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;

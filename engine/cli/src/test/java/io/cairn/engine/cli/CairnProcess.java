@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * A real process: {@code bin/cairn}, which becomes the JVM it starts. It is told the class path of the tests, because a build must not start another
  * one in the same directories. Closing ends the process, and no other.
  */
-final class CairnProcess implements AutoCloseable {
+public final class CairnProcess implements AutoCloseable {
     private static final long PATIENCE_S = 120;
 
     private final Process process;
@@ -30,7 +30,7 @@ final class CairnProcess implements AutoCloseable {
     }
 
     /** What makes the launcher run the code under test, from the class-data archive of {@code .ci/run} if there is one. */
-    static Map<String, String> environment() {
+    public static Map<String, String> environment() {
         final Map<String, String> environment = new HashMap<>(environmentWithoutArchive());
         final String archive = System.getenv("CAIRN_TEST_ARCHIVE");
         if (archive != null) {
@@ -46,7 +46,7 @@ final class CairnProcess implements AutoCloseable {
             "CAIRN_JVM_OPTS", "-XX:TieredStopAtLevel=1");
     }
 
-    static CairnProcess start(final Path scratch, final Map<String, String> environment, final String... arguments) throws IOException {
+    public static CairnProcess start(final Path scratch, final Map<String, String> environment, final String... arguments) throws IOException {
         final List<String> command = new ArrayList<>();
         command.add(Path.of("..", "bin", "cairn").toAbsolutePath().toString());
         command.addAll(List.of(arguments));
@@ -58,12 +58,12 @@ final class CairnProcess implements AutoCloseable {
     }
 
     /** @return the next line of standard output, null at its end. */
-    String readLine() throws IOException {
+    public String readLine() throws IOException {
         return out.readLine();
     }
 
     /** @return the rest of standard output. */
-    List<String> readAll() throws IOException {
+    public List<String> readAll() throws IOException {
         final List<String> lines = new ArrayList<>();
         for (String line = out.readLine(); line != null; line = out.readLine()) {
             lines.add(line);
@@ -71,17 +71,17 @@ final class CairnProcess implements AutoCloseable {
         return lines;
     }
 
-    Process process() {
+    public Process process() {
         return process;
     }
 
     /** SIGKILL. By its handle, since Process itself would close the streams, and with them what it wrote before. */
-    void kill() {
+    public void kill() {
         process.toHandle().destroyForcibly();
     }
 
     /** SIGTERM. */
-    void terminate() {
+    public void terminate() {
         process.toHandle().destroy();
     }
 
@@ -91,7 +91,7 @@ final class CairnProcess implements AutoCloseable {
     }
 
     /** @return the exit code, once it has ended. */
-    int await() throws InterruptedException {
+    public int await() throws InterruptedException {
         if (!process.waitFor(PATIENCE_S, TimeUnit.SECONDS)) {
             throw new IllegalStateException("still running after " + PATIENCE_S + " s: " + process.info());
         }
@@ -99,7 +99,7 @@ final class CairnProcess implements AutoCloseable {
     }
 
     /** @return what it wrote to standard error so far. */
-    String errors() throws IOException {
+    public String errors() throws IOException {
         return Files.readString(err, StandardCharsets.UTF_8);
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.cli.kv.LinesFuzz;
 import io.cairn.engine.fuzz.FuzzRegression;
 import io.cairn.engine.fuzz.FuzzTarget;
 

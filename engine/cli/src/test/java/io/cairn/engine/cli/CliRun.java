@@ -1,5 +1,7 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.cli.command.Console;
+
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -11,10 +13,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /**
  * One run of the command line, with what it wrote.
  */
-final class CliRun {
-    final int code;
-    final String out;
-    final String err;
+public final class CliRun {
+    public final int code;
+    public final String out;
+    public final String err;
 
     private CliRun(final int code, final String out, final String err) {
         this.code = code;
@@ -22,11 +24,11 @@ final class CliRun {
         this.err = err;
     }
 
-    static CliRun of(final String... arguments) {
+    public static CliRun of(final String... arguments) {
         return withInput("", arguments);
     }
 
-    static CliRun withInput(final String input, final String... arguments) {
+    public static CliRun withInput(final String input, final String... arguments) {
         final ByteArrayOutputStream out = new ByteArrayOutputStream();
         final ByteArrayOutputStream err = new ByteArrayOutputStream();
         final InputStream in = new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8));
@@ -34,7 +36,7 @@ final class CliRun {
         return new CliRun(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 
-    static CliRun success(final String... arguments) {
+    public static CliRun success(final String... arguments) {
         final CliRun run = of(arguments);
         assertEquals("", run.err);
         assertEquals(0, run.code);
@@ -42,7 +44,7 @@ final class CliRun {
     }
 
     /** A run that fails says so in one line on standard error, and nothing on standard output. */
-    static String refusal(final int code, final String... arguments) {
+    public static String refusal(final int code, final String... arguments) {
         final CliRun run = of(arguments);
         assertEquals(code, run.code, run.err);
         assertEquals("", run.out);

@@ -3,6 +3,7 @@ package io.cairn.engine.cli;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.cli.command.Console;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;

@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import io.cairn.engine.cli.command.Console;
 import io.cairn.wal.RecordSummary;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.io.MappedStorageIo;

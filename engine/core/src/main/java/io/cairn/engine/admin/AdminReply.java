@@ -1,6 +1,6 @@
 package io.cairn.engine.admin;
 
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.report.MemberStatus;
 
 import java.util.Map;
 

@@ -2,7 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.pipeline.link.CycleArbiter;
+import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.DirectBuffer;
 

@@ -3,8 +3,8 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
-import io.cairn.engine.pipeline.link.LocalWrite;
 import io.cairn.engine.pipeline.link.StoreWriter;
+import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.concurrent.UnsafeBuffer;
 

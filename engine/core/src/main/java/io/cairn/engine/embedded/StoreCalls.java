@@ -2,7 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.pipeline.link.LocalWrite;
+import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.threads.Threads;

@@ -1,8 +1,8 @@
 package io.cairn.engine.embedded;
 
-import io.cairn.engine.pipeline.link.Backoff;
-import io.cairn.engine.pipeline.link.CycleArbiter;
-import io.cairn.engine.pipeline.link.StackGuard;
+import io.cairn.engine.pipeline.local.CycleArbiter;
+import io.cairn.engine.pipeline.local.StackGuard;
+import io.cairn.engine.pipeline.signal.Backoff;
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.threads.Threads;
 

@@ -1,6 +1,6 @@
 package io.cairn.engine.embedded;
 
-import io.cairn.engine.pipeline.link.LocalWrite;
+import io.cairn.engine.pipeline.local.LocalWrite;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;

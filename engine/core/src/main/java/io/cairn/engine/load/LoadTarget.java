@@ -3,7 +3,7 @@ package io.cairn.engine.load;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.pipeline.link.DiskHolders;
+import io.cairn.engine.pipeline.space.DiskHolders;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.StateFactory;
 import io.cairn.fsm.Limits;

@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline;
 
 import io.cairn.engine.pipeline.link.ClientRegistry;
-import io.cairn.engine.pipeline.link.EngineFailure;
+import io.cairn.engine.pipeline.report.EngineFailure;
 import io.cairn.threads.Threads;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.AgentTerminationException;

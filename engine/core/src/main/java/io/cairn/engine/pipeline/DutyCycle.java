@@ -1,8 +1,8 @@
 package io.cairn.engine.pipeline;
 
 import io.cairn.engine.pipeline.applier.ApplierAgent;
-import io.cairn.engine.pipeline.link.EngineFailure;
-import io.cairn.engine.pipeline.link.LocalWrites;
+import io.cairn.engine.pipeline.local.LocalWrites;
+import io.cairn.engine.pipeline.report.EngineFailure;
 import io.cairn.engine.pipeline.sequencer.SequencerAgent;
 import io.cairn.engine.pipeline.syncer.SyncerAgent;
 import org.agrona.concurrent.Agent;

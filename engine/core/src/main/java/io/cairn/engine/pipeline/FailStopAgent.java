@@ -1,8 +1,8 @@
 package io.cairn.engine.pipeline;
 
-import io.cairn.engine.pipeline.link.AgentReports;
-import io.cairn.engine.pipeline.link.EngineFailure;
-import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.report.AgentReports;
+import io.cairn.engine.pipeline.report.EngineFailure;
+import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.status.AgentKind;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.AgentTerminationException;

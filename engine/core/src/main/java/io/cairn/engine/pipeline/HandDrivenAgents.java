@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline;
 
-import io.cairn.engine.pipeline.link.LocalWrites;
+import io.cairn.engine.pipeline.local.LocalWrites;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.SimulationHooks;
 import org.agrona.concurrent.Agent;

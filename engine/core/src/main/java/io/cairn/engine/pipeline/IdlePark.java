@@ -2,8 +2,8 @@ package io.cairn.engine.pipeline;
 
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.link.CommandPath;
-import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.storage.NodeSettings;
 import org.agrona.concurrent.EpochClock;
 

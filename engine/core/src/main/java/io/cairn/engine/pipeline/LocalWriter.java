@@ -1,13 +1,13 @@
 package io.cairn.engine.pipeline;
 
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.pipeline.link.CycleArbiter;
-import io.cairn.engine.pipeline.link.LocalWrite;
-import io.cairn.engine.pipeline.link.LocalWrites;
-import io.cairn.engine.pipeline.link.StackGuard;
 import io.cairn.engine.pipeline.link.StoreWriter;
-import io.cairn.engine.pipeline.link.WriteWindow;
-import io.cairn.engine.pipeline.link.WriterLock;
+import io.cairn.engine.pipeline.local.CycleArbiter;
+import io.cairn.engine.pipeline.local.LocalWrite;
+import io.cairn.engine.pipeline.local.LocalWrites;
+import io.cairn.engine.pipeline.local.StackGuard;
+import io.cairn.engine.pipeline.local.WriteWindow;
+import io.cairn.engine.pipeline.local.WriterLock;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;

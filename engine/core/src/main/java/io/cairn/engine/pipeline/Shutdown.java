@@ -2,8 +2,8 @@ package io.cairn.engine.pipeline;
 
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.CommandPath;
-import io.cairn.engine.pipeline.link.EngineFailure;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
+import io.cairn.engine.pipeline.report.EngineFailure;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.snapshotter.SnapshotterAgent;
 import io.cairn.snapshot.SnapshotManifest;

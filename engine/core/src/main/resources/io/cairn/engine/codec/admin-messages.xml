@@ -57,7 +57,7 @@
     <field name="faultyRanges" id="13" type="int32"/>
     <field name="code" id="14" type="uint8"/>
     <field name="role" id="15" type="uint8" description="Ordinal of engine.raft.Role"/>
-    <field name="snapshotsSent" id="18" type="int64" description="These six: engine.pipeline.link.TransferCounts"/>
+    <field name="snapshotsSent" id="18" type="int64" description="These six: engine.pipeline.report.TransferCounts"/>
     <field name="snapshotBytesSent" id="19" type="int64"/>
     <field name="incrementsSent" id="20" type="int64"/>
     <field name="incrementBytesSent" id="21" type="int64"/>

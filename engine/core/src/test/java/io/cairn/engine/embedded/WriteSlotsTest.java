@@ -1,6 +1,6 @@
 package io.cairn.engine.embedded;
 
-import io.cairn.engine.pipeline.link.LocalWrites;
+import io.cairn.engine.pipeline.local.LocalWrites;
 import org.junit.jupiter.api.Test;
 
 import static org.junit.jupiter.api.Assertions.assertNotSame;

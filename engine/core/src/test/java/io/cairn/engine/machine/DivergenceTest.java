@@ -7,7 +7,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
 import io.cairn.engine.fixture.VersionedTotal;
-import io.cairn.engine.pipeline.link.DigestMailbox;
+import io.cairn.engine.pipeline.mailbox.DigestMailbox;
 import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

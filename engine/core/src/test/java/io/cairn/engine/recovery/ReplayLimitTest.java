@@ -3,7 +3,7 @@ package io.cairn.engine.recovery;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.fixture.RowsMachine;
 import io.cairn.engine.fixture.VolumeRig;
-import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.wal.io.SimulatedOperation;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

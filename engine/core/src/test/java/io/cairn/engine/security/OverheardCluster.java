@@ -9,7 +9,7 @@ import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.RecordingRelay;
 import io.cairn.engine.net.Endpoints;
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.report.MemberStatus;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

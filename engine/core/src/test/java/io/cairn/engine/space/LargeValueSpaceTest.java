@@ -5,7 +5,7 @@ import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.VolumeRig;
-import io.cairn.engine.pipeline.link.SpaceLedger;
+import io.cairn.engine.pipeline.space.SpaceLedger;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

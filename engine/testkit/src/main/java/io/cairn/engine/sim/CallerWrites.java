@@ -3,8 +3,8 @@ package io.cairn.engine.sim;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.pipeline.LocalWriter;
-import io.cairn.engine.pipeline.link.CycleArbiter;
-import io.cairn.engine.pipeline.link.LocalWrite;
+import io.cairn.engine.pipeline.local.CycleArbiter;
+import io.cairn.engine.pipeline.local.LocalWrite;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -2,7 +2,7 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Message;
 import io.cairn.engine.raft.Role;

@@ -5,7 +5,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
-import io.cairn.engine.pipeline.link.LocalWrite;
+import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 

@@ -3,9 +3,9 @@ package io.cairn.engine.sim;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.cluster.membership.MemberChange;
-import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.replication.PendingChange;
+import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Proposal;
 

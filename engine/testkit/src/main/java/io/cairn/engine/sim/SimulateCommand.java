@@ -1,6 +1,6 @@
 package io.cairn.engine.sim;
 
-import io.cairn.engine.cli.Json;
+import io.cairn.engine.cli.command.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

@@ -5,7 +5,7 @@ import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.SessionIdentity;
-import io.cairn.engine.pipeline.link.LocalWrite;
+import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.fsm.ApplyStatus;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;

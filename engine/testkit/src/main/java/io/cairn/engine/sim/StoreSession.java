@@ -9,7 +9,7 @@ import io.cairn.engine.embedded.ClientLink;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.LocalReads;
 import io.cairn.engine.embedded.StoreGroup;
-import io.cairn.engine.pipeline.link.CycleArbiter;
+import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ApplyStatus;

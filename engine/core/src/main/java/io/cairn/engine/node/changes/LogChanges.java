@@ -2,8 +2,8 @@ package io.cairn.engine.node.changes;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.HistoryChangedException;
-import io.cairn.engine.pipeline.link.OutcomeCursor;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.outcome.OutcomeCursor;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandRewriter;

@@ -1,6 +1,6 @@
 package io.cairn.engine.node.events;
 
-import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.raft.RaftCore;
 import org.slf4j.event.Level;
 

@@ -1,6 +1,6 @@
 package io.cairn.engine.node.events;
 
-import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.FileRefusal;
 import org.slf4j.event.Level;

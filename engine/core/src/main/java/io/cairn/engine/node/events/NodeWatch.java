@@ -2,7 +2,7 @@ package io.cairn.engine.node.events;
 
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.clock.ClockNotice;
-import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.NodeStorage;

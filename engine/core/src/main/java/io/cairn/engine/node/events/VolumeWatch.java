@@ -1,6 +1,6 @@
 package io.cairn.engine.node.events;
 
-import io.cairn.engine.pipeline.link.SpaceLedger;
+import io.cairn.engine.pipeline.space.SpaceLedger;
 import org.slf4j.event.Level;
 
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.applier;
 
-import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import org.agrona.concurrent.NanoClock;
 
 /**

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.applier;
 
-import io.cairn.engine.pipeline.link.DigestMailbox;
+import io.cairn.engine.pipeline.mailbox.DigestMailbox;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.ReadView;

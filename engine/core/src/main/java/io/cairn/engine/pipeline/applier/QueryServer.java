@@ -2,11 +2,11 @@ package io.cairn.engine.pipeline.applier;
 
 import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.pipeline.link.AgentReports;
 import io.cairn.engine.pipeline.link.CommandPath;
-import io.cairn.engine.pipeline.link.Invariants;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
+import io.cairn.engine.pipeline.report.AgentReports;
+import io.cairn.engine.pipeline.report.Invariants;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.ring.QueryDescriptor;
 import io.cairn.engine.storage.NodeState;

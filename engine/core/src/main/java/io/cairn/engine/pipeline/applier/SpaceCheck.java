@@ -1,11 +1,11 @@
 package io.cairn.engine.pipeline.applier;
 
-import io.cairn.engine.pipeline.link.EntryCost;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.SpaceLedger;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
+import io.cairn.engine.pipeline.space.EntryCost;
+import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.page.PageArena;

@@ -1,9 +1,9 @@
 package io.cairn.engine.pipeline.applier;
 
-import io.cairn.engine.pipeline.link.ApplierRequests;
-import io.cairn.engine.pipeline.link.InstallHandover;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.RebuildHandover;
+import io.cairn.engine.pipeline.mailbox.ApplierRequests;
+import io.cairn.engine.pipeline.mailbox.InstallHandover;
+import io.cairn.engine.pipeline.mailbox.RebuildHandover;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
 

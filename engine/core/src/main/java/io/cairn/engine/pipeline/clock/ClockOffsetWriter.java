@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.clock;
 
-import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.storage.ClockFile;
 
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,11 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.local.CycleArbiter;
+import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
+import io.cairn.engine.pipeline.signal.LoadGauge;
 import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.ringbuffer.RecordDescriptor;
@@ -14,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * The engine's side of a client connection, including the reply ring. The Sequencer writes refusals to the ring, the Applier writes results, and the
  * client reads both.
  */
-public final class ClientChannel {
+public final class ClientChannel implements LocalWrite.Channel {
     /** The most padding that a small reply can waste when the ring wraps. */
     private static final int WRAP_BYTES = 128;
 
@@ -77,6 +80,7 @@ public final class ClientChannel {
     }
 
     /** Counts a request that was rejected because the ingress ring or the in-flight window was full. Any thread may call this. */
+    @Override
     public void onBackPressured() {
         backPressured.getAndIncrement();
     }
@@ -89,6 +93,7 @@ public final class ClientChannel {
         return lastAppendedIndex;
     }
 
+    @Override
     public void lastAppendedIndex(final long index) {
         lastAppendedIndex = index;
     }

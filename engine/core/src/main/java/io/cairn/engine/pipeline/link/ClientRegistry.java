@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.ring.RingMemory;
+import io.cairn.engine.pipeline.space.SpaceLedger;
 import org.agrona.BitUtil;
 import org.agrona.collections.ArrayUtil;
 import org.agrona.concurrent.UnsafeBuffer;

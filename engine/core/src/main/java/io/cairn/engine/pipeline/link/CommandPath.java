@@ -1,5 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
+import io.cairn.engine.pipeline.local.CycleArbiter;
+import io.cairn.engine.pipeline.local.LocalWrites;
 import io.cairn.fsm.StateAdmission;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
@@ -22,7 +24,7 @@ public record CommandPath(
     PendingCommands pending,
     StateAdmission admission,
     ClientRegistry clients,
-    PipelinePositions positions) {
+    PipelinePositions positions) implements CycleArbiter.RequestPath {
     public CommandPath {
         clients.space(positions.space);
     }
@@ -34,5 +36,15 @@ public record CommandPath(
 
     public boolean isEverythingApplied() {
         return positions.applied.get() >= positions.appended.get();
+    }
+
+    @Override
+    public boolean hasWorkLeft() {
+        return !areRequestsDrained() || !isEverythingApplied();
+    }
+
+    @Override
+    public void signalReplies() {
+        clients.signalReplies();
     }
 }

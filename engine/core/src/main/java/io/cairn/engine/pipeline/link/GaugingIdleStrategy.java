@@ -1,5 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
+import io.cairn.engine.pipeline.signal.LoadGauge;
+import io.cairn.engine.pipeline.signal.WakeupIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NanoClock;
 

@@ -1,6 +1,9 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.divergence.OwnHashes;
+import io.cairn.engine.pipeline.outcome.Outcomes;
+import io.cairn.engine.pipeline.signal.Position;
+import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.snapshot.plan.WriteLimit;
 
 /** The progress and status that the agents publish to each other. Each value has one writer, and is a log index unless stated otherwise. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.link;
 
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.raft.ClusterConfiguration;
 import org.agrona.DirectBuffer;
 

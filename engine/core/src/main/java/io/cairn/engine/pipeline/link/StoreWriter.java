@@ -1,5 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
+import io.cairn.engine.pipeline.local.LocalWrite;
+
 /**
  * Runs the writes of an engine's stores on their callers' threads. Thread-safe. Both methods throw {@link StackOverflowError}, before the write is
  * accepted, if the stack has no room even to queue it.
@@ -11,6 +13,6 @@ public interface StoreWriter {
      */
     void write(LocalWrite write);
 
-    /** Appends or queues an asynchronous write, once the {@link WriteWindow} has room. The engine's thread commits and applies it. */
+    /** Appends or queues an asynchronous write, once the {@code WriteWindow} has room. The engine's thread commits and applies it. */
     void writeAsync(LocalWrite write);
 }

@@ -1,2 +1,2 @@
-/** Communication between clients and agents: monotonic positions, wake-ups, and mailboxes with one writer for each field. */
+/** Connects clients and agents: the clients' channels, the path of a command and its reply, and the positions that the agents publish. */
 package io.cairn.engine.pipeline.link;

@@ -1,13 +1,13 @@
 package io.cairn.engine.pipeline.replication;
 
 import io.cairn.engine.pipeline.clock.ClockNotice;
-import io.cairn.engine.pipeline.link.AgentReports;
-import io.cairn.engine.pipeline.link.DigestMailbox;
-import io.cairn.engine.pipeline.link.EngineFailure;
-import io.cairn.engine.pipeline.link.MemberStatus;
-import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.TransferCounts;
+import io.cairn.engine.pipeline.mailbox.DigestMailbox;
+import io.cairn.engine.pipeline.report.AgentReports;
+import io.cairn.engine.pipeline.report.EngineFailure;
+import io.cairn.engine.pipeline.report.MemberStatus;
+import io.cairn.engine.pipeline.report.PipelineCounts;
+import io.cairn.engine.pipeline.report.TransferCounts;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Proposal;

@@ -2,10 +2,10 @@ package io.cairn.engine.pipeline.replication;
 
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
-import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.Position;
-import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
+import io.cairn.engine.pipeline.report.PipelineCounts;
+import io.cairn.engine.pipeline.signal.Position;
 import io.cairn.engine.raft.Health;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Membership;

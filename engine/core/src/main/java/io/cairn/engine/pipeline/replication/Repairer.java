@@ -2,9 +2,9 @@ package io.cairn.engine.pipeline.replication;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.net.peer.RecordRun;
-import io.cairn.engine.pipeline.link.PipelineCounts;
-import io.cairn.engine.pipeline.link.SyncerRequests;
-import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
+import io.cairn.engine.pipeline.report.PipelineCounts;
+import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.raft.Message;
 import io.cairn.engine.raft.Outcome;
 import io.cairn.engine.raft.RaftCore;

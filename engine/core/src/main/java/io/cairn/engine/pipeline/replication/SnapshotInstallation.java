@@ -1,11 +1,11 @@
 package io.cairn.engine.pipeline.replication;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.engine.pipeline.link.ApplierRequests;
-import io.cairn.engine.pipeline.link.InstallHandover;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.SyncerRequests;
-import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.pipeline.mailbox.ApplierRequests;
+import io.cairn.engine.pipeline.mailbox.InstallHandover;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
+import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.raft.RaftLog;
 import io.cairn.engine.raft.Role;

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.replication;
 
-import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.fsm.SessionTable;
 import io.cairn.wal.WriteAheadLog;

@@ -2,14 +2,14 @@ package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.pipeline.clock.LogClock;
-import io.cairn.engine.pipeline.link.Position;
-import io.cairn.engine.pipeline.link.SyncerRequests;
-import io.cairn.engine.pipeline.link.TransferMailbox;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
+import io.cairn.engine.pipeline.mailbox.TransferMailbox;
 import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.replication.MemberHealth;
 import io.cairn.engine.pipeline.replication.PendingChange;
 import io.cairn.engine.pipeline.replication.Replicator;
 import io.cairn.engine.pipeline.replication.SnapshotInstallation;
+import io.cairn.engine.pipeline.signal.Position;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Membership;

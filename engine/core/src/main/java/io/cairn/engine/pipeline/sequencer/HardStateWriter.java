@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.sequencer;
 
-import io.cairn.engine.pipeline.link.RequestSlot;
-import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.mailbox.RequestSlot;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.raft.RaftCore;
 
 /** Asks the Syncer to persist Raft's hard state (term and vote), and notifies the Raft core when it is durable. Owner: the Sequencer. */

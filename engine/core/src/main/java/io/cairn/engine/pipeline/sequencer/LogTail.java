@@ -1,10 +1,10 @@
 package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.config.Durability;
-import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.Wakeup;
 import io.cairn.engine.pipeline.replication.MemberCore;
+import io.cairn.engine.pipeline.report.PipelineCounts;
+import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;

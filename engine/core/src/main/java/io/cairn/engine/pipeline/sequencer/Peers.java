@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.sequencer;
 
-import io.cairn.engine.pipeline.link.Position;
 import io.cairn.engine.pipeline.replication.ClusterControl;
+import io.cairn.engine.pipeline.signal.Position;
 import io.cairn.engine.storage.NodeState;
 
 /**

@@ -1,8 +1,8 @@
 package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.SpaceLedger;
-import io.cairn.engine.pipeline.link.SpaceLedger.Request;
+import io.cairn.engine.pipeline.space.SpaceLedger;
+import io.cairn.engine.pipeline.space.SpaceLedger.Request;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.TimeUnit;

@@ -2,7 +2,7 @@ package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.Position;
+import io.cairn.engine.pipeline.signal.Position;
 import io.cairn.fsm.StateAdmission;
 
 /**

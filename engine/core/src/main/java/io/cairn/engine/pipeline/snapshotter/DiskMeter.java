@@ -1,9 +1,9 @@
 package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.engine.pipeline.link.AgentReports;
-import io.cairn.engine.pipeline.link.DiskHolders;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.SpaceLedger;
+import io.cairn.engine.pipeline.report.AgentReports;
+import io.cairn.engine.pipeline.space.DiskHolders;
+import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.page.PageArena;

@@ -3,7 +3,7 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.cluster.transfer.IncrementalHeader;
 import io.cairn.engine.cluster.transfer.IncrementalReader;
-import io.cairn.engine.pipeline.link.InstallHandover;
+import io.cairn.engine.pipeline.mailbox.InstallHandover;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;

@@ -1,13 +1,13 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.pipeline.link.ApplierRequests;
-import io.cairn.engine.pipeline.link.EngineStatistics;
-import io.cairn.engine.pipeline.link.OutcomeWriter;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.SnapshotHandover;
-import io.cairn.engine.pipeline.link.SnapshotHandover.FrozenState;
-import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.mailbox.ApplierRequests;
+import io.cairn.engine.pipeline.mailbox.SnapshotHandover;
+import io.cairn.engine.pipeline.mailbox.SnapshotHandover.FrozenState;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
+import io.cairn.engine.pipeline.outcome.OutcomeWriter;
+import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;

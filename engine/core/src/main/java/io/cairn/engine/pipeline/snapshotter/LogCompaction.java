@@ -1,8 +1,8 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.pipeline.link.Invariants;
-import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
+import io.cairn.engine.pipeline.report.Invariants;
 import io.cairn.engine.storage.LogRetention;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;

@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.snapshot.SnapshotManifest;

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.RootPages;
 import io.cairn.snapshot.PageCache;

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.engine.pipeline.link.EngineStatistics;
+import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;

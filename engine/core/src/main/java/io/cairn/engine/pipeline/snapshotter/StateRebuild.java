@@ -1,11 +1,11 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.pipeline.link.ApplierRequests;
-import io.cairn.engine.pipeline.link.EngineStatistics;
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.link.RebuildHandover;
-import io.cairn.engine.pipeline.link.SyncerRequests;
+import io.cairn.engine.pipeline.mailbox.ApplierRequests;
+import io.cairn.engine.pipeline.mailbox.RebuildHandover;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
+import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.page.DamagedPageException;

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
-import io.cairn.engine.pipeline.link.Position;
+import io.cairn.engine.pipeline.signal.Position;
 import org.agrona.CloseHelper;
 
 import java.io.IOException;

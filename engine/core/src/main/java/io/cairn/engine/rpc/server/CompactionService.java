@@ -2,7 +2,7 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.client.CompactionStatus;
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.report.MemberStatus;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -1,7 +1,7 @@
 package io.cairn.engine.rpc.server;
 
-import io.cairn.engine.pipeline.link.MemberStatus;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.report.MemberStatus;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;

@@ -6,8 +6,8 @@ import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ValueType;
-import io.cairn.engine.pipeline.link.PipelineCounts;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.storage.NodeStorage;
 
 import java.util.Locale;

@@ -7,7 +7,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.MemoryNetwork;
-import io.cairn.engine.pipeline.link.TransferCounts;
+import io.cairn.engine.pipeline.report.TransferCounts;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
 import io.cairn.snapshot.SnapshotUpkeep;

@@ -2,7 +2,7 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.node.backup.BackupRig.Source;
-import io.cairn.engine.pipeline.link.DiskHolders;
+import io.cairn.engine.pipeline.space.DiskHolders;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -9,7 +9,7 @@ import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.SessionIdentity;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
-import io.cairn.engine.pipeline.link.MemberStatus;
+import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.rpc.protocol.AdminCodec;
 import io.cairn.engine.storage.History;

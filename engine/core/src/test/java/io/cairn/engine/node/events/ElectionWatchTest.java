@@ -1,6 +1,6 @@
 package io.cairn.engine.node.events;
 
-import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

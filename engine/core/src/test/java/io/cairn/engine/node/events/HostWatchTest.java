@@ -5,7 +5,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.BeforeEach;

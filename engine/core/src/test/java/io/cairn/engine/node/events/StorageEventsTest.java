@@ -1,6 +1,6 @@
 package io.cairn.engine.node.events;
 
-import io.cairn.engine.pipeline.link.SpaceLedger;
+import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.snapshot.plan.Reason;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package io.cairn.engine.pipeline.applier;
 
-import io.cairn.engine.pipeline.link.PipelineCounts;
+import io.cairn.engine.pipeline.report.PipelineCounts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.clock;
 
-import io.cairn.engine.pipeline.link.SyncerRequests;
-import io.cairn.engine.pipeline.link.Wakeup;
+import io.cairn.engine.pipeline.mailbox.SyncerRequests;
+import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.BeforeEach;

@@ -1,6 +1,9 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.config.IdleKind;
+import io.cairn.engine.pipeline.signal.LoadGauge;
+import io.cairn.engine.pipeline.signal.Wakeup;
+import io.cairn.engine.pipeline.signal.WakeupIdleStrategy;
 import org.junit.jupiter.api.Test;
 
 import java.util.SplittableRandom;

@@ -1,0 +1,132 @@
+package io.cairn.engine.cli.backup;
+
+import io.cairn.engine.cli.command.CliFailure;
+import io.cairn.engine.cli.command.ErrorMessages;
+import io.cairn.engine.cli.command.Subcommand;
+import io.cairn.engine.cli.store.KvNode;
+import io.cairn.engine.cli.store.KvTarget;
+import io.cairn.engine.cli.store.StoreOptions;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.export.ExportReader;
+import io.cairn.engine.export.Importer;
+import io.cairn.engine.export.InvalidExportException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Implements {@code cairn import}. It verifies an entire file before it writes. A pipe can be read only once, so it is verified row by row. */
+@Command(
+    name = "import",
+    description = "Writes the tables, keys, values and expiry times of a file from 'cairn export' to a cluster or a data directory.",
+    footer = {
+        "",
+        "A whole file is verified before anything is written, and a pipe row by row; either may be compressed with gzip. Keys whose time has passed "
+            + "stay absent. Readers see the rows as they arrive. An import that was interrupted can be repeated with --merge."
+    })
+public final class ImportCommand extends Subcommand implements Runnable {
+    @Mixin
+    private StoreOptions store;
+
+    @Option(names = "--merge", description = "Accept tables that have keys already. The file's values replace those of the same keys.")
+    private boolean isMerging;
+
+    @Parameters(paramLabel = "FILE", description = "The export: a file, a pipe, or - for standard input.")
+    private Path file;
+
+    /** Collects the table names and the largest value size during the verification pass. */
+    private static final class Validation implements ExportReader.Visitor {
+        private final List<String> tables = new ArrayList<>();
+        private final RowProgress progress;
+        private int valueBytesMax;
+
+        private Validation(final RowProgress progress) {
+            this.progress = progress;
+        }
+
+        @Override
+        public void onTable(final String name) {
+            tables.add(name);
+        }
+
+        @Override
+        public void onRow(final Row row) {
+            valueBytesMax = Math.max(valueBytesMax, row.value().length);
+            progress.onRow();
+        }
+    }
+
+    @Override
+    public void run() {
+        final boolean isStandardInput = "-".equals(file.toString());
+        if (!isStandardInput && (!Files.exists(file) || Files.isDirectory(file))) {
+            throw new CliFailure(
+                file + ": " + (Files.exists(file) ? "is a directory" : "no such file") + "; name a file that 'cairn export' has written");
+        }
+        final String name = isStandardInput ? "standard input" : file.toString();
+        final Validation survey = new Validation(new RowProgress(root.console(), "verified", 0));
+        try {
+            final boolean isFile = !isStandardInput && Files.isRegularFile(file);
+            long rows = 0;
+            if (isFile) {
+                try (InputStream in = new FileInputStream(file.toFile())) {
+                    rows = ExportReader.open(name, in).read(survey);
+                }
+            }
+            try (InputStream in = isStandardInput ? root.console().in() : new FileInputStream(file.toFile())) {
+                write(ExportReader.open(name, in), name, survey, isFile ? rows : -1);
+            }
+        } catch (final InvalidExportException ex) {
+            throw new CliFailure(ex.getMessage());
+        } catch (final IOException ex) {
+            throw new CliFailure(name + ": cannot be read: " + ErrorMessages.describe(ex));
+        }
+    }
+
+    /** @param rows the number of rows in a file; -1 for a pipe. */
+    private void write(final ExportReader reader, final String name, final Validation survey, final long rows) {
+        try (KvTarget target = store.open(command(), root.console(), KvNode.Purpose.WRITE, false);
+            KeyValueStore tables = target.keyValueStore()) {
+            check(survey, target, tables);
+            final boolean isSalvaged = reader.salvageWarning() != null;
+            if (isSalvaged) {
+                root.console().warn(reader.salvageWarning());
+            }
+            // The writer of a pipe can block a read for any time, so a signal must end the process at once.
+            root.console().interruption().deferExit(rows >= 0);
+            final RowProgress progress = new RowProgress(root.console(), "imported", Math.max(0, rows));
+            final Importer importer = new Importer(tables, this::onNonEmptyTable, progress::onRow);
+            try {
+                root.console().printLine(ExportCommand.describe(importer.run(reader), isSalvaged, root.isJson()));
+            } catch (final IOException | KeyValueException | IllegalArgumentException | CliFailure ex) {
+                throw new CliFailure(name + ": the import stopped after " + importer.writtenRows() + (rows < 0 ? "" : " of " + rows) +
+                    " rows, and can be repeated with --merge: " + (target.isServing() ? ex.getMessage() : target.stopReason()));
+            }
+        }
+    }
+
+    private void check(final Validation survey, final KvTarget target, final KeyValueStore tables) {
+        if (survey.valueBytesMax > target.valueBytesMax()) {
+            throw new CliFailure(file + ": has a value of " + survey.valueBytesMax + " bytes, and this store takes " + target.valueBytesMax() +
+                "; raise wal.record.max");
+        }
+        tables.tableNames().stream().filter(name -> survey.tables.contains(name) && Importer.isNonEmpty(tables.table(name)))
+            .forEach(this::onNonEmptyTable);
+    }
+
+    private void onNonEmptyTable(final String name) {
+        if (!isMerging) {
+            throw new CliFailure("table '" + name + "' has keys already; import into an empty store, or add --merge");
+        }
+    }
+}

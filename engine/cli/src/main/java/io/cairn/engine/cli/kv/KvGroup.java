@@ -1,0 +1,267 @@
+package io.cairn.engine.cli.kv;
+
+import io.cairn.engine.cli.command.Arguments;
+import io.cairn.engine.cli.command.CliFailure;
+import io.cairn.engine.cli.command.Json;
+import io.cairn.engine.cli.command.Subcommand;
+import io.cairn.engine.cli.options.TtlOption;
+import io.cairn.engine.cli.store.KvNode;
+import io.cairn.engine.cli.store.KvSource;
+import io.cairn.engine.cli.store.KvTarget;
+import io.cairn.engine.cli.store.StoreOptions;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.KeyValueCommands;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Implements the {@code cairn kv} commands, which read and write the keys of a cluster or a local data directory. */
+@Command(
+    name = "kv",
+    description = "Reads and writes the keys of a cluster, or of a data directory that no other process has open.",
+    synopsisSubcommandLabel = "COMMAND",
+    footer = {
+        "",
+        "Write commands create the directory. get, scan and tables open it read-only where they can, so several may run at once.",
+        "Keys and values are bytes; arguments are used exactly as typed."
+    })
+public final class KvGroup extends Subcommand {
+    @Mixin
+    private StoreOptions store;
+
+    @Option(names = "--table", scope = ScopeType.INHERIT, paramLabel = "NAME",
+        description = "A named table instead of the default one. put, incr and load create it.")
+    private String table;
+
+    @Option(names = "--escaped", scope = ScopeType.INHERIT,
+        description = "Keys and values, given and printed, in the notation of batch: \\t, \\n, \\\\ and \\xNN.")
+    private boolean isEscaped;
+
+    private KvTarget open(final KvNode.Purpose purpose) {
+        return open(purpose, false);
+    }
+
+    private KvTarget open(final KvNode.Purpose purpose, final boolean isNamed) {
+        return store.open(command(), root.console(), purpose, isNamed);
+    }
+
+    /**
+     * Returns the id of the table named by {@code --table}, or of the default table.
+     *
+     * @param creates true to create the table if it is missing.
+     */
+    private int tableId(final KvSource node, final boolean creates) {
+        if (table == null) {
+            return KeyValueCommands.DEFAULT_TABLE;
+        }
+        try (KeyValueStore tables = node.keyValueStore()) {
+            return (creates ? tables.createTable(table) : tables.table(table)).id();
+        } catch (final KeyValueException ex) {
+            throw ex.status() == ApplyStatus.UNKNOWN_TABLE ? new CliFailure("no such table: " + table + "; 'cairn kv tables' lists them") : ex;
+        }
+    }
+
+    private void rejectTableOption(final String reason) {
+        if (table != null) {
+            throw usageError(reason + ": it takes no --table");
+        }
+    }
+
+    private KvCommands commands(final KvSource node, final boolean createsTable) {
+        return new KvCommands(node, tableId(node, createsTable), root.console(), new KvCommands.Format(root.isJson(), isEscaped));
+    }
+
+    @Command(name = "put", description = "Sets a key.")
+    void put(
+        @Parameters(paramLabel = "KEY", description = "1 to 32,768 bytes.") final String key,
+        @Parameters(paramLabel = "VALUE", description = "Any bytes; may be empty.") final String value,
+        @Mixin final TtlOption ttl) {
+        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+            commands(node, true).put(key, value, ttl.ms());
+        }
+    }
+
+    @Command(name = "get", description = "Prints the value of a key and a newline; exit code 1 if the key does not exist.")
+    void get(@Parameters(paramLabel = "KEY") final String key) {
+        try (KvSource node = store.openSource(command(), root.console())) {
+            commands(node, false).get(key);
+        }
+    }
+
+    @Command(name = "delete", aliases = "del", description = "Deletes a key if it exists.")
+    void delete(@Parameters(paramLabel = "KEY") final String key) {
+        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+            commands(node, false).delete(key);
+        }
+    }
+
+    @Command(name = "scan", description = "Prints keys and values in byte order, one pair per line, separated by a tab.")
+    void scan(
+        @Option(names = "--prefix", paramLabel = "PREFIX", description = "Only keys with this prefix.") final String prefix,
+        @Option(names = "--limit", paramLabel = "N", description = "At most N rows.") final Long limit,
+        @Option(names = "--reverse", description = "From the last key to the first.") final boolean reverse) {
+        if (limit != null && limit < 1) {
+            throw usageError("--limit=" + limit + " is out of bounds; it takes rows from 1");
+        }
+        try (KvSource node = store.openSource(command(), root.console())) {
+            commands(node, false).scan(prefix == null ? "" : prefix, limit == null ? Long.MAX_VALUE : limit, reverse);
+        }
+    }
+
+    @Command(name = "incr", description = "Adds to a key's value, a decimal 64-bit integer (0 if the key is missing), and prints the result.")
+    void incr(
+        @Parameters(paramLabel = "KEY") final String key,
+        @Parameters(paramLabel = "N", arity = "0..1", defaultValue = "1", description = "What to add (default: ${DEFAULT-VALUE}).")
+        final long delta) {
+        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+            commands(node, true).increment(key, delta);
+        }
+    }
+
+    @Command(name = "cas", description = "Sets a key if its value is OLD; otherwise changes nothing and exits with code 1.")
+    void cas(
+        @Parameters(paramLabel = "KEY") final String key,
+        @Parameters(paramLabel = "OLD") final String expected,
+        @Parameters(paramLabel = "NEW") final String value,
+        @Mixin final TtlOption ttl) {
+        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+            commands(node, false).compareAndSet(key, expected, value, ttl.ms());
+        }
+    }
+
+    @Command(
+        name = "batch",
+        description = "Reads a command per line from standard input and answers each, in order, on a line of its own, once it is acknowledged.",
+        footer = {
+            "",
+            "Fields are separated by tabs, escapes are \\t, \\n, \\\\ and \\xNN:",
+            "  put K V        OK index=N              get K                VAL x, or NIL",
+            "  del K          OK index=N              incr K N             VAL n",
+            "  cas K OLD NEW  OK index=N, NO index=N  scan PREFIX LIMIT    ROWS n k v ...",
+            "Otherwise ERR CODE text, or UNKNOWN serial=N. Empty lines get no answer. Every put, del, cas and incr takes the",
+            "next serial (sequence number) of the session, whatever its result. After a crash, resend from the first line without an",
+            "answer, with --serial of its first write command. Commands already applied return their original result.",
+            "The end of input closes the session."
+        })
+    void batch(
+        @Option(names = "--window", paramLabel = "N", defaultValue = "1",
+            description = "Commands in flight (default: ${DEFAULT-VALUE}; at most 4096).") final int window,
+        @Option(names = "--session", paramLabel = "NAME", description = "Opens or resumes the session of that name.") final String session,
+        @Option(names = "--serial", paramLabel = "N",
+            description = "Sequence number of the first write command (default: the one after the last applied).") final Long serial,
+        @Mixin final LineInput input) {
+        rejectTableOption("batch works on the default table");
+        if (window < 1 || window > KvBatch.WINDOW_MAX) {
+            throw usageError("--window=" + window + " is out of bounds; it takes 1 to " + KvBatch.WINDOW_MAX);
+        }
+        if (serial != null && (session == null || serial < 1)) {
+            throw usageError(session == null ? "--serial needs --session NAME" : "--serial=" + serial + " is out of bounds; serials start at 1");
+        }
+        if ("".equals(session)) {
+            throw usageError("--session needs a name");
+        }
+        if (session != null && !Arguments.isText(session)) {
+            throw usageError("--session=" + session + " is not valid UTF-8");
+        }
+        if (root.isJson()) {
+            throw usageError("batch answers line by line: it takes no --json");
+        }
+        try (KvTarget node = open(KvNode.Purpose.WRITE, session != null)) {
+            try (KvBatch batch = new KvBatch(node, root.console(), input, window, session, serial == null ? 0 : serial)) {
+                batch.run();
+            }
+        }
+    }
+
+    @Command(
+        name = "load",
+        description = "Puts every line of a file: key, tab, value. A line without a tab is a key with an empty value; empty lines are skipped.",
+        footer = {
+            "",
+            "Prints 'acked N' as it goes: the first N lines are durable at the configured level. A load that was interrupted can be repeated.",
+            "Byte-order marks, UTF-16, gzip and Windows line endings are detected. Ambiguous input is reported with the option that",
+            "resolves it. For binary values use --escaped, or --charset=bytes, which reads the file unchanged."
+        })
+    void load(
+        @Parameters(paramLabel = "FILE", description = "The file; - for standard input.") final String file,
+        @Mixin final LineInput input,
+        @Option(names = "--cells", paramLabel = "WHAT", description = "Parse lines as spreadsheet cells, quoted where needed and separated by tab, "
+            + "comma or semicolon; none: quotes are part of keys and values.") final Cells.Separator cells,
+        @Option(names = "--skip", paramLabel = "N", defaultValue = "0", description = "Skip the first N lines, such as a header.")
+        final long skip,
+        @Mixin final SortOptions sort,
+        @Mixin final TtlOption ttl) throws IOException {
+        if (isEscaped && cells != null) {
+            throw usageError("--cells is for the lines of a spreadsheet, --escaped for those that Cairn writes: leave one of them out");
+        }
+        if (skip < 0) {
+            throw usageError("--skip=" + skip + " is out of bounds; it takes lines from 0");
+        }
+        final SortedLineWriter.Destination sorted = sort.destination(command(), table);
+        try (KvLoad load = new KvLoad(file, root.console(), root.isJson(), new KvLoad.InputFormat(input, isEscaped, cells, skip));
+            KvTarget node = open(KvNode.Purpose.WRITE)) {
+            load.run(node, tableId(node, true), ttl.ms(), sorted);
+        }
+    }
+
+    @Command(name = "digest", description = "Prints the digest of the content, independent of how it is stored, and its log index.")
+    void digest(@Option(names = "--all", description = "Include sessions and the cluster configuration.") final boolean all) {
+        rejectTableOption("digest covers all tables");
+        try (KvTarget node = open(KvNode.Purpose.READ)) {
+            commands(node, false).digest(all);
+        }
+    }
+
+    @Command(name = "leases", description = "Prints the leases with their remaining time and number of keys, or the tables and keys of one.")
+    void leases(@Parameters(paramLabel = "ID", arity = "0..1", converter = KvLeases.Id.class) final Long leaseId) {
+        rejectTableOption("leases covers all tables");
+        try (KvSource node = store.openSource(command(), root.console())) {
+            KvLeases.print(node, leaseId, root.console(), root.isJson());
+        }
+    }
+
+    @Command(name = "revoke", description = "Ends a lease, which deletes its keys and releases its locks; exit code 1 if it is not alive.")
+    void revoke(@Parameters(paramLabel = "ID", description = "As 'kv leases' prints it.", converter = KvLeases.Id.class) final long leaseId) {
+        rejectTableOption("revoke covers all tables");
+        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+            commands(node, false).revoke(leaseId);
+        }
+    }
+
+    @Command(name = "tables", description = "Prints the names of the tables, one per line.")
+    void tables(
+        @Option(names = "--sizes", description = "Add estimates of each table's rows, and of the bytes of its keys and values, separated by tabs.")
+        final boolean withSizes) {
+        rejectTableOption("tables lists all tables");
+        try (KvSource node = store.openSource(command(), root.console()); KeyValueStore tables = node.keyValueStore()) {
+            final List<String> names = tables.tableNames();
+            final Json json = new Json().object().array("tables");
+            names.forEach(json::add);
+            json.endArray();
+            final List<String> lines = withSizes ? addSizes(tables, names, json) : names;
+            root.console().printLine(root.isJson() ? json.endObject().toString() : String.join(System.lineSeparator(), lines));
+        }
+    }
+
+    /** Adds the estimates to the JSON object, and returns them as lines. */
+    private static List<String> addSizes(final KeyValueStore tables, final List<String> names, final Json json) {
+        final List<String> lines = new ArrayList<>();
+        json.object("sizes");
+        for (final String name : names) {
+            final KeyValueTable.SizeEstimate size = tables.table(name).estimateSize();
+            json.object(name).put("rows", size.rows()).put("bytes", size.bytes()).endObject();
+            lines.add(name + '\t' + size.rows() + '\t' + size.bytes());
+        }
+        json.endObject();
+        return lines;
+    }
+}

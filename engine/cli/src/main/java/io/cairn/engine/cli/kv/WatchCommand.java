@@ -1,0 +1,240 @@
+package io.cairn.engine.cli.kv;
+
+import io.cairn.engine.CairnClient;
+import io.cairn.engine.ChangeStream;
+import io.cairn.engine.KeyValueChanges;
+import io.cairn.engine.admin.AdminRequest;
+import io.cairn.engine.cli.command.Arguments;
+import io.cairn.engine.cli.command.CliFailure;
+import io.cairn.engine.cli.command.Escapes;
+import io.cairn.engine.cli.command.Interruption;
+import io.cairn.engine.cli.command.Json;
+import io.cairn.engine.cli.options.ClusterClientCommand;
+import io.cairn.engine.client.KeyValueChange;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.storage.History;
+import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.lease.LeaseRules;
+import org.agrona.DirectBuffer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.function.LongSupplier;
+
+/** Implements {@code cairn watch}, which prints a cluster's changes as they are committed. */
+@Command(
+    name = "watch",
+    description = "Prints every change that a cluster commits, in order and once, until it is interrupted; it continues across failovers.",
+    footer = {
+        "",
+        "A line has the index, the change, the table, the key and the value, in the notation of 'cairn kv batch' and with tabs",
+        "between them. With --json, each line is a document. To resume, pass the last index plus one to --from, and the history",
+        "(in each document of --all-events --json) to --history."
+    })
+public final class WatchCommand extends ClusterClientCommand implements Runnable {
+    private static final int POLL_LIMIT = 256;
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(4);
+
+    @Option(names = "--from", paramLabel = "INDEX", description = "First entry of the log (default: what is committed from now on).")
+    private Long fromIndex;
+
+    @Option(names = "--table", paramLabel = "NAME", description = "Only changes of this table.")
+    private String table;
+
+    @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys with this prefix.")
+    private String prefix;
+
+    @Option(names = "--limit", paramLabel = "N",
+        description = "Stop after this many changes, at the end of a log entry: a batch is printed in full (default: never).")
+    private long limit = Long.MAX_VALUE;
+
+    @Option(names = "--all-events", description = "Also print keys that expire, and the time to live or lease of a put.")
+    private boolean allEvents;
+
+    @Option(names = "--history", paramLabel = "ID", description = "Fail unless the cluster has this history; a restore starts a new one.")
+    private String history;
+
+    private final Map<Integer, String> tableNames = new HashMap<>();
+    private long printedCount;
+    private long requiredHistoryId;
+    private LongSupplier historyId;
+
+    @Override
+    public void run() {
+        if (fromIndex != null && fromIndex < 1) {
+            throw usageError("--from=" + fromIndex + " is out of bounds; entries are numbered from 1");
+        }
+        if (limit < 1) {
+            throw usageError("--limit=" + limit + " is out of bounds; it takes 1 or more");
+        }
+        if (history != null) {
+            if (!history.matches("(?i)(0x)?[0-9a-f]{1,16}")) {
+                throw usageError("--history=" + history + " is not an id of up to 16 hexadecimal digits");
+            }
+            requiredHistoryId = Long.parseUnsignedLong(history.replaceFirst("(?i)^0x", ""), 16);
+        }
+        final Interruption interruption = root.console().interruption();
+        interruption.expectSignal();
+        try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
+            watch(client, store, interruption);
+        }
+    }
+
+    private void watch(final CairnClient client, final KeyValueStore store, final Interruption interruption) {
+        final int tableId = table == null ? KeyValueChanges.ALL_TABLES : store.table(table).id();
+        final byte[] keyPrefix = prefix == null ? new byte[0] : Arguments.encode(prefix);
+        final KeyValueChanges changes = new KeyValueChanges(tableId, keyPrefix, change -> print(change, store));
+        final long from = fromIndex == null ? committedIndex(client) + 1 : fromIndex;
+        final ChangeStream.Handler handler = new Printer(changes);
+        try (ChangeStream stream = client.subscribe(from, tableId, keyPrefix).requireHistory(requiredHistoryId)) {
+            historyId = stream::historyId;
+            int passed = 0;
+            while (!interruption.isRequested() && !root.console().hasOutputFailed() && printedCount < limit) {
+                // With --limit, poll one entry at a time and never stop inside one: resuming at the next index would skip its other changes.
+                passed = stream.poll(handler, limit == Long.MAX_VALUE ? POLL_LIMIT : 1, passed == 0 ? POLL_TIMEOUT : Duration.ZERO);
+                if (passed == ChangeStream.COMPACTED) {
+                    throw new CliFailure("entry " + stream.nextIndex() +
+                        " is no longer in the log of any member, or its outcome is not: " +
+                        "read the state ('cairn kv scan' tells its index), and watch from there");
+                }
+                if (passed == ChangeStream.CLOSED) {
+                    throw new CliFailure("the connection to the cluster was closed");
+                }
+                if (passed == 0) {
+                    root.console().out().flush();
+                }
+            }
+            root.console().out().flush();
+        }
+    }
+
+    /** Returns the highest commit index reported by the members listed in {@code --cluster}. */
+    private long committedIndex(final CairnClient client) {
+        long index = -1;
+        RuntimeException failure = null;
+        for (final String member : cluster.replace(" ", "").split(",")) {
+            try {
+                index = Math.max(
+                    index, client.administer(member, AdminRequest.withOperation(AdminRequest.STATUS), STATUS_TIMEOUT).join().status().commitIndex());
+            } catch (final CompletionException ex) {
+                failure = ex;
+            }
+        }
+        if (index < 0) {
+            throw new CliFailure(String.valueOf(failure.getCause().getMessage()), failure);
+        }
+        return index;
+    }
+
+    private void print(final KeyValueChange change, final KeyValueStore store) {
+        final String kind = change.kind().name().toLowerCase(Locale.ROOT).replace('_', '-');
+        final boolean isNumber = change.kind() == KeyValueChange.Kind.INCREMENT;
+        final boolean isTable = change.kind() == KeyValueChange.Kind.CREATE_TABLE || change.kind() == KeyValueChange.Kind.DROP_TABLE;
+        final boolean hasValue = !isTable && change.kind() != KeyValueChange.Kind.DELETE && change.kind() != KeyValueChange.Kind.EXPIRE;
+        final boolean hasTtl = allEvents && change.expiryMs() != Long.MAX_VALUE;
+        final String lease = hasTtl && LeaseRules.isId(change.expiryMs()) ? Long.toHexString(change.expiryMs()) : null;
+        final boolean hasLimit = change.kind() == KeyValueChange.Kind.DELETE_RANGE && change.number() > 0;
+        final String name = isTable ? new String(change.key(), StandardCharsets.US_ASCII) : nameOf(change.tableId(), store);
+        tableNames.put(change.tableId(), name);
+        if (root.isJson()) {
+            final Json json = new Json().object().put("index", change.index()).put("timestampMs", change.timestampMs()).put("change", kind)
+                .put("table", name);
+            if (!isTable) {
+                KvCommands.putBytes(json, "key", change.key());
+            }
+            if (isNumber) {
+                json.put("delta", change.number());
+            } else if (hasValue) {
+                KvCommands.putBytes(json, "value", change.value());
+            }
+            if (lease != null) {
+                json.put("lease", lease);
+            } else if (hasTtl) {
+                json.put("ttlMs", change.number()).put("expiryMs", change.expiryMs());
+            } else if (hasLimit) {
+                json.put("limit", change.number());
+            }
+            print(json);
+        } else {
+            final String value = isNumber ? Long.toString(change.number()) : Escapes.toEscapedString(change.value());
+            root.console().out().println(change.index() + "\t" + kind + "\t" + name +
+                (isTable ? "" : "\t" + Escapes.toEscapedString(change.key())) + (hasValue ? "\t" + value : "") +
+                (lease != null ? "\tlease=" + lease : hasTtl || hasLimit ? "\t" + change.number() : ""));
+        }
+        printedCount++;
+    }
+
+    /** Prints the raw bytes of a command for a custom state machine. */
+    private void print(final long index, final long timestampMs, final DirectBuffer command, final int offset, final int length) {
+        final byte[] bytes = new byte[length];
+        command.getBytes(offset, bytes);
+        if (root.isJson()) {
+            final Json json = new Json().object().put("index", index).put("timestampMs", timestampMs).put("change", "command");
+            KvCommands.putBytes(json, "command", bytes);
+            print(json);
+        } else {
+            root.console().out().println(index + "\tcommand\t" + Escapes.toEscapedString(bytes));
+        }
+        printedCount++;
+    }
+
+    private void print(final Json json) {
+        if (allEvents) {
+            json.put("history", History.name(historyId.getAsLong()));
+        }
+        root.console().out().println(json.endObject());
+    }
+
+    /** Returns a table's name, or "table-ID" if the table has since been dropped. */
+    private String nameOf(final int tableId, final KeyValueStore store) {
+        if (!tableNames.containsKey(tableId)) {
+            tableNames.put(tableId, "table-" + tableId);
+            for (final String name : store.tableNames()) {
+                try {
+                    tableNames.put(store.table(name).id(), name);
+                } catch (final KeyValueException ex) {
+                    // The table was dropped after it was listed.
+                }
+            }
+        }
+        return tableNames.get(tableId);
+    }
+
+    /** Prints key-value changes, and the bytes of any other command. */
+    private final class Printer implements ChangeStream.Handler {
+        private final KeyValueChanges changes;
+        private final CommandChanges decoder = new CommandChanges();
+
+        Printer(final KeyValueChanges changes) {
+            this.changes = changes;
+        }
+
+        @Override
+        public boolean wantsDetails() {
+            return allEvents;
+        }
+
+        @Override
+        public void onDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
+            changes.onDetails(index, timestampMs, details, offset, length);
+        }
+
+        @Override
+        public void onChange(
+            final long index, final long term, final long timestampMs, final DirectBuffer command, final int offset, final int length) {
+            if (decoder.wrap(command, offset, length).isDecoded()) {
+                changes.onChange(index, term, timestampMs, command, offset, length);
+            } else {
+                print(index, timestampMs, command, offset, length);
+            }
+        }
+    }
+}

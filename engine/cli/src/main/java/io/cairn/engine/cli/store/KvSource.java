@@ -1,0 +1,36 @@
+package io.cairn.engine.cli.store;
+
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.VersionScan;
+import io.cairn.fsm.ScanRange;
+import org.agrona.concurrent.UnsafeBuffer;
+
+/** The store that a reading command operates on. Not thread-safe. */
+public interface KvSource extends AutoCloseable {
+    /** Receives the rows of a scan. */
+    @FunctionalInterface
+    interface Rows {
+        /** Handles one row. Returns false to stop the scan. */
+        boolean onRow(byte[] key, byte[] value);
+    }
+
+    /** Returns a blocking store, which the caller must close. */
+    KeyValueStore keyValueStore();
+
+    /** Returns a consistent view that includes every write acknowledged before this call. The caller must close it. */
+    Version version();
+
+    /** Scans all rows whose keys start with the prefix, in key order or its reverse. Returns the log index of the state that was scanned. */
+    default long scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
+        try (Version version = version()) {
+            final ScanRange range = new ScanRange().reverse(reverse);
+            range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
+            VersionScan.rows(version, tableId, range, row -> rows.onRow(row.key(), row.value()));
+            return version.index();
+        }
+    }
+
+    @Override
+    void close();
+}

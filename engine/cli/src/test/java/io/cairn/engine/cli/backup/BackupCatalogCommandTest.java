@@ -1,0 +1,126 @@
+package io.cairn.engine.cli.backup;
+
+import io.cairn.engine.Backup;
+import io.cairn.engine.Cairn;
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.cli.CliRun;
+import org.agrona.concurrent.EpochClock;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** What an operator does with a backup directory besides filling and restoring it, on real files. */
+@Tag("full")
+@Timeout(120)
+final class BackupCatalogCommandTest {
+    @TempDir
+    private Path dir;
+
+    private String path(final String name) {
+        return dir.resolve(name).toString();
+    }
+
+    private Cairn open() {
+        return Cairn.open(new EngineContext().dataDirectory(dir.resolve("data")).profile("small"));
+    }
+
+    private static byte[] bytes(final String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private List<Path> files(final String name) throws IOException {
+        try (Stream<Path> files = Files.list(dir.resolve(name))) {
+            return files.sorted().toList();
+        }
+    }
+
+    @Test
+    void shouldListDumpPruneAndVerifyTheBackupsOfAYoungStore() throws IOException {
+        long index = 0;
+        try (Cairn cairn = open()) {
+            for (final String city : List.of("Turin", "Ghent", "Porto")) {
+                index = cairn.put(bytes("city"), bytes(city));
+                CliRun.success("backup", path("data"), "--to", path("backup"), "--log", "--keep-for", "7 Days");
+            }
+        }
+        assertEquals(4, CliRun.success("backup", "--list", "--to", path("backup")).out.lines().count());
+        final String dump = CliRun.success("wal", "dump", path("backup"), "--from", "" + index, "--to", "" + index, "--payload", "--json").out;
+        assertTrue(dump.contains(HexFormat.of().formatHex(bytes("Porto"))) && !dump.contains(HexFormat.of().formatHex(bytes("Ghent"))), dump);
+        CliRun.success("restore", path("backup"), "--to", path("restored"), "--until", "" + (index - 1), "--profile", "small");
+        assertEquals("Ghent\n", CliRun.success("kv", "get", "city", "--data-dir", path("restored")).out);
+
+        for (final String age : List.of("7", "1m", "0d", "-1d")) {
+            assertTrue(CliRun.refusal(2, "backup", "--prune", "--to", path("backup"), "--keep-for=" + age).contains("is not an age"));
+        }
+        assertEquals("OK deleted=1 kept=2\n", CliRun.success("backup", "--prune", "--to", path("backup"), "--keep", "2").out);
+        assertEquals("OK backups=2\n", CliRun.success("backup", "--verify", "--to", path("backup")).out);
+        Files.delete(files("backup/log").get(2));
+        assertEquals(1, CliRun.of("backup", "--verify", "--to", path("backup")).code);
+    }
+
+    @Test
+    void shouldSayThatRestoredOrImportedDataWasSalvaged() throws IOException {
+        try (Cairn cairn = open()) {
+            List.of("Turin", "Ghent", "Porto").forEach(city -> cairn.put(bytes(city), bytes(city)));
+        }
+        final Path segment = files("data/wal").get(0);
+        Files.writeString(segment, Files.readString(segment, ISO_8859_1).replace("Ghent", "Ghost"), ISO_8859_1);
+        for (final CliRun run : List.of(
+            CliRun.of("backup", path("data"), "--to", path("backup"), "--allow-stale"),
+            CliRun.of("restore", path("backup"), "--to", path("restored"), "--profile", "small"),
+            CliRun.of("export", "--data-dir", path("backup"), path("of-backup")),
+            CliRun.of("export", "--data-dir", path("data"), "--salvage", path("export")),
+            CliRun.of("import", "--data-dir", path("imported"), "--profile", "small", path("export")))) {
+            assertTrue(run.code == 0 && run.out.endsWith(" salvaged=true\n") && run.err.contains("missing"), run.out + run.err);
+        }
+    }
+
+    @Test
+    void shouldReadExpiredRowsAsOfAnEarlierPoint() {
+        final long index;
+        final EpochClock yesterday = () -> System.currentTimeMillis() - TimeUnit.DAYS.toMillis(1);
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir.resolve("data")).profile("small").clocks(yesterday, System::nanoTime))) {
+            index = cairn.put(bytes("token"), bytes("abc"), Duration.ofHours(1));
+        }
+        CliRun.success("backup", path("data"), "--to", path("backup"));
+        assertEquals("", CliRun.success("kv", "scan", "--data-dir", path("backup"), "--until", "" + index).out);
+        assertEquals("token\tabc\n", CliRun.success("kv", "scan", "--data-dir", path("backup"), "--as-of", "" + index).out);
+        assertEquals("token\tabc\n", CliRun.success("kv", "scan", "--data-dir", path("backup"), "--as-of", "1410 minutes ago").out);
+        assertEquals("", CliRun.success("kv", "scan", "--data-dir", path("backup"), "--as-of", "22 hours ago").out);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"data, rwx------, rwx------", "data, rwxr-x---, rwxr-x---", "data/machine, rw-------, rwx------", "., rwx------, rwx------"})
+    void shouldGiveCopiesNoWiderPermissionsThanTheirSource(final String restricted, final String mode, final String allowed) throws IOException {
+        try (Cairn cairn = open()) {
+            cairn.put(bytes("city"), bytes("Turin"));
+            Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxr-xr-x"));
+            Files.setPosixFilePermissions(dir.resolve(restricted), PosixFilePermissions.fromString(mode));
+            new Backup(dir.resolve("followed")).follow(cairn.engine()).close();
+            cairn.engine().checkpoint(Files.createDirectory(dir.resolve("checkpoint"))).join();
+        }
+        CliRun.success("backup", path("data"), "--to", path("backup"));
+        CliRun.success("restore", path("backup"), "--to", path("restored"), "--profile", "small", "--set", "wal.dir=" + path("log"));
+        for (final String copy : List.of("followed", "checkpoint", "backup", "restored", "log")) {
+            assertTrue(PosixFilePermissions.fromString(allowed).containsAll(Files.getPosixFilePermissions(dir.resolve(copy))), copy);
+        }
+    }
+}

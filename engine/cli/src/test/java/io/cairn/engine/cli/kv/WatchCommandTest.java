@@ -1,0 +1,110 @@
+package io.cairn.engine.cli.kv;
+
+import io.cairn.engine.CairnClient;
+import io.cairn.engine.cli.CliRun;
+import io.cairn.engine.cli.command.Arguments;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.Members;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** {@code cairn watch} over a log that has something of everything. */
+@Timeout(120)
+@Tag("full")
+final class WatchCommandTest {
+    @TempDir
+    private Path dir;
+    private final Members members = new Members();
+
+    @BeforeEach
+    void write() {
+        members.launch(dir, false, 1);
+        try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
+            store.put("a\tb".getBytes(UTF_8), "grün".getBytes(UTF_8));
+            store.increment("n".getBytes(UTF_8), 3);
+            store.createTable("users").put("ada".getBytes(UTF_8), new byte[] {(byte)0xFF});
+            store.delete("n".getBytes(UTF_8));
+        }
+    }
+
+    @AfterEach
+    void close() {
+        members.close();
+    }
+
+    private String watch(final String... arguments) {
+        final String[] all = new String[arguments.length + 3];
+        all[0] = "watch";
+        all[1] = "--cluster";
+        all[2] = members.endpoint(0);
+        System.arraycopy(arguments, 0, all, 3, arguments.length);
+        final CliRun run = CliRun.of(all);
+        assertEquals(0, run.code, run.err);
+        return run.out.replaceAll("(?m)^\\d+\t", "").replaceAll("\"(index|timestampMs)\": \\d+, ", "");
+    }
+
+    @Test
+    void shouldPrintALineForEachChange() {
+        assertEquals("put\tdefault\ta\\tb\tgrün\nincrement\tdefault\tn\t3\ncreate-table\tusers\nput\tusers\tada\t\\xff\ndelete\tdefault\tn\n",
+            watch("--from", "1", "--limit", "5"));
+        assertEquals("create-table\tusers\nput\tusers\tada\t\\xff\n", watch("--from=1", "--limit=2", "--table=users", "--prefix=a"));
+        assertEquals("""
+            {"change": "put", "table": "default", "key": "a\\tb", "value": "grün"}
+            {"change": "increment", "table": "default", "key": "n", "delta": 3}
+            """, watch("--from=1", "--limit=2", "--json"));
+    }
+
+    @Test
+    void shouldPrintTimesToLiveAndExpiriesOnRequest() {
+        try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
+            store.put("other".getBytes(UTF_8), "x".getBytes(UTF_8), Duration.ofMillis(5));
+            store.put("lease".getBytes(UTF_8), "x".getBytes(UTF_8), Duration.ofMillis(5));
+        }
+        assertEquals(
+            "create-table\tusers\nput\tdefault\tlease\tx\t5\nexpire\tdefault\tlease\n", watch("--from=1", "--limit=3", "--prefix=l", "--all-events"));
+        assertEquals("create-table\tusers\nput\tdefault\tlease\tx\n", watch("--from=1", "--limit=2", "--prefix=l"));
+    }
+
+    @Test
+    void shouldMatchABinaryPrefixAndFinishTheEntryThatReachesTheLimit() {
+        try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
+            store.put("?".getBytes(UTF_8), "x".getBytes(UTF_8));
+            store.write(new WriteBatch().put(new byte[] {-1, 'a'}, "x".getBytes(UTF_8)).put(new byte[] {-1, 'b'}, "x".getBytes(UTF_8)));
+            store.put(new byte[] {-1, 'c'}, "x".getBytes(UTF_8));
+        }
+        assertEquals("create-table\tusers\nput\tdefault\t\\xffa\tx\nput\tdefault\t\\xffb\tx\n",
+            watch("--from=1", "--limit=2", "--prefix=" + Arguments.decode(new byte[] {-1})));
+    }
+
+    @Test
+    void shouldResumeOnlyInTheSameHistory() {
+        final String history = watch("--from=1", "--limit=1", "--all-events", "--json").replaceAll("(?s).*\"history\": \"(\\w+)\".*", "$1");
+        assertTrue(watch("--from=1", "--limit=1", "--history", history).startsWith("put"));
+        final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), "--from=1", "--history=abc");
+        assertEquals(1, run.code);
+        assertTrue(run.err.matches("cairn: [^\\n]+ history abc[^\\n]+\\n"), run.err);
+    }
+
+    @Test
+    void shouldRefuseWhatCannotBe() {
+        for (final String wrong : new String[] {"--from=0", "--limit=0", "--from=now"}) {
+            final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), wrong);
+            assertEquals(2, run.code, run.err);
+        }
+        final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), "--table=nothing");
+        assertEquals(1, run.code);
+        assertTrue(run.err.matches("cairn: [^\\n]+\\n"), run.err);
+    }
+}

@@ -1,0 +1,71 @@
+package io.cairn.engine.pipeline.space;
+
+import io.cairn.engine.storage.NodeState;
+import io.cairn.fsm.KeyValueStateMachine;
+import io.cairn.fsm.census.TreeCensus;
+import io.cairn.fsm.space.DirtyPageBound;
+import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.DirectBuffer;
+
+/**
+ * Bounds the disk space that a log entry can take: its record, the pages that it dirties, and the room to clean what it adds. For a custom state
+ * machine the pages are its own estimate. Each agent has its own instance.
+ */
+public final class EntryCost {
+    private final SpaceLedger ledger;
+    private final DirtyPageBound bound;
+    private final int pageSize;
+    private final boolean isKeyValue;
+    private boolean isOverestimate;
+
+    public EntryCost(final SpaceLedger ledger, final NodeState state) {
+        this.ledger = ledger;
+        pageSize = state.tables().arena().pageSize();
+        bound = new DirtyPageBound(pageSize, tableId -> ledger.mayNote.test(tableId));
+        isKeyValue = state.machine() instanceof KeyValueStateMachine;
+    }
+
+    /** Returns what is charged for a record, whatever it does to the pages. */
+    public long recordBytes(final int payloadLength) {
+        return (1L + ledger.storedPerLogByte()) * RecordDescriptor.alignedLength(payloadLength);
+    }
+
+    /**
+     * Returns the cost of an entry.
+     *
+     * @param offset where the command starts in {@code buffer}, after any session header.
+     * @param pagesBound for a command of a custom machine, its {@code pagesBound}.
+     * @param isTimerDue true if keys or sessions may expire at the entry's time.
+     */
+    public long boundBytes(
+        final int type, final DirectBuffer buffer, final int offset, final int length, final int pagesBound, final boolean isTimerDue) {
+        isOverestimate = !ledger.isCensusCurrent;
+        bound.forState(isOverestimate ? TreeCensus.UNKNOWN : ledger.census, ledger.livePages, ledger.timerPages);
+        final long expiryPages = isTimerDue ? bound.expiry() : 0;
+        if (type != RecordDescriptor.COMMAND) {
+            return recordBytes(length) + (expiryPages + (type == RecordDescriptor.SESSION ? bound.session() : 0)) * pageSize;
+        }
+        if (isKeyValue) {
+            return recordBytes(length) + (expiryPages + bound.command(buffer, offset, length)) * pageSize;
+        }
+        final long pages = Math.min(Math.abs((long)pagesBound), ledger.livePages + defaultPagesBound(length));
+        final long bytes = recordBytes(length) + (expiryPages + pages) * pageSize;
+        // A negative bound marks a delete. Its cost is capped at the reserve, or an overestimate could get it refused forever on a full volume.
+        return pagesBound < 0 ? Math.min(bytes, ledger.deleteReserveBytes) : bytes;
+    }
+
+    /** Returns true if the last cost was computed without a current census, which might lower it. */
+    public boolean isOverestimate() {
+        return isOverestimate;
+    }
+
+    /** Returns the default of {@code StateMachine.pagesBound}, which only the Sequencer may call. */
+    public static int defaultPagesBound(final int commandLength) {
+        return 32 + commandLength / 1_024;
+    }
+
+    /** Returns the cost of the pages that a batch of this many deletes can change, by the last census. */
+    public long deletesBytes(final long keys) {
+        return bound.forState(ledger.census, ledger.livePages, ledger.timerPages).deletes(keys) * pageSize;
+    }
+}

@@ -1,0 +1,69 @@
+package io.cairn.engine.pipeline.local;
+
+import io.cairn.engine.config.IdleKind;
+import io.cairn.engine.pipeline.link.ClientRegistry;
+import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.report.EngineFailure;
+import io.cairn.engine.pipeline.signal.Wakeup;
+import io.cairn.engine.pipeline.signal.WakeupIdleStrategy;
+import org.agrona.concurrent.Agent;
+import org.agrona.concurrent.AgentRunner;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+@Timeout(60)
+final class CycleArbiterTest {
+    private final CountDownLatch parkedLong = new CountDownLatch(1);
+    private final CountDownLatch timerSeen = new CountDownLatch(1);
+    private volatile boolean hasTimer;
+
+    private record Cycle(String roleName, Runnable work) implements Agent {
+        @Override
+        public int doWork() {
+            work.run();
+            return 0;
+        }
+    }
+
+    /** The timeout of an idle engine, which sleeps until its next timer. */
+    private long idleParkNs() {
+        if (hasTimer) {
+            timerSeen.countDown();
+        }
+        parkedLong.countDown();
+        return TimeUnit.HOURS.toNanos(1);
+    }
+
+    /** Otherwise a key that is put on an idle node would outlive its time to live. */
+    @Test
+    void shouldWakeAnIdleEngineForATimerThatACallersCycleHasSet() throws InterruptedException {
+        final CommandPath path =
+            new CommandPath(null, new LocalWrites(), null, null, null, null, new ClientRegistry(1, 1 << 16, true), new PipelinePositions(0, 0));
+        final EngineFailure failure = new EngineFailure(error -> { }, false);
+        final Wakeup wakeup = new Wakeup(true);
+        final Agent idleCycle = new Cycle("engine", () -> { });
+        final CycleArbiter arbiter = new CycleArbiter(idleCycle, path, failure, wakeup, null, true);
+        final WakeupIdleStrategy idle = new WakeupIdleStrategy(wakeup, IdleKind.PARK, () -> arbiter.parkNs(this::idleParkNs));
+        final AgentRunner engine = new AgentRunner(idle, failure::report, null, arbiter.engineAgent(idleCycle, idle));
+        final Thread thread = AgentRunner.startOnThread(engine);
+        try {
+            parkedLong.await();
+            // The engine's thread holds the cycle only if its park has ended spuriously.
+            while (!hasTimer) {
+                arbiter.run(new Cycle("caller", () -> hasTimer = true));
+            }
+            assertTrue(timerSeen.await(20, TimeUnit.SECONDS), "the engine's thread sleeps through the new timer");
+        } finally {
+            thread.interrupt();
+            engine.close();
+        }
+        assertNull(failure.cause());
+    }
+}
