@@ -74,8 +74,8 @@ public final class ClusterRecovery {
         }
         return new NodeSettings(
             given.dataDirectory(), given.configuration(), name, StoredMachine::placeholder, given.storageIo(), given.epochClock(), given.nanoClock(),
-            given.threadFactory(), given.failureHandler(), given.backgroundThreads(), given.scheduleSeed(), given.slowAgent(), given.newClusterId(),
-            given.member());
+            given.hooks(), given.threadFactory(), given.failureHandler(), given.backgroundThreads(), given.scheduleSeed(), given.slowAgent(),
+            given.newClusterId(), given.member());
     }
 
     private static ClusterConfiguration configuration(final NodeStorage storage) {

@@ -15,6 +15,7 @@ import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.storage.NodeState;
+import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
@@ -64,6 +65,11 @@ public final class EngineAccess {
     /** Returns a context for a simulated machine with two cores and no memory limit, independent of this process's limits. */
     public static EngineContext newSimulatedContext() {
         return new EngineContext().limits(ProcessLimits.none(2));
+    }
+
+    /** Lets a simulation adjust and observe the node that is launched with this context. Returns the context. */
+    public static EngineContext withHooks(final EngineContext context, final SimulationHooks hooks) {
+        return context.hooks(hooks);
     }
 
     /** Returns a deterministic backup that uses only the given disk, clock and source of history ids. */

@@ -6,6 +6,7 @@ import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.storage.NodeSettings;
+import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.StateMachine;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
@@ -40,6 +41,7 @@ public final class EngineContext {
     private StorageIo storageIo;
     private EpochClock epochClock = SystemEpochClock.INSTANCE;
     private NanoClock nanoClock = SystemNanoClock.INSTANCE;
+    private SimulationHooks hooks = SimulationHooks.NONE;
     private ThreadFactory threadFactory = EngineContext::newThread;
     private Consumer<Throwable> failureHandler = cause -> { };
     private boolean backgroundThreads = true;
@@ -74,6 +76,7 @@ public final class EngineContext {
             storageIo == null ? new MappedStorageIo() : storageIo,
             epochClock,
             nanoClock,
+            hooks,
             threadFactory,
             failureHandler,
             backgroundThreads,
@@ -86,6 +89,11 @@ public final class EngineContext {
     /** Overrides the process's CPU and memory limits, so that simulations do not depend on the host. */
     EngineContext limits(final ProcessLimits value) {
         configurationBuilder.limits(value);
+        return this;
+    }
+
+    EngineContext hooks(final SimulationHooks value) {
+        hooks = value;
         return this;
     }
 

@@ -19,6 +19,7 @@ import java.util.function.Supplier;
  *
  * @param stateMachineName the name recorded in snapshots.
  * @param stateMachineSupplier called once at startup, and again for each snapshot installed while the node runs.
+ * @param hooks {@link SimulationHooks#NONE} outside the simulator.
  * @param threadFactory creates the agents' threads.
  * @param failureHandler called once if the node stops because of an error.
  * @param backgroundThreads false if the node may start no threads, so that the caller drives the agents.
@@ -35,6 +36,7 @@ public record NodeSettings(
     StorageIo storageIo,
     EpochClock epochClock,
     NanoClock nanoClock,
+    SimulationHooks hooks,
     ThreadFactory threadFactory,
     Consumer<Throwable> failureHandler,
     boolean backgroundThreads,
@@ -51,11 +53,6 @@ public record NodeSettings(
     /** Returns true if the state has the format of the built-in key-value state machine. */
     public boolean isKeyValue() {
         return KEY_VALUE_NAME.equals(stateMachineName);
-    }
-
-    /** Returns the simulator's hooks, if any. The simulator's clock implements them, so that the public context needs no setting for them. */
-    public SimulationHooks hooks() {
-        return nanoClock instanceof SimulationHooks hooks ? hooks : SimulationHooks.NONE;
     }
 
     /** Resolves the threading mode of this node from its configuration. */

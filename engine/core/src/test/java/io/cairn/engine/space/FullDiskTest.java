@@ -12,7 +12,6 @@ import io.cairn.wal.RecoveryReport;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -90,8 +89,8 @@ final class FullDiskTest {
     private void launch(final int id) {
         disks[id] = disks[id] == null ? new SimulatedStorageIo(id) : disks[id];
         final ClusterContext cluster = cluster(id, random.nextLong());
-        members[id] = StorageEngine.launch(context(disks[id], random.nextLong())
-            .clocks(() -> timeMs++, new Clock())
+        members[id] = StorageEngine.launch(EngineAccess.withHooks(context(disks[id], random.nextLong()), new Hooks())
+            .clocks(() -> timeMs++, () -> timeMs * 1_000_000L)
             .cluster(cluster)
             .set("wal.segments.ahead", "1")
             .set("state.page.size", "4k")
@@ -291,12 +290,7 @@ final class FullDiskTest {
         assertTrue(tornCount > 0, "no write was torn");
     }
 
-    private final class Clock implements NanoClock, SimulationHooks {
-        @Override
-        public long nanoTime() {
-            return timeMs * 1_000_000L;
-        }
-
+    private final class Hooks implements SimulationHooks {
         @Override
         public boolean isBlocked(final int agent) {
             return isSnapshotterBlocked && agent == SNAPSHOTTER;

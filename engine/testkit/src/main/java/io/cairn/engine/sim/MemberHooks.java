@@ -4,8 +4,8 @@ import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.snapshot.plan.Reason;
 import org.agrona.concurrent.NanoClock;
 
-/** A member's monotonic clock, which also provides the simulation hooks to its engine. Single-threaded. */
-final class MemberHooks implements NanoClock, SimulationHooks {
+/** Blocks a member's agents, scales its thresholds and counts its events. Single-threaded. */
+final class MemberHooks implements SimulationHooks {
     /** Bit masks of agents, numbered as in {@code EngineContext.handDriven}. */
     static final int SYNCER = 1 << 2;
     static final int SNAPSHOTTER = 1 << 4;
@@ -41,11 +41,6 @@ final class MemberHooks implements NanoClock, SimulationHooks {
     @Override
     public boolean isBlocked(final int agent) {
         return (blockedAgents >> agent & 1) != 0 && clock.nanoTime() < blockedUntilNs;
-    }
-
-    @Override
-    public long nanoTime() {
-        return clock.nanoTime();
     }
 
     @Override

@@ -320,11 +320,11 @@ final class SimulatedMember {
 
     /** Returns an engine context with this member's disk, clocks and settings. */
     EngineContext newContext() {
-        return settings.configure(EngineAccess.newSimulatedContext(), mix, id)
+        return settings.configure(EngineAccess.withHooks(EngineAccess.newSimulatedContext(), hooks), mix, id)
             .dataDirectory(DATA)
             .storageIo(storageForNewProcess())
             .handDriven(random.nextLong(), mix.bounds().slowAgent())
-            .clocks(clocks::epochMs, hooks);
+            .clocks(clocks::epochMs, clocks);
     }
 
     /** Makes this member, after a restore from backup, the only member of a new cluster. A single node needs no such recovery step. */
