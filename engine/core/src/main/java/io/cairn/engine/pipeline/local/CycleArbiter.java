@@ -27,8 +27,9 @@ import java.util.function.LongSupplier;
  * the signal only sets the flag; that caller reads it after its cycle, and signals again if work remains. A signal from the runner or from the holder
  * of the writer's lock is ignored, because that thread does the work itself or signals afterwards.
  * <li><b>The engine's thread stands by</b> while callers run cycles and nobody signals, because it would stall them if it were preempted as the
- * runner. It parks for a millisecond at a time, and runs again after a park without any caller's cycle. So work that nobody has signalled waits at
- * most two milliseconds. It polls only after a signal, and only until a caller runs a cycle or applies a write.
+ * runner. It parks for a millisecond at a time, or for four if a caller has applied its own write since the last park began. It runs again after a
+ * park without any caller's cycle. So work that nobody has signalled waits for at most two parks after the last cycle: two milliseconds, or eight
+ * while callers apply their writes. It polls only after a signal, and only until a caller runs a cycle or applies a write.
  * <li><b>Long parks.</b> On an idle node the engine's thread sleeps until the next timer. It sets {@link #isParkedLong} and then reads the timers,
  * whereas a caller changes the timers and then reads the flag. So a new timer is either seen or signalled.
  * </ol>
@@ -265,7 +266,8 @@ public final class CycleArbiter {
         }
         final boolean isSignalled = isWanted;
         final boolean standsBy = haveCallersRun && !isSignalled;
-        isPolling = (isSignalled || isPolling && !standsBy) && !path.localWrites().areCallersApplying();
+        final boolean keepsPolling = isPolling && !standsBy;
+        isPolling = (isSignalled || keepsPolling) && !path.localWrites().areCallersApplying();
         final boolean isRunner = !standsBy && tryClaim();
         if (!isRunner || !isPolling) {
             idle.skipToPark();
