@@ -25,9 +25,29 @@ import java.util.stream.Stream;
  * <p>Compacting a prefix (1) stores and fsyncs the new first index, and then (2) recycles or deletes the segments below it. A crash in between leaves
  * files that recovery recycles regardless of their contents.
  */
-record LogTruncation(
-    WalContext context, LogMetadata metadata, SegmentAllocator allocator, LogAppender appender, LogSyncer syncer, LogPositions positions,
-    LogHealth health, FaultyRanges faultyRanges) {
+final class LogTruncation {
+    private final WalContext context;
+    private final LogMetadata metadata;
+    private final SegmentAllocator allocator;
+    private final LogAppender appender;
+    private final LogSyncer syncer;
+    private final LogPositions positions;
+    private final LogHealth health;
+    private final FaultyRanges faultyRanges;
+
+    LogTruncation(
+        final WalContext context, final LogMetadata metadata, final SegmentAllocator allocator, final LogAppender appender, final LogSyncer syncer,
+        final LogPositions positions, final LogHealth health, final FaultyRanges faultyRanges) {
+        this.context = context;
+        this.metadata = metadata;
+        this.allocator = allocator;
+        this.appender = appender;
+        this.syncer = syncer;
+        this.positions = positions;
+        this.health = health;
+        this.faultyRanges = faultyRanges;
+    }
+
     /**
      * Removes the entries from an index on.
      *

@@ -14,9 +14,27 @@ import java.util.List;
  * judgement is a refusal, a single node changes nothing. A cluster member passes the same scans to {@link MemberRecovery}, which keeps the damaged
  * entries for repair.
  */
-record WalRecovery(
-    WalContext context, LogMetadata metadata, SegmentAllocator allocator, SegmentDirectory directory, RecoveryReport report,
-    FaultyRanges faultyRanges, RecoveredLog log) {
+final class WalRecovery {
+    private final WalContext context;
+    private final LogMetadata metadata;
+    private final SegmentAllocator allocator;
+    private final SegmentDirectory directory;
+    private final RecoveryReport report;
+    private final FaultyRanges faultyRanges;
+    private final RecoveredLog log;
+
+    WalRecovery(
+        final WalContext context, final LogMetadata metadata, final SegmentAllocator allocator, final SegmentDirectory directory,
+        final RecoveryReport report, final FaultyRanges faultyRanges, final RecoveredLog log) {
+        this.context = context;
+        this.metadata = metadata;
+        this.allocator = allocator;
+        this.directory = directory;
+        this.report = report;
+        this.faultyRanges = faultyRanges;
+        this.log = log;
+    }
+
     /**
      * Recovers the log into {@link #log}. If recovery fails, all segments are closed again.
      *
