@@ -209,11 +209,11 @@ final class SnapshotCatalog {
     }
 
     /**
-     * Returns the snapshots that can be deleted while keeping the newest {@code retain} log indexes, all leased snapshots and, optionally, the
+     * Returns the snapshots that can be deleted while keeping the newest {@code retain} log indexes, all held snapshots and, optionally, the
      * fallback. Each is listed before its base. A fallback with the same log index as the newest snapshot counts towards {@code retain}.
      */
-    List<SnapshotManifest> deletable(final int retain, final boolean keepsFallback, final Collection<String> leased) {
-        final Set<String> kept = new HashSet<>(leased);
+    List<SnapshotManifest> deletable(final int retain, final boolean keepsFallback, final Collection<String> held) {
+        final Set<String> kept = new HashSet<>(held);
         final SnapshotManifest top = newest();
         final List<SnapshotManifest> restorable = all();
         long lastIndex = -1;

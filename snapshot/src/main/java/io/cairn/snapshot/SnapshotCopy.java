@@ -234,7 +234,7 @@ public final class SnapshotCopy {
                 files.release(element);
             }
             files.close();
-            // The leases exempt protected snapshots from retention until the store is closed.
+            // These holds exempt protected snapshots from retention until the store is closed.
             store.list().stream().filter(owner::isProtected).forEach(store::lease);
             while (retain > 0 && store.doWork(System.nanoTime()) > 0) {
                 throttle.checkInterrupt();

@@ -21,8 +21,8 @@ final class SnapshotInventory {
     final List<String> damaged = new ArrayList<>();
     /** The entries of {@link #damaged} that an earlier run quarantined, oldest first. */
     final List<String> damagedAtOpen = new ArrayList<>();
-    /** The names of leased snapshots, once per lease. Retention does not delete them. */
-    final List<String> leased = new ArrayList<>();
+    /** The names of held snapshots, once for each {@link SnapshotLease}. Retention does not delete them. */
+    final List<String> held = new ArrayList<>();
     /** Received bases of a snapshot that has not arrived yet. Retention does not delete them, even if they are older than the newest snapshot. */
     final List<String> incomingBases = new ArrayList<>();
     /** Received snapshots that have not been restored yet. The sender still has them, so they can always be quarantined if damaged. */

@@ -266,7 +266,7 @@ public final class SnapshotStore implements AutoCloseable {
     }
 
     /**
-     * Protects a snapshot and its bases from retention until the returned lease is closed.
+     * Protects a snapshot and its bases from retention until the returned hold is closed.
      *
      * @throws SnapshotException if a base is missing.
      */
@@ -275,7 +275,7 @@ public final class SnapshotStore implements AutoCloseable {
         if (chain == null) {
             throw new SnapshotException("a base of the snapshot " + manifest.name() + " is missing");
         }
-        return new SnapshotLease(context, chain, inventory.leased, maintenance::allowRetries);
+        return new SnapshotLease(context, chain, inventory.held, maintenance::allowRetries);
     }
 
     /** Sets whether {@link #doWork} loads restored pages into the cache in the background. The default is true. */

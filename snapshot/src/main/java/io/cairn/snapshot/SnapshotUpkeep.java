@@ -367,10 +367,10 @@ public final class SnapshotUpkeep {
         return pinnedSpace.isFreeing();
     }
 
-    /** Returns true if a lease keeps a snapshot that the newest one does not need. */
+    /** Returns true if a {@link SnapshotLease} holds a snapshot that the newest one does not need. */
     public boolean hasOutdatedLease() {
-        return !inventory.leased.isEmpty() && !newestChain().isEmpty() &&
-            !newestChain().stream().map(SnapshotManifest::name).toList().containsAll(inventory.leased);
+        return !inventory.held.isEmpty() && !newestChain().isEmpty() &&
+            !newestChain().stream().map(SnapshotManifest::name).toList().containsAll(inventory.held);
     }
 
     /** Returns true if the snapshot's files have been deleted, so that closing them frees disk space. */
@@ -517,7 +517,7 @@ public final class SnapshotUpkeep {
      */
     void freeSpaceForIncoming(final SnapshotManifest base, final long topIndex) {
         removeAll(inventory.damaged.stream().filter(name -> indexOfDamaged(name) <= topIndex));
-        final List<String> held = Stream.concat(inventory.leased.stream(), inventory.catalog.namesWithBases(base).stream()).toList();
+        final List<String> held = Stream.concat(inventory.held.stream(), inventory.catalog.namesWithBases(base).stream()).toList();
         removeAll(inventory.catalog.deletable(1, false, held).stream().map(SnapshotManifest::name).filter(inventory.unrestored::contains));
     }
 
@@ -531,7 +531,7 @@ public final class SnapshotUpkeep {
     }
 
     boolean removeOne() {
-        final List<String> held = Stream.concat(inventory.leased.stream(), inventory.incomingBases.stream()).toList();
+        final List<String> held = Stream.concat(inventory.held.stream(), inventory.incomingBases.stream()).toList();
         return removeFirst(inventory.catalog.deletable(retain(), context.fallback(), held).stream().map(SnapshotManifest::name)) ||
             removeFirst(inventory.damaged.stream().filter(this::isSuperseded));
     }

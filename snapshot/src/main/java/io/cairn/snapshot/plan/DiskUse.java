@@ -71,7 +71,7 @@ public final class DiskUse {
     /** Who keeps files on disk that cleaning has emptied: views that are about to let go, backups, and transfers to other members. */
     public boolean isFreeingPinned;
     public boolean isHeldByBackups;
-    public boolean hasOutdatedLease;
+    public boolean isHeldByTransfers;
 
     /** The cost of the command that waits to be logged, whether it may add data, and the cost of the entry that waits to be applied; 0 for none. */
     public long commandBytes;

@@ -85,7 +85,7 @@ final class SpaceTerms {
     private boolean isBeingGivenUp(final DiskBudget.State state) {
         final boolean awaitsFollowers = use.doFollowersNeedOldLog && !use.isLogFull;
         final boolean awaitsSurplus = state.isShort() && (use.isSurplusLeft || awaitsFollowers);
-        final boolean awaitsTransfers = state.isExhausted() && use.hasOutdatedLease;
+        final boolean awaitsTransfers = state.isExhausted() && use.isHeldByTransfers;
         return awaitsSurplus || awaitsTransfers || awaitsBackups(state);
     }
 
@@ -154,7 +154,7 @@ final class SpaceTerms {
         isPinnedByLinks = isShort && Math.min(use.unfreeableBytes(), use.liveStoredBytes) > Math.max(0, headroom);
 
         // While a reader keeps files that cleaning has emptied, further cleaning would only take space.
-        final boolean hasUnfreedFiles = use.isFreeingPinned || use.isHeldByBackups || (previous.isShort() && use.hasOutdatedLease);
+        final boolean hasUnfreedFiles = use.isFreeingPinned || use.isHeldByBackups || (previous.isShort() && use.isHeldByTransfers);
         final boolean isCleaningPaused = isPinned() || (isLow && hasUnfreedFiles);
         cleaningBytes = isCleaningPaused ? 0 : copyBytes();
     }

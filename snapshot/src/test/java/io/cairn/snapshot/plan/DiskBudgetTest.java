@@ -178,7 +178,7 @@ final class DiskBudgetTest {
         use.isSurplusLeft = oneIn(16);
         use.isFreeingPinned = oneIn(16);
         use.isHeldByBackups = oneIn(16);
-        use.hasOutdatedLease = oneIn(16);
+        use.isHeldByTransfers = oneIn(16);
         use.doFollowersNeedOldLog = oneIn(16);
         use.isLogFull = oneIn(8);
         use.hasUnapplied = use.entryBytes > 0 || oneIn(4);

@@ -19,17 +19,17 @@ import java.util.concurrent.locks.ReentrantLock;
  * serializable with or without them. Thread-safe; a waiting virtual thread does not pin its carrier.
  *
  * <p>A transaction acquires all its keys at once, when each is free and no older transaction is waiting for it. It holds no key while it waits, which
- * prevents deadlock. It keeps its age across attempts, which prevents starvation. A holder whose lease expires loses its keys to the waiters.
+ * prevents deadlock. It keeps its age across attempts, which prevents starvation. A holder whose turn expires loses its keys to the waiters.
  */
 final class KeyQueues {
-    private static final long LEASE_FIRST_NS = TimeUnit.SECONDS.toNanos(1);
-    private static final int LEASE_DOUBLINGS_MAX = 4;
+    private static final long TURN_FIRST_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final int TURN_DOUBLINGS_MAX = 4;
     private static final long WAIT_MAX_NS = TimeUnit.SECONDS.toNanos(60);
 
     private final ReentrantLock lock = new ReentrantLock();
     /** Has an entry only for keys with a holder or a waiter. */
     private final Map<Key, Queue> queues = new HashMap<>();
-    private final long leaseFirstNs;
+    private final long turnFirstNs;
     private final long waitMaxNs;
     private long lastTicket;
 
@@ -69,15 +69,15 @@ final class KeyQueues {
     }
 
     KeyQueues() {
-        this(LEASE_FIRST_NS, WAIT_MAX_NS);
+        this(TURN_FIRST_NS, WAIT_MAX_NS);
     }
 
-    KeyQueues(final long leaseFirstNs, final long waitMaxNs) {
-        this.leaseFirstNs = leaseFirstNs;
+    KeyQueues(final long turnFirstNs, final long waitMaxNs) {
+        this.turnFirstNs = turnFirstNs;
         this.waitMaxNs = waitMaxNs;
     }
 
-    /** Returns queues with zero-length leases, for invoker mode. A holder is then further up the waiter's own stack, so waiting would deadlock. */
+    /** Returns queues with zero-length turns, for invoker mode. A holder is then further up the waiter's own stack, so waiting would deadlock. */
     static KeyQueues forInvokerMode() {
         return new KeyQueues(0, WAIT_MAX_NS);
     }
@@ -93,16 +93,16 @@ final class KeyQueues {
         private final Map<Key, Access> requestedKeys = new HashMap<>();
         /** The transaction's age, where lower is older; 0 until it first requests keys. Written only by the transaction's thread. */
         private long ticket;
-        private long leaseEndNs;
-        private int leasesLost;
-        private boolean hasLostLease;
+        private long turnEndNs;
+        private int turnsLost;
+        private boolean hasLostTurn;
         private long waitedNs;
 
-        /** Returns true if the attempt may commit: either it now holds the keys, or it lost its lease and would probably lose it again on a retry. */
+        /** Returns true if the attempt may commit: either it now holds the keys, or it lost its turn and would probably lose it again on a retry. */
         boolean tryAcquire(final Map<Key, Access> keys) {
             lock.lock();
             try {
-                return hasLostLease || acquireIfFree(keysToLock(keys));
+                return hasLostTurn || acquireIfFree(keysToLock(keys));
             } finally {
                 lock.unlock();
             }
@@ -112,7 +112,7 @@ final class KeyQueues {
         void acquire(final Map<Key, Access> keys) {
             lock.lock();
             try {
-                hasLostLease = false;
+                hasLostTurn = false;
                 final Map<Key, Access> needed = keysToLock(keys);
                 if (!acquireIfFree(needed)) {
                     releaseAll();
@@ -148,7 +148,7 @@ final class KeyQueues {
                 }
             }
             if (requestedKeys.isEmpty()) {
-                startLease();
+                startTurn();
             }
             keys.forEach((key, use) -> {
                 if (!requestedKeys.containsKey(key)) {
@@ -174,14 +174,14 @@ final class KeyQueues {
                         " s for other transactions on its keys and changed nothing; run fewer at once, or try again");
                 }
                 try {
-                    wakeup.awaitNanos(Math.min(leftNs, leaseFirstNs));
+                    wakeup.awaitNanos(Math.min(leftNs, turnFirstNs));
                 } catch (final InterruptedException ex) {
                     Thread.currentThread().interrupt();
                     throw new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while its transaction waited; it changed nothing");
                 }
             }
             waitedNs += System.nanoTime() - startNs;
-            startLease();
+            startTurn();
             for (final Key key : requestedKeys.keySet()) {
                 final Queue queue = queues.get(key);
                 queue.waiters.remove(this);
@@ -189,15 +189,15 @@ final class KeyQueues {
             }
         }
 
-        /** Returns true if all keys are free and this transaction is first in each queue. Also revokes expired leases on those keys. */
+        /** Returns true if all keys are free and this transaction is first in each queue. Also ends expired turns on those keys. */
         private boolean isNext() {
             boolean isNext = true;
             for (final Key key : requestedKeys.keySet()) {
                 final Queue queue = queues.get(key);
                 final Locker holder = queue.holder;
-                if (holder != null && System.nanoTime() - holder.leaseEndNs >= 0) {
-                    holder.hasLostLease = true;
-                    holder.leasesLost++;
+                if (holder != null && System.nanoTime() - holder.turnEndNs >= 0) {
+                    holder.hasLostTurn = true;
+                    holder.turnsLost++;
                     holder.releaseAll();
                 }
                 isNext &= queue.holder == null && queue.waiters.first() == this;
@@ -205,9 +205,9 @@ final class KeyQueues {
             return isNext;
         }
 
-        /** Starts a lease. Its length doubles after each lost lease, up to a limit, so that a slow transaction can finish. */
-        private void startLease() {
-            leaseEndNs = System.nanoTime() + (leaseFirstNs << Math.min(leasesLost, LEASE_DOUBLINGS_MAX));
+        /** Starts a turn. Its length doubles after each lost turn, up to a limit, so that a slow transaction can finish. */
+        private void startTurn() {
+            turnEndNs = System.nanoTime() + (turnFirstNs << Math.min(turnsLost, TURN_DOUBLINGS_MAX));
         }
 
         private void releaseAll() {

@@ -72,7 +72,7 @@ final class KeyQueuesTest {
     }
 
     @Test
-    void shouldPassAHolderWhoseLeaseHasRunOut() {
+    void shouldPassAHolderWhoseTurnHasRunOut() {
         final KeyQueues queues = new KeyQueues(1_000_000, HOUR_NS);
         final Locker slow = queues.newLocker();
         slow.acquire(reads("ab"));

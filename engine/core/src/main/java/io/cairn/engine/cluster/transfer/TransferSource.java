@@ -20,15 +20,15 @@ import java.util.function.IntFunction;
  */
 public record TransferSource(String name, long index, boolean isIncremental, int itemCount, IntFunction<TransferStream> streams, Runnable release)
     implements AutoCloseable {
-    /** Returns the source of a full snapshot together with the older snapshots of its chain. Closing it closes the lease. */
-    public static TransferSource ofChain(final SnapshotLease lease) {
-        final SnapshotManifest top = lease.top();
-        return new TransferSource("snapshot " + top.name(), top.index(), false, lease.manifests().size(), item -> {
-            final SnapshotManifest manifest = lease.manifests().get(item);
+    /** Returns the source of a full snapshot together with the older snapshots of its chain. Closing it closes the hold. */
+    public static TransferSource ofChain(final SnapshotLease hold) {
+        final SnapshotManifest top = hold.top();
+        return new TransferSource("snapshot " + top.name(), top.index(), false, hold.manifests().size(), item -> {
+            final SnapshotManifest manifest = hold.manifests().get(item);
             final List<SnapshotFile> files = manifest.files();
-            return new TransferStream(lease.text(manifest), files.stream().mapToLong(SnapshotFile::lengthBytes).toArray(),
-                index -> lease.open(manifest, files.get(index)));
-        }, lease::close);
+            return new TransferStream(hold.text(manifest), files.stream().mapToLong(SnapshotFile::lengthBytes).toArray(),
+                index -> hold.open(manifest, files.get(index)));
+        }, hold::close);
     }
 
     /** Returns the source of an incremental snapshot in a temporary file. Closing it deletes the file. */

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * container's default of 64 MiB, the files go on disk.
  *
  * <p>Each driver start gets a new directory, after the directories left by the same user's dead processes have been deleted (see
- * {@link DriverLease}). Not thread-safe.
+ * {@link DriverLock}). Not thread-safe.
  */
 public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     /** The memory file system that is preferred for driver files. */
@@ -36,7 +36,7 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     private final boolean isShared;
     private final long wantedFreeBytes;
     private final String purpose;
-    private DriverLease lease;
+    private DriverLock lock;
 
     /** @param isShared true if other processes also keep driver directories under {@code disk}. */
     private DriverDirectory(final Path memory, final Path disk, final boolean isShared, final long wantedFreeBytes, final String purpose) {
@@ -82,12 +82,12 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
     @Override
     public Path get() {
         close();
-        DriverLease.deleteAbandoned(memory);
+        DriverLock.deleteAbandoned(memory);
         if (isShared) {
-            DriverLease.deleteAbandoned(disk);
+            DriverLock.deleteAbandoned(disk);
         }
         if (usableBytes(memory) >= wantedFreeBytes) {
-            return newLeasedDirectory(memory);
+            return newLockedDirectory(memory);
         }
         if (MEMORY.equals(memory) && OperatingSystem.CURRENT.hasLinuxInterfaces()) {
             Fallbacks.report("shared-memory", describeSpace(memory) + " but " + (wantedFreeBytes >> 20) +
@@ -101,12 +101,12 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
             throw new EngineException("there is no room for the files of a media driver: " + describeSpace(memory) + ", " + describeSpace(disk) +
                 "; make /dev/shm larger (docker run --shm-size=256m), or name another directory with -Djava.io.tmpdir");
         }
-        return newLeasedDirectory(roomier);
+        return newLockedDirectory(roomier);
     }
 
-    private Path newLeasedDirectory(final Path parent) {
-        final Path directory = DriverLease.newDirectory(parent);
-        lease = DriverLease.acquire(directory, purpose);
+    private Path newLockedDirectory(final Path parent) {
+        final Path directory = DriverLock.newDirectory(parent);
+        lock = DriverLock.acquire(directory, purpose);
         return directory;
     }
 
@@ -122,11 +122,11 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
         return file.isDirectory() && Files.isWritable(place) ? file.getUsableSpace() : 0;
     }
 
-    /** Deletes the leased directory, if there is one. Call this after the driver has stopped. */
+    /** Deletes the locked directory, if there is one. Call this after the driver has stopped. */
     @Override
     public void close() {
-        CloseHelper.close(lease);
-        lease = null;
+        CloseHelper.close(lock);
+        lock = null;
     }
 
     /**

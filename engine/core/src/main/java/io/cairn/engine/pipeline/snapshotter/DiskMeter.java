@@ -245,7 +245,7 @@ final class DiskMeter {
         isSampleDue = false;
         sampledNs = nowNs;
         sampledIndex = positions.appended.get();
-        use.hasOutdatedLease = maintenance.hasOutdatedLease();
+        use.isHeldByTransfers = maintenance.hasOutdatedLease();
         try {
             final DiskHolders holders = ledger.holders;
             holders.deletedOpenBytes = heldByBackupsBytes + maintenance.deletedOpenBytes(storage.state().tables().arena());

@@ -191,8 +191,8 @@ final class DiskSpace {
     }
 
     /** Returns true if transfers must give up the outdated snapshots that they read. */
-    boolean needsLeasesBack() {
-        return budget.state().isExhausted() && use.hasOutdatedLease && maintenance.hasOutdatedLease();
+    boolean mustAbortTransfers() {
+        return budget.state().isExhausted() && use.isHeldByTransfers && maintenance.hasOutdatedLease();
     }
 
     /** Deletes the trailing log if space is short. Call it only between snapshots, and not while a received snapshot is ahead of the log. */

@@ -325,7 +325,7 @@ public final class SnapshotterAgent implements Agent {
         schedule.replan(nowNs, rebuild.snapshotIndex(), localSnapshots, isClosing, isFollowing, isReceiving());
         if (transfers != null) {
             transfers.limitIncrementalFile(space.temporaryBytesMax());
-            if (space.needsLeasesBack()) {
+            if (space.mustAbortTransfers()) {
                 transfers.abortSnapshots("this member needs the disk space of the snapshot, and will send a newer one");
             }
         }

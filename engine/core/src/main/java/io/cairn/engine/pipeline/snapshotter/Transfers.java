@@ -358,7 +358,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         }
     }
 
-    /** Aborts the transfers that read stored snapshots, which releases their leases. */
+    /** Aborts the transfers that read stored snapshots, which lets retention delete those. */
     void abortSnapshots(final String reason) {
         for (final SnapshotSender sender : senders) {
             if (sender != null && !sender.isIncremental()) {

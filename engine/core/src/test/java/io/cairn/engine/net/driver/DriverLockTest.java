@@ -19,7 +19,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Directories of drivers: those of the living stay, those of the dead go, those of others are nobody's business. */
 @Timeout(120)
-final class DriverLeaseTest {
+final class DriverLockTest {
     @TempDir
     Path memory;
 
@@ -49,7 +49,7 @@ final class DriverLeaseTest {
     private Holder holder() throws IOException {
         final Process process = new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx32m", "-cp", System.getProperty("java.class.path"),
-            DriverLeaseTest.class.getName(), memory.toString()).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+            DriverLockTest.class.getName(), memory.toString()).redirectError(ProcessBuilder.Redirect.INHERIT).start();
         return new Holder(
             process, Path.of(new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8)).readLine()));
     }
@@ -64,11 +64,11 @@ final class DriverLeaseTest {
         try (Holder killed = holder(); Holder living = holder(); DriverDirectory own = DriverDirectory.temporary("test", 1, memory, memory)) {
             Files.createSymbolicLink(killed.directory().resolve("link"), foreign);
             final Path mine = Files.createDirectory(own.get());
-            assertEquals(List.of(), DriverLease.deleteAbandoned(memory), "something of the living went");
+            assertEquals(List.of(), DriverLock.deleteAbandoned(memory), "something of the living went");
             killed.kill();
-            assertEquals(List.of(killed.directory()), DriverLease.deleteAbandoned(memory));
+            assertEquals(List.of(killed.directory()), DriverLock.deleteAbandoned(memory));
             assertFalse(Files.exists(killed.directory()));
-            assertEquals(List.of(), DriverLease.deleteAbandoned(memory));
+            assertEquals(List.of(), DriverLock.deleteAbandoned(memory));
             assertTrue(Files.exists(living.directory()) && Files.exists(mine) && Files.exists(unlocked) && Files.exists(kept));
             // Sweeping must not have given back the locks of this process.
             try (Holder another = holder()) {
@@ -80,9 +80,9 @@ final class DriverLeaseTest {
     @Test
     void shouldLeaveDirectoriesOfOtherNamesAlone(@TempDir final Path data) throws IOException {
         final Path directory = Files.createDirectory(data.resolve("aeron"));
-        final DriverLease lease = DriverLease.acquire(directory, "media driver");
-        try (lease) {
-            assertEquals(List.of(), DriverLease.deleteAbandoned(directory.getParent()));
+        final DriverLock lock = DriverLock.acquire(directory, "media driver");
+        try (lock) {
+            assertEquals(List.of(), DriverLock.deleteAbandoned(directory.getParent()));
         }
         assertTrue(Files.exists(directory));
         assertEquals(1, data.toFile().list().length);

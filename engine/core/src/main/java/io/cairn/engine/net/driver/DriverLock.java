@@ -34,20 +34,22 @@ import java.util.UUID;
  *
  * <p>Any thread may use this class.
  */
-public final class DriverLease implements AutoCloseable {
+public final class DriverLock implements AutoCloseable {
+    /** Must not change: another release of Cairn in the same process reads this system property too. */
+    private static final String PROCESS_PROPERTY = "io.cairn.engine.net.driver.DriverLease";
     private static final String PREFIX = "cairn-driver-";
     private static final String SUFFIX = ".lock";
     /** The owner of this path is the user that runs this process. */
     private static final Path SELF = Path.of("/proc/self");
     /** A random id of this process. It is stored as a system property, so that all class loaders share it. */
     private static final String PROCESS = (String)System.getProperties()
-        .computeIfAbsent(DriverLease.class.getName(), name -> UUID.randomUUID().toString().substring(0, 8));
+        .computeIfAbsent(PROCESS_PROPERTY, name -> UUID.randomUUID().toString().substring(0, 8));
 
     private final Path directory;
     private final Path file;
     private final LockFile lock;
 
-    private DriverLease(final Path directory, final Path file, final LockFile lock) {
+    private DriverLock(final Path directory, final Path file, final LockFile lock) {
         this.directory = directory;
         this.file = file;
         this.lock = lock;
@@ -59,14 +61,14 @@ public final class DriverLease implements AutoCloseable {
     }
 
     /**
-     * Locks a directory from {@link DriverDirectory#get}; call this before the driver starts. The lease does nothing if the directory does not have a
+     * Locks a directory from {@link DriverDirectory#get}; call this before the driver starts. The lock does nothing if the directory does not have a
      * generated name or its file system does not support locks.
      *
      * @param purpose a description that is written into the lock file for operators.
      */
-    static DriverLease acquire(final Path directory, final String purpose) {
+    static DriverLock acquire(final Path directory, final String purpose) {
         if (!directory.getFileName().toString().startsWith(PREFIX)) {
-            return new DriverLease(directory, null, null);
+            return new DriverLock(directory, null, null);
         }
         final Path file = directory.resolveSibling(directory.getFileName() + SUFFIX);
         final Path unnamed = directory.resolveSibling(directory.getFileName() + ".new");
@@ -75,13 +77,13 @@ public final class DriverLease implements AutoCloseable {
             lock = new LockFile(FileChannel.open(unnamed, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE));
             if (lock.tryLock(unnamed, purpose + ", process " + ProcessHandle.current().pid() + "\n")) {
                 Files.move(unnamed, file, StandardCopyOption.ATOMIC_MOVE);
-                return new DriverLease(directory, file, lock);
+                return new DriverLock(directory, file, lock);
             }
         } catch (final IOException ignore) {
-            // Continue without a lease. The directory is then not cleaned up if this process is killed.
+            // Continue without a lock. The directory is then not cleaned up if this process is killed.
         }
         release(unnamed, lock);
-        return new DriverLease(directory, null, null);
+        return new DriverLock(directory, null, null);
     }
 
     private static void release(final Path file, final LockFile lock) {
