@@ -60,7 +60,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Tag("full")
 final class SnapshotTransferTest {
     private static final int MEMBERS = 3;
-    private static final long PATIENCE_NS = 60_000_000_000L;
+    private static final long TIMEOUT_NS = 60_000_000_000L;
     private static final int VALUE_LENGTH = 256;
 
     @TempDir
@@ -165,7 +165,7 @@ final class SnapshotTransferTest {
         return dir.resolve("member-" + id).resolve("snapshots");
     }
 
-    /** Is a snapshot being received? */
+    /** Returns true if the member is receiving a snapshot. */
     private boolean isReceiving(final int id) {
         final String[] names = snapshots(id).toFile().list((directory, name) -> name.endsWith(".tmp"));
         return names != null && names.length > 0;
@@ -179,12 +179,12 @@ final class SnapshotTransferTest {
         final long held = members[away].appendedIndex();
         stop(away);
         compact(1_000);
-        awaitReleasedBehind(held + 1);
+        awaitCompactedPast(held + 1);
         return away;
     }
 
-    /** By all that run: any of them may lead when the one that is away comes back. */
-    private void awaitReleasedBehind(final long index) {
+    /** Waits until every running member has compacted its log past the index, because any of them may lead when the stopped one returns. */
+    private void awaitCompactedPast(final long index) {
         await(() -> Arrays.stream(members).allMatch(member -> member == null || member.firstIndex() > index));
     }
 
@@ -206,14 +206,14 @@ final class SnapshotTransferTest {
     }
 
     private void await(final BooleanSupplier condition) {
-        final long deadlineNs = System.nanoTime() + PATIENCE_NS;
+        final long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         while (!condition.getAsBoolean()) {
             assertTrue(System.nanoTime() - deadlineNs < 0, this::describe);
             LockSupport.parkNanos(100_000);
         }
     }
 
-    /** A busy machine may change its leader in between: then the same is put again, through who leads now. */
+    /** Puts a range of keys. If the leader changes meanwhile, as it can on a busy machine, puts them again through the new leader. */
     private void put(final int leader, final int from, final int count) {
         int asked = leader;
         while (!isPut(asked, from, count)) {
@@ -254,7 +254,7 @@ final class SnapshotTransferTest {
         statuses.add(status);
     }
 
-    /** Two full ones, so that the log behind the first is released, on every member that runs. */
+    /** Takes two snapshots on every running member, so that each compacts its log up to the first. */
     private void compact(final int from) throws Exception {
         for (int i = 0; i < 2; i++) {
             put(leader(), from + i * 1_000, 1_000);
@@ -267,7 +267,7 @@ final class SnapshotTransferTest {
         }
     }
 
-    /** What is logged unasked, a change of members for instance, may come in between: then they are looked at again. */
+    /** Compares the members' digests at one index. Retries if the cluster logs an entry of its own meanwhile, such as a membership change. */
     private void awaitEqualDigests() {
         final Set<StorageEngine.Digest> digests = new HashSet<>();
         await(() -> {
@@ -297,7 +297,7 @@ final class SnapshotTransferTest {
             assertTrue(members[away].firstIndex() > 1_000, "it got the entries from the log");
             assertEquals(ChangeStream.COMPACTED, changes.poll((index, term, timestampMs, command, offset, length) -> { }, 10));
         }
-        // Restored again from what it now has by itself, and another time from what it then writes by itself.
+        // After the installation, the member must be able to take its own snapshots and restart from them.
         for (int i = 0; i < 2; i++) {
             put(leader(), 20_000 + i, 1);
             awaitEqualDigests();
@@ -325,7 +325,7 @@ final class SnapshotTransferTest {
         }
     }
 
-    /** Of all members: whoever leads sends. */
+    /** Sums a counter over all members, because any of them may have been the leader that sent the snapshot. */
     private long sum(final EngineCounter counter) {
         return IntStream.range(0, MEMBERS).mapToLong(id -> counter(id, counter)).sum();
     }
@@ -378,7 +378,7 @@ final class SnapshotTransferTest {
         }
     }
 
-    /** Away behind the log, while a fortieth of the state was changed again and again. */
+    /** Stops a follower, and overwrites a fortieth of the state until the entries that it needs are compacted. Returns its id. */
     private int bringAwayWhileLittleChanges() throws Exception {
         increments = true;
         launchAll();
@@ -392,7 +392,7 @@ final class SnapshotTransferTest {
             put(leader(), 7_000, 500);
             takeSnapshots();
         }
-        awaitReleasedBehind(held + 1);
+        awaitCompactedPast(held + 1);
         return away;
     }
 
@@ -414,14 +414,14 @@ final class SnapshotTransferTest {
         await(() -> sum(EngineCounter.INCREMENTS_SENT) == 1);
         assertEquals(0, sum(EngineCounter.SNAPSHOT_SENT_BYTES));
         assertTrue(sum(EngineCounter.INCREMENT_SENT_BYTES) >= counter(away, EngineCounter.INCREMENT_RECEIVED_BYTES));
-        // It stands on what it wrote itself, and goes on from there.
+        // The member restarts from the snapshot that it assembled, and catches up from there.
         stop(away);
         launch(away);
         put(leader(), 30_000, 10);
         awaitEqualDigests();
     }
 
-    /** Of a leader that was started anew nobody knows what changed behind a state before its own newest snapshot. */
+    /** A restarted leader does not know what changed before its newest snapshot, so it must send a full one. */
     @Test
     void shouldSendTheWholeWhenTheLeaderDoesNotKnowWhatChanged() throws Exception {
         final int away = bringAwayWhileLittleChanges();
@@ -440,7 +440,7 @@ final class SnapshotTransferTest {
         assertTrue(counter(away, EngineCounter.SNAPSHOT_RECEIVED_BYTES) > 20_000 * VALUE_LENGTH);
     }
 
-    /** The log that is there goes on from the snapshot that comes: nothing of it is discarded. */
+    /** The member's log continues from the snapshot that it receives, so no entry is discarded. */
     @Test
     void shouldKeepItsLogWhenOnlyItsSnapshotsAreDamaged() throws Exception {
         launchAll();
@@ -519,7 +519,7 @@ final class SnapshotTransferTest {
                 }
             }
         }
-        awaitReleasedBehind(100);
+        awaitCompactedPast(100);
         launch(away);
         final WordCountMachine started = machines[away];
         count(5);
@@ -534,7 +534,7 @@ final class SnapshotTransferTest {
         assertEquals(2_055, reply.buffer().getLong(reply.offset()));
     }
 
-    /** Through a client that finds whoever leads: each word is counted once, also where the leader changes in between. */
+    /** Counts words through a client that follows the leader, so that each is counted once even if the leader changes. */
     private void count(final int words) {
         final CairnClientContext context = new CairnClientContext().sharedMemory(dir.resolve("aeron"), 0, 1, 2).timeout(Duration.ofMinutes(1));
         try (CairnClient cluster = CairnClient.connect(context); MachineClient client = cluster.machineClient()) {
