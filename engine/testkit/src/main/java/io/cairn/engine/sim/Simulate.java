@@ -17,31 +17,24 @@ import java.util.Set;
  * @hidden
  */
 public final class Simulate {
-    private static final long DEFAULT_LAST_SEED = 100;
-
-    private long first = 1;
-    /** The last seed of {@code --seeds}, or null if no range was given. */
-    private Long rangeEnd;
-    private boolean isOneSeed;
-    private double minutes;
-    private boolean isTracing;
-    private boolean isHunting;
-    private String defectName;
-    private int seedsMax = Integer.MAX_VALUE;
-
-    Simulate() {
+    private Simulate() {
     }
 
     /** Runs the simulator with the options described in the class comment, and exits the process. */
     public static void main(final String[] args) {
-        final Simulate command = new Simulate();
-        if (!command.parse(args)) {
+        final SimulateOptions options;
+        final SimulateOptions.Range range;
+        try {
+            options = SimulateOptions.parse(args);
+            range = options.range();
+        } catch (final IllegalArgumentException ex) {
             System.err.println("usage: simulate [--seed N | --seeds A..B] [--minutes M] [--trace] | " +
                 "--defects [--within SEEDS] | --defect PATTERN [--within SEEDS]");
             System.exit(2);
+            return;
         }
         try {
-            final boolean hasPassed = command.isHunting ? hunt(command.defectName, command.seedsMax) : command.run();
+            final boolean hasPassed = options.injectsDefects() ? hunt(options.defect, options.seedsMax) : run(options, range);
             System.exit(hasPassed ? 0 : 1);
         } catch (final InterruptedException ex) {
             System.exit(1);
@@ -78,49 +71,10 @@ public final class Simulate {
         return isEachCaught;
     }
 
-    boolean parse(final String[] args) {
-        try {
-            for (int i = 0; i < args.length; i++) {
-                switch (args[i]) {
-                    case "--seed" -> {
-                        first = Long.parseLong(args[++i]);
-                        isOneSeed = true;
-                    }
-                    case "--seeds" -> {
-                        final String[] ends = args[++i].split("\\.\\.");
-                        first = Long.parseLong(ends[0]);
-                        rangeEnd = Long.parseLong(ends[1]);
-                    }
-                    case "--minutes" -> minutes = Double.parseDouble(args[++i]);
-                    case "--trace" -> isTracing = true;
-                    case "--defects" -> isHunting = true;
-                    case "--defect" -> {
-                        isHunting = true;
-                        defectName = args[++i];
-                    }
-                    case "--within" -> seedsMax = Integer.parseInt(args[++i]);
-                    default -> {
-                        return false;
-                    }
-                }
-            }
-            return true;
-        } catch (final IndexOutOfBoundsException | NumberFormatException ex) {
-            return false;
-        }
-    }
-
-    long lastSeed() {
-        if (rangeEnd != null) {
-            return rangeEnd;
-        }
-        return minutes > 0 ? Long.MAX_VALUE : isOneSeed ? first : DEFAULT_LAST_SEED;
-    }
-
-    private boolean run() throws InterruptedException {
+    private static boolean run(final SimulateOptions options, final SimulateOptions.Range range) throws InterruptedException {
         final PrintWriter err = new PrintWriter(System.err);
-        final Campaign campaign = new Campaign(first, lastSeed(), 1, minutes, Integer.MAX_VALUE);
-        (isTracing ? campaign.tracing() : campaign).run(() -> campaign.printNewFailures(err));
+        final Campaign campaign = new Campaign(range.first(), range.last(), 1, options.minutes, Integer.MAX_VALUE);
+        (options.trace ? campaign.tracing() : campaign).run(() -> campaign.printNewFailures(err));
         campaign.printNewFailures(err);
         campaign.printResult(new PrintWriter(System.out));
         return campaign.failures().isEmpty();

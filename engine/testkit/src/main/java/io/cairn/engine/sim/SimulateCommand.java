@@ -2,6 +2,7 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.cli.command.Json;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -35,14 +36,8 @@ public final class SimulateCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--seed", paramLabel = "N", description = "Run one seed. If it fails, its faults are shrunk to a minimal case.")
-    private Long seed;
-
-    @Option(names = "--seeds", paramLabel = "A..B", description = "Seeds from A to B (default: 1..100, or no last seed with --minutes).")
-    private String seeds;
-
-    @Option(names = "--minutes", paramLabel = "M", description = "Run seeds for this many minutes, or until the end of --seeds if it is given.")
-    private double minutes;
+    @Mixin
+    private SimulateOptions options;
 
     @Option(names = "--volumes", description = "Of a range of seeds, run only those that fill a volume: about one in sixteen.")
     private boolean volumes;
@@ -50,17 +45,8 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--threads", paramLabel = "N", description = "Simulations at a time (default: one for each core).")
     private int threads = Runtime.getRuntime().availableProcessors();
 
-    @Option(names = "--trace", description = "Print each seed's trace hash, which is the same on every machine for the same code.")
-    private boolean trace;
-
     @Option(names = "--windows", description = "Disks refuse to rename or delete what is open or mapped, as on Windows.")
     private boolean windows;
-
-    @Option(names = "--defects", description = "Inject known bugs into the product, one at a time; the simulator must detect each.")
-    private boolean defects;
-
-    @Option(names = "--defect", paramLabel = "NAME", description = "Inject only the bugs whose name matches this regular expression.")
-    private String defect;
 
     @Option(names = "--json", paramLabel = "FILE", description = "Write the result as JSON.")
     private Path json;
@@ -89,26 +75,22 @@ public final class SimulateCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (defects || defect != null) {
-            return Simulate.hunt(defect, Integer.MAX_VALUE) ? 0 : 1;
+        if (options.injectsDefects()) {
+            return Simulate.hunt(options.defect, options.seedsMax) ? 0 : 1;
         }
         final Reduction reduction = parse();
-        return seed != null ? runOne(reduction) : runMany(reduction);
+        return options.seed != null ? runOne(options.seed, reduction) : runMany(reduction);
     }
 
     private Reduction parse() {
-        try {
-            final String[] ends = (seeds == null ? "1..100" : seeds).split("\\.\\.", 2);
-            first = Long.parseLong(ends[0]);
-            last = minutes > 0 && seeds == null ? Long.MAX_VALUE : Long.parseLong(ends[1]);
-        } catch (final NumberFormatException | IndexOutOfBoundsException ex) {
-            throw new ParameterException(spec.commandLine(), "--seeds must be like 1..100, not '" + seeds + "'");
-        }
         if (threads < 1) {
             throw new ParameterException(spec.commandLine(), "--threads must be 1 or more, not " + threads);
         }
         final Reduction reduction;
         try {
+            final SimulateOptions.Range range = options.range();
+            first = range.first();
+            last = range.last();
             reduction = Reduction.NONE
                 .withoutKinds(without == null ? Set.of() : Reduction.parseKinds(without))
                 .withSkipped(skip == null ? Set.of() : Reduction.parseNumbers(skip))
@@ -117,13 +99,13 @@ public final class SimulateCommand implements Callable<Integer> {
         } catch (final IllegalArgumentException ex) {
             throw new ParameterException(spec.commandLine(), String.valueOf(ex.getMessage()));
         }
-        if (seed == null && !reduction.equals(Reduction.NONE)) {
+        if (options.seed == null && !reduction.equals(Reduction.NONE)) {
             throw new ParameterException(spec.commandLine(), "options that remove faults or clients need --seed");
         }
         return reduction.onWindows(windows);
     }
 
-    private int runOne(final Reduction reduction) throws IOException {
+    private int runOne(final long seed, final Reduction reduction) throws IOException {
         final PrintWriter out = spec.commandLine().getOut();
         out.println("seed " + seed + reduction.options());
         final Simulation simulation = new Simulation(seed, reduction);
@@ -131,7 +113,7 @@ public final class SimulateCommand implements Callable<Integer> {
         final AssertionError failure = simulation.tryRun();
         if (failure != null) {
             Campaign.print(failure, spec.commandLine().getErr());
-        } else if (trace) {
+        } else if (options.trace) {
             out.println("seed " + seed + " trace " + Long.toHexString(simulation.trace()));
         }
         out.printf("%.1f s, %.1f simulated seconds, %d operations, %d steps%n%s%n", (System.nanoTime() - startNs) / 1e9,
@@ -163,10 +145,10 @@ public final class SimulateCommand implements Callable<Integer> {
         final PrintWriter out = spec.commandLine().getOut();
         out.println("seeds " + first + (last == Long.MAX_VALUE ? " and on" : ".." + last) + ", " + threads + " at a time");
         out.flush();
-        final Campaign campaign = new Campaign(first, last, threads, minutes, FAILURES_MAX).reduction(reduction).volumesOnly(volumes);
+        final Campaign campaign = new Campaign(first, last, threads, options.minutes, FAILURES_MAX).reduction(reduction).volumesOnly(volumes);
         final boolean isShown = isTerminal();
         final PrintWriter err = spec.commandLine().getErr();
-        (trace ? campaign.tracing() : campaign).run(() -> {
+        (options.trace ? campaign.tracing() : campaign).run(() -> {
             campaign.printNewFailures(err);
             if (isShown) {
                 final String text = campaign.toString();

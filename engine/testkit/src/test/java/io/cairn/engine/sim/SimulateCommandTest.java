@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.stream.LongStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
@@ -56,9 +57,13 @@ final class SimulateCommandTest {
         "--seed 7 --minutes 5, " + Long.MAX_VALUE, "--minutes 5 --seed 7, " + Long.MAX_VALUE
     })
     void shouldRunForTheMinutesInTheStandaloneRunnerUnlessARangeIsGiven(final String line, final long lastSeed) {
-        final Simulate simulate = new Simulate();
-        assertTrue(simulate.parse(line.split(" ")));
-        assertEquals(lastSeed, simulate.lastSeed());
+        assertEquals(lastSeed, SimulateOptions.parse(line.split(" ")).range().last());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--seed", "--seed x", "--seeds 5", "--seeds a..b", "--within", "--unknown"})
+    void shouldRefuseInvalidOptionsInTheStandaloneRunner(final String line) {
+        assertThrows(IllegalArgumentException.class, () -> SimulateOptions.parse(line.split(" ")).range());
     }
 
     @Test
