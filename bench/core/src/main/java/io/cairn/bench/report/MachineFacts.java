@@ -21,6 +21,7 @@ public final class MachineFacts {
     static final String BUSY_WARNING_PREFIX = "the machine was busy";
 
     private static final double LOAD_AVERAGE_BEFORE = loadAverage();
+    private static OtherWork workBefore;
 
     private MachineFacts() {
     }
@@ -55,11 +56,12 @@ public final class MachineFacts {
         }
     }
 
-    /** Returns a warning if the one-minute load average before the run exceeded the number of cores, and otherwise null. */
-    public static String loadWarning() {
-        final int cores = Runtime.getRuntime().availableProcessors();
-        return cores >= LOAD_AVERAGE_BEFORE ? null :
-            BUSY_WARNING_PREFIX + " before this run (load average " + LOAD_AVERAGE_BEFORE + " on " + cores + " cores): its figures are worth little";
+        /** Returns a warning if other processes kept the machine busy when this was first asked, and otherwise null. Ask before a run. */
+    public static synchronized String loadWarning() {
+        if (workBefore == null) {
+            workBefore = OtherWork.sample();
+        }
+        return workBefore.warning();
     }
 
     /** Returns the total length of all files under the directory. */

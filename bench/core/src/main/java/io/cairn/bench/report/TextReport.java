@@ -59,6 +59,12 @@ public final class TextReport {
         spikes(Timeline.readAll(document));
         paragraph(ComparisonTable.lines(SeriesComparison.readAll(document)));
         paragraph(Caveats.otherFindings(document));
+        if ("latency".equals(document.command())) {
+            final LatencyConclusion summary = new LatencyConclusion(document);
+            out.append('\n');
+            columns(summary.rows());
+            out.append(summary.trust()).append('\n');
+        }
         return out.toString();
     }
 
