@@ -26,7 +26,8 @@ import java.util.function.Consumer;
 public final class CapacityRun {
     /** The names of the available benchmarks. {@code measureLarge} measures only Cairn. */
     public static final List<String> ROWS =
-        List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "bulk", "after-load", "memory", "large");
+        List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "bulk", "after-load", "memory", "large", "calls");
+
     /** Product name for Cairn with {@code snapshot.fallback=false}, whatever the profile and the other settings say. */
     public static final String NO_FALLBACK = "no-fallback";
     /** Product name for Cairn with {@code snapshot.fallback=auto}. */
@@ -116,8 +117,9 @@ public final class CapacityRun {
             if (isLimited && plan.memoryBytes() > 0) {
                 names.forEach(name -> memoryLimits.put(name, new MemoryLimit(name, plan.memoryBytes())));
             }
-            // Stores can be open at the same time only if each has its own memory limit.
-            final int together = hasTurns && !memoryLimits.isEmpty() ? names.size() : 1;
+            // Under a memory limit, stores can be open at the same time only if each has its own.
+                        final boolean areOpenTogether = "calls".equals(row) || (hasTurns && !memoryLimits.isEmpty());
+            final int together = areOpenTogether ? names.size() : 1;
             for (int run = 1; run <= plan.runs(); run++) {
                 for (int i = 0; i < names.size(); i += together) {
                     takeTurn(row, run, names.subList(i, i + together));
@@ -144,6 +146,7 @@ public final class CapacityRun {
                 case "space" -> measureSpace();
                 case "steady" -> measureSteadyState();
                 case "speed" -> measureSpeed();
+                case "calls" -> measureCalls(names);
                 case "load", "memory" -> measureMemory(row, names);
                 default -> measureLarge();
             }
@@ -262,7 +265,30 @@ public final class CapacityRun {
         }
     }
 
-    private void measureSpace() throws IOException {
+        /** Measures gets and puts, without and then with fsync. Warm JVMs in short turns show differences that the machine's drift would hide. */
+    private void measureCalls(final List<String> names) throws IOException {
+        final Map<String, StoreProcess> stores = new LinkedHashMap<>();
+        final StoreTurns turns = new StoreTurns((name, cause) -> fail(name, "calls", cause));
+        try {
+            for (final String name : names) {
+                product = name;
+                stores.put(name, start("create", "load"));
+                turns.add(name, stores.get(name));
+            }
+            for (final boolean isSynced : List.of(false, true)) {
+                progress.accept(turnName + ": open");
+                turns.send("close", isSynced ? "open synced" : "open", "finish", "read");
+                final String name = isSynced ? "calls with fsync, " : "calls without fsync, ";
+                for (final String call : List.of("get", "put")) {
+                    measure(turns, name + call + "s/s", call + " uniform", plan.durationNs() / 2, plan.durationNs());
+                }
+            }
+        } finally {
+            stores.values().forEach(StoreProcess::close);
+        }
+    }
+
+private void measureSpace() throws IOException {
         try (StoreProcess store = start("create")) {
             store.startSamplingWithMemory();
             long liveBytes = sendRequest(store, "load");

@@ -34,7 +34,24 @@ final class StoreTurns {
         stores.put(product, store);
     }
 
-    /**
+        /** Sends these commands to each store in turn. */
+    void send(final String... commands) {
+        for (final String product : List.copyOf(stores.keySet())) {
+            final StoreProcess store = stores.get(product);
+            try {
+                store.resume();
+                for (final String command : commands) {
+                    store.sendRequest(command);
+                }
+                store.suspend();
+            } catch (final IOException ex) {
+                stores.remove(product).close();
+                onFailure.accept(product, ex);
+            }
+        }
+    }
+
+/**
      * Runs a workload on each store for the same total time.
      *
      * @param workload a worker command without its duration arguments.

@@ -44,7 +44,8 @@ import java.util.stream.Stream;
             + "deleting 90 %%), steady (bytes written, peak disk and latency of overwrites at a fixed rate), speed (open, gets and sustained puts), "
             + "load (random load and gets under a memory limit), memory (the same, then Zipfian gets and a mix), large (Cairn only: load in key "
             + "order, open, verify and back up under that limit), bulk (the same random load through Cairn's bulk loader, beside 1,000 gets/s of "
-            + "cached keys; the others write batches). Minutes each."
+            + "cached keys; the others write batches), calls (gets and puts, without and with fsync, in turns of three seconds; with "
+            + "--baseline it checks a change). Minutes each."
     })
 final class CapacityCommand extends BenchCommand {
     private static final long KEYS_MAX = 1_000_000_000;
@@ -53,7 +54,7 @@ final class CapacityCommand extends BenchCommand {
     private static final List<String> VALUES = List.of("random", "json");
 
     @Option(names = "--rows", paramLabel = "NAME", split = ",", defaultValue = "open,space,memory",
-        description = "Some of open, start, restart, compacted, space, steady, speed, load, bulk, after-load, memory and large "
+        description = "Some of open, start, restart, compacted, space, steady, speed, load, bulk, after-load, memory, large and calls "
             + "(default: ${DEFAULT-VALUE}).")
     private List<String> rows;
 
@@ -114,12 +115,12 @@ final class CapacityCommand extends BenchCommand {
     private boolean isLimitedAlready;
 
     @Option(names = "--threads", paramLabel = "N", defaultValue = "4",
-        description = "speed, load, memory: threads that get and put (default: ${DEFAULT-VALUE}).")
+        description = "speed, calls, load, memory: threads that get and put (default: ${DEFAULT-VALUE}).")
     private int threads;
 
     @Option(names = "--duration", paramLabel = "TIME", defaultValue = "6s", converter = Converters.DurationNs.class,
         description = "load, memory: time of each recorded phase, after twice as long a warm-up; the mix is then sustained for 40 times as long. "
-            + "speed: time of the gets; gets and puts warm up for half as long (default: ${DEFAULT-VALUE}).")
+            + "speed: time of the gets; calls: of each phase; both warm up for half as long (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
     @Option(names = "--load-limit", paramLabel = "TIME", defaultValue = "30min", converter = Converters.DurationNs.class,
