@@ -18,6 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
@@ -153,6 +154,21 @@ final class DocumentationTest {
 
     private static List<String> pairs(final List<String> words) {
         return Arrays.asList(String.join(" ", words).split(" (?=--)"));
+    }
+
+    /** As api.md says, a single node loads a few plain types of aeron-client, but neither a client nor a media driver. */
+    @Test
+    @Tag("full")
+    void shouldStartNothingOfAeronInASingleNode() throws IOException, InterruptedException {
+        final Page readme = Page.of("README.md");
+        assertEquals(List.of(), new Snippets(readme).compile(dir));
+        final List<String> flags = flags();
+        flags.add("-Xlog:class+load:file=loaded:none");
+        final ChildProcess run = ChildProcess.java(dir, flags, dir, Snippets.typeName(readme.blocks("java").get(0)));
+        assertEquals(0, run.code(), run.err());
+        final List<String> loaded = Files.readAllLines(dir.resolve("loaded")).stream().filter(line -> line.startsWith("io.aeron.")).toList();
+        assertFalse(loaded.isEmpty(), "api.md says that a single node needs aeron-client");
+        loaded.forEach(line -> assertTrue(line.startsWith("io.aeron.exceptions.") || line.contains(".ControlledFragmentHandler"), line));
     }
 
     /** The program of the README, started as someone would who has not read on. */

@@ -18,7 +18,7 @@ public final class LibraryVersions {
     }
 
     /**
-     * Throws if a library version is unsupported. A single node uses no Aeron and little of Agrona, so it rejects only a different major version of
+     * Throws if a library version is unsupported. A single node runs no Aeron and little of Agrona, so it rejects only a different major version of
      * Agrona.
      *
      * @param usesAeron true for a cluster member or a remote client.
