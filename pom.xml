@@ -6,7 +6,7 @@
 
   <groupId>io.cairn</groupId>
   <artifactId>cairn</artifactId>
-  <version>0.1.0</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Cairn</name>
   <description>A replicated, log-structured storage engine for low-latency services on the JVM</description>
@@ -33,6 +33,9 @@
   </modules>
 
   <properties>
+    <!-- The version of every module. Change it with .ci/set-version, which also updates the manual and the examples. -->
+    <revision>0.2.0</revision>
+
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -55,13 +58,15 @@
     <jackson.version>2.21.7</jackson.version>
     <kafka.version>4.4.0</kafka.version>
     <rocksdb.version>11.8.1</rocksdb.version>
+    <!-- Empty selects the jar with native code for all platforms; see the profile jars. -->
+    <rocksdb.classifier></rocksdb.classifier>
     <junit.version>5.14.4</junit.version>
     <archunit.version>1.4.2</archunit.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jcstress.version>0.16</jcstress.version>
     <checkstyle.version>12.3.1</checkstyle.version>
 
-    <!-- What every JVM that runs Cairn needs; FACTS for each flag are in docs/embedding.md. -->
+    <!-- What every JVM that runs Cairn needs; docs/embedding.md explains each flag. -->
     <cairn.jvm.flags>--add-exports java.base/jdk.internal.misc=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</cairn.jvm.flags>
     <cairn.jvm.flags.jdk></cairn.jvm.flags.jdk>
     <cairn.lint.jdk></cairn.lint.jdk>
@@ -362,6 +367,60 @@
     </pluginManagement>
     <plugins>
       <plugin>
+        <!-- Maven 3 would install the poms with the property revision unresolved, and no other project could use them. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.8.0</version>
+        <configuration>
+          <flattenMode>resolveCiFriendliesOnly</flattenMode>
+          <updatePomFile>true</updatePomFile>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+          <flattenedPomFilename>installed.pom</flattenedPomFilename>
+        </configuration>
+        <executions>
+          <execution>
+            <id>resolve-version</id>
+            <phase>process-resources</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- A launcher's recorded class path, or a script's wildcard, would otherwise find the files of another version. -->
+            <id>delete-other-versions</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}</directory>
+                  <includes>
+                    <include>cairn-*.jar</include>
+                    <include>engine-*.jar</include>
+                    <include>cairn-*.tar.gz</include>
+                  </includes>
+                  <excludes>
+                    <exclude>*-${project.version}.*</exclude>
+                    <exclude>*-${project.version}-tests.jar</exclude>
+                    <exclude>*-${project.version}-sources.jar</exclude>
+                    <exclude>*-${project.version}-javadoc.jar</exclude>
+                  </excludes>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
@@ -425,6 +484,41 @@
   </build>
 
   <profiles>
+    <!-- Only the jars, with few downloads: no tests, checks or archives. For the launchers, and to install the library. -->
+    <profile>
+      <id>jars</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <assembly.skipAssembly>true</assembly.skipAssembly>
+        <!-- Compiling needs only RocksDB's classes, on any system. One platform's jar has them all, and is much smaller. -->
+        <rocksdb.classifier>linux64</rocksdb.classifier>
+      </properties>
+      <build>
+        <!-- A plugin that is merely skipped is still downloaded. -->
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>versions</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-checkstyle-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>shape</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Every test except the soaks. -->
     <profile>
       <id>full</id>

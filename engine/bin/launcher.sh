@@ -90,8 +90,7 @@ build() {
         rm -f "$stamp"
         # The stamp carries the time the build began, so that a source changed meanwhile is newer; it appears when the build is complete.
         : >"$stamp.begun"
-        if ! mvn -B -f "$root/pom.xml" -pl "$module" -am -Dmaven.test.skip -Dassembly.skipAssembly -Dcheckstyle.skip -Denforcer.skip package \
-            </dev/null >"$target/launcher.log" 2>&1 9>&-; then
+        if ! mvn -B -f "$root/pom.xml" -pl "$module" -am -Pjars package </dev/null >"$target/launcher.log" 2>&1 9>&-; then
             local reason
             reason=$(sed -n 's/^\[ERROR\] \(.*[^ ].*\)/\1/p' "$target/launcher.log" | grep -E -m 1 -v 'problems were encountered|COMPILATION ERROR' || echo "no reason given")
             die "the build failed: $reason (all of it: $target/launcher.log)"

@@ -18,7 +18,7 @@
       <dependency>
         <groupId>io.cairn</groupId>
         <artifactId>cairn-bom</artifactId>
-        <version>0.1.0</version>
+        <version>0.2.0</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -81,7 +81,7 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
               </transformers>
               <filters>
-                <!-- These libraries load classes by name, which minimizeJar would remove. Aeron is needed by members and remote clients only. -->
+                <!-- These libraries load classes by name, which minimizeJar would remove. A single node needs no filter for Aeron. -->
                 <filter>
                   <artifact>*:lz4-java</artifact>
                   <includes>

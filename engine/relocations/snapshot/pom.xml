@@ -2,9 +2,14 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
 
-  <groupId>io.cairn</groupId>
+  <parent>
+    <groupId>io.cairn</groupId>
+    <artifactId>cairn</artifactId>
+    <version>${revision}</version>
+    <relativePath>../../../pom.xml</relativePath>
+  </parent>
+
   <artifactId>snapshot</artifactId>
-  <version>0.1.0</version>
   <packaging>pom</packaging>
   <name>Relocation of snapshot</name>
 

@@ -111,7 +111,8 @@ final class ArchiveTest {
         }
         assertTrue(built.remove("cairn-bench") && built.remove("cairn-bench-peers") && built.remove("bench") && built.remove("cairn-bom"));
         final String bom = Files.readString(Path.of("bom/pom.xml"));
-        final Set<String> named = ARTIFACT.matcher(bom.substring(bom.indexOf("<dependencies>"))).results().map(found -> found.group(1))
+        final String managed = bom.substring(bom.indexOf("<dependencies>"), bom.indexOf("</dependencies>"));
+        final Set<String> named = ARTIFACT.matcher(managed).results().map(found -> found.group(1))
             .collect(Collectors.toCollection(TreeSet::new));
         for (final String library : List.of("agrona", "aeron-client", "aeron-driver", "aeron-archive", "aeron-cluster", "jnr-ffi")) {
             built.add(library);

@@ -1,5 +1,7 @@
 package io.cairn.engine.docs;
 
+import io.cairn.engine.build.Build;
+
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
@@ -20,7 +22,6 @@ final class BuiltRepository implements AutoCloseable {
     private static final Pattern MODULE = Pattern.compile("<module>([^<]+)</module>");
     private static final Pattern ARTIFACT = Pattern.compile("<artifactId>([^<]+)</artifactId>");
     private static final Pattern FINAL_NAME = Pattern.compile("(?m)^ {4}<finalName>([a-z]+)-");
-    private static final Pattern VERSION = Pattern.compile("<version>([^<]+)</version>");
 
     private final Path users;
     private final Path directory;
@@ -54,12 +55,17 @@ final class BuiltRepository implements AutoCloseable {
     }
 
     private void install(final Path module) throws IOException {
+        final Path installed = module.resolve("target/installed.pom");
+        if (Files.notExists(installed)) {
+            // The module is built later, so no example uses it.
+            return;
+        }
         final String pom = Files.readString(module.resolve("pom.xml"));
         final String artifact = first(ARTIFACT, pom.substring(Math.max(0, pom.indexOf("</parent>"))));
-        final String version = first(VERSION, pom);
+        final String version = Build.CURRENT.version();
         final String name = artifact + "-" + version;
         final Path target = Files.createDirectories(directory.resolve(GROUP).resolve(OWN).resolve(artifact).resolve(version));
-        Files.copy(module.resolve("pom.xml"), target.resolve(name + ".pom"));
+        Files.copy(installed, target.resolve(name + ".pom"));
         final Matcher finalName = FINAL_NAME.matcher(pom);
         final Path jar = module.resolve("target").resolve((finalName.find() ? finalName.group(1) + "-" + version : name) + ".jar");
         if (Files.exists(jar)) {

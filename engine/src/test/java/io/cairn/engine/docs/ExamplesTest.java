@@ -2,6 +2,7 @@ package io.cairn.engine.docs;
 
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.build.Build;
 import io.cairn.engine.client.KeyValueStore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -81,7 +82,10 @@ final class ExamplesTest {
     }
 
     private BufferedReader type(final String example) throws IOException {
-        final String command = COMMANDS.get(example).replace("/tmp/", dir + "/");
+        return start(COMMANDS.get(example).replace("/tmp/", dir + "/"));
+    }
+
+    private BufferedReader start(final String command) throws IOException {
         // A group of processes with an end, also where this JVM is killed.
         final ProcessBuilder builder = new ProcessBuilder("timeout", TIMEOUT_S, "bash", "-c", command)
             .directory(dir.toFile()).redirectError(dir.resolve("err").toFile());
@@ -152,6 +156,28 @@ final class ExamplesTest {
     }
 
     @Test
+    void shouldTestAndRunTheFirstProject() throws IOException, InterruptedException {
+        final Page page = Page.of("docs/first-project.md");
+        for (final String name : List.of("pom.xml", "src/main/java/Visits.java", "src/test/java/VisitsTest.java")) {
+            final Path file = dir.resolve("visits").resolve(name);
+            Files.createDirectories(file.getParent());
+            Files.writeString(file, page.commented(name).text());
+        }
+        try (BufferedReader out = start("set -e; cd visits\n" + page.commented("build and run").text())) {
+            final String printed = out.lines().collect(Collectors.joining("\n"));
+            assertEquals(0, process.waitFor(), () -> printed + errors());
+            assertTrue(printed.contains("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0") && printed.endsWith("visit 1"), printed);
+        }
+    }
+
+    /** With a parent, it would impose the versions of Cairn's test libraries on every project that imports it. */
+    @Test
+    void shouldInstallABillOfMaterialsThatStandsAlone() throws IOException {
+        final String bom = Files.readString(Page.root().resolve("engine/bom/target/installed.pom"));
+        assertEquals(List.of(), Stream.of("<parent>", "junit", "${revision}").filter(bom::contains).toList());
+    }
+
+    @Test
     void shouldRunJobsWithAnEmbeddedEngine() throws IOException, InterruptedException {
         assertPrints("job 1: resize photos\njob 2: send invoices\nwaiting: [rebuild index]", "embedded");
     }
@@ -161,7 +187,7 @@ final class ExamplesTest {
     void shouldBuildAndTestTheOrderBook() throws IOException, InterruptedException {
         assertPrints("", "order-book");
         assertTrue(Files.exists(dir.resolve("docs/examples/order-book/target/order-book.jar")));
-        assertTrue(Files.exists(dir.resolve("docs/examples/order-book/target/lib/cairn-core-0.1.0.jar")));
+        assertTrue(Files.exists(dir.resolve("docs/examples/order-book/target/lib/cairn-core-" + Build.CURRENT.version() + ".jar")));
     }
 
     @Test
