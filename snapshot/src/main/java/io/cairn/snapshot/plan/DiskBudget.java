@@ -135,7 +135,12 @@ public final class DiskBudget {
 
     /** Returns true if the shortage may pass by itself: its cause is a view, a checkpoint, or a failed snapshot that would fit. */
     private boolean mayPass() {
-        return terms.isPinned() || (input.isFailing && terms.freeBytes >= use.snapshotBytes());
+        return terms.isPinned() || (awaitsRetry() && terms.freeBytes >= use.snapshotBytes());
+    }
+
+    /** A snapshot that met a damaged page backs off too, although the disk does not count as failing. */
+    private boolean awaitsRetry() {
+        return input.isFailing || input.isBackingOff;
     }
 
     /**
@@ -172,7 +177,7 @@ public final class DiskBudget {
         if (input.isFollowing) {
             return use.hasUnapplied && use.logUsedBytes >= use.logBytesMin ? terms.takenBytes + terms.margin / 2 : terms.takenBytes;
         }
-        final boolean isStuck = use.isLogFull && !isReclaiming && !input.isFailing && !use.hasUnapplied && !terms.isPinned();
+        final boolean isStuck = use.isLogFull && !isReclaiming && !awaitsRetry() && !use.hasUnapplied && !terms.isPinned();
         return isStuck ? use.snapshotBytes() : terms.takenBytes;
     }
 }

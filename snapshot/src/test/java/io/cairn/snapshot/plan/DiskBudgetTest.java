@@ -192,7 +192,7 @@ final class DiskBudgetTest {
         input.isLeading = oneIn(2);
         input.isFollowing = input.hasPeers && !input.isLeading && !oneIn(4);
         input.isFailing = oneIn(8);
-        input.isBackingOff = input.isFailing && oneIn(2);
+        input.isBackingOff = oneIn(input.isFailing ? 2 : 8);
         input.isCompacting = oneIn(4);
         input.isCompactionBlocked = oneIn(8);
         input.isIdle = oneIn(8);

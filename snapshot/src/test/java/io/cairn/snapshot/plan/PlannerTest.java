@@ -461,8 +461,14 @@ final class PlannerTest {
         use.freeBytes--;
         assertEquals(0, plan().plan.logMustLeaveBytes, "no snapshot fits");
 
-        input.isFailing = false;
+                input.isFailing = false;
+        use.freeBytes++;
+        assertTrue(plan().plan.logMustLeaveBytes >= use.cleaningSpaceBytes + 4 * MIB, "so does the attempt after a damaged page");
+        assertEquals(0, plan.deleteBytes);
+
+        input.isBackingOff = false;
         input.entries = 0;
+
         assertEquals(3 * MIB, plan().plan.logMustLeaveBytes, "nothing else lets a delete in");
         use.hasUnapplied = true;
         assertTrue(plan().plan.logMustLeaveBytes >= use.cleaningSpaceBytes + 4 * MIB, "what is logged will change pages");
