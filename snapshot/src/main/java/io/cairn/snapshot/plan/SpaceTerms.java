@@ -153,8 +153,9 @@ final class SpaceTerms {
         isPinnedByViews = isShort && use.pinnedBytes >= Math.max(margin / 8, use.deadBytes / 2);
         isPinnedByLinks = isShort && Math.min(use.unfreeableBytes(), use.liveStoredBytes) > Math.max(0, headroom);
 
-        // While a reader keeps files that cleaning has emptied, further cleaning would only take space.
-        final boolean hasUnfreedFiles = use.isFreeingPinned || use.isHeldByBackups || (previous.isShort() && use.isHeldByTransfers);
+        // While a reader, or a fallback that is about to be dropped, keeps files that cleaning has emptied, further cleaning would only take space.
+        final boolean isHeldByReaders = use.isFreeingPinned || use.isHeldByBackups || (previous.isShort() && use.isHeldByTransfers);
+        final boolean hasUnfreedFiles = isHeldByReaders || (input.isCompacting && hasOptionalFallback());
         final boolean isCleaningPaused = isPinned() || (isLow && hasUnfreedFiles);
         cleaningBytes = isCleaningPaused ? 0 : copyBytes();
     }

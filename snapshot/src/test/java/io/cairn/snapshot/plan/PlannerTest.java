@@ -306,7 +306,16 @@ final class PlannerTest {
         return List.copyOf(steps);
     }
 
-    @Test
+        @Test
+    void shouldPauseACompactionOnALowVolumeUntilTheFallbackIsDropped() {
+        input.isCompacting = true;
+        use.isFreeing = true;
+        assertEquals(0, planWithHeadroom(0).plan.cleaningBytes);
+        use.isFallbackDropped = true;
+        assertTrue(planWithHeadroom(0).plan.cleaningBytes > 0);
+    }
+
+@Test
     void shouldKeepTheFallbackWhileItIsNeededOrSpaceIsBeingFreed() {
         assertEquals(Action.DROP_FALLBACK, planWithHeadroom(MARGIN).plan.action);
         use.isFreeing = true;
