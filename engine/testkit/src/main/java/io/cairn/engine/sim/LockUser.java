@@ -103,7 +103,7 @@ final class LockUser {
                 process.pause(random.nextLong(LeaseScenario.TTL_NS / 2, 3 * LeaseScenario.TTL_NS));
             }
             process.park(random.nextLong(random.nextInt(8) == 0 ? LeaseScenario.TTL_NS / 2 : THINK_MAX_NS));
-            if (!write()) {
+            if (!writeOrRetry()) {
                 coverage.add(Coverage.Event.FORMER_HOLDER_REFUSED);
                 process.await(() -> told.contains(Lease.State.LOST), SimulatedProcess.FOREVER);
                 coverage.add(Coverage.Event.BROKEN_LOCK_REPORTED, history.brokenValues.contains(value) ? 1 : 0);
@@ -113,7 +113,19 @@ final class LockUser {
         return true;
     }
 
-    /** The keys go into the table of locks, so that one cache sees them and the queue. */
+        /** A simulated client lets its session expire while it waits for the lock, so the first write of every turn may have an unknown outcome. */
+    private boolean writeOrRetry() {
+        try {
+            return write();
+        } catch (final KeyValueException unknown) {
+            if (!isHealed) {
+                throw unknown;
+            }
+            return write();
+        }
+    }
+
+/** The keys go into the table of locks, so that one cache sees them and the queue. */
     private boolean write() {
         final int tableId = QueueRequests.replyOf(backend.ordered().query(QueueRequests.findTable(Leases.LOCKS_TABLE))).tableId();
         final String key = name + "/" + count++;
