@@ -61,7 +61,7 @@ final class TortureCommand extends DirectoryCommand {
     private boolean usesTls;
 
     @Option(names = "--duration", paramLabel = "TIME", defaultValue = "30s", converter = Converters.DurationNs.class,
-        description = "How long faults are injected (default: ${DEFAULT-VALUE}).")
+        description = "How long faults are injected; kinds that have not had a turn by then follow briefly (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
     @Option(names = "--minutes", paramLabel = "N", converter = Converters.Count.class, description = "The same in minutes.")
@@ -123,6 +123,8 @@ final class TortureCommand extends DirectoryCommand {
             + " of unknown outcome, " + report.count(Operation.Outcome.REFUSED) + " refused; longest time without an answer "
             + Figures.nanos(report.longestOutageNs()));
         out.println("faults: " + report.faultCounts());
+        out.println("effects: " + Figures.count(report.effects().droppedDatagrams()) + " datagrams dropped, " + report.effects().cutLinks()
+            + " links cut, " + report.effects().heldFsyncs() + " fsyncs held");
         out.println("progress required during " + report.progressChecks() + " faults; " + Figures.count(report.watchedCount()) + " changes watched");
         if (report.lockSummary() != null) {
             out.println("lock: " + report.lockSummary());
@@ -156,6 +158,9 @@ final class TortureCommand extends DirectoryCommand {
         document.put("progressChecks", report.progressChecks());
         document.put("watched", report.watchedCount());
         document.put("harm", report.faultCounts());
+        document.put("droppedDatagrams", report.effects().droppedDatagrams());
+        document.put("cutLinks", report.effects().cutLinks());
+        document.put("heldFsyncs", report.effects().heldFsyncs());
         document.put("skipped", report.skipped());
         document.put("lock", report.lockSummary());
         document.put("digest", report.digest());

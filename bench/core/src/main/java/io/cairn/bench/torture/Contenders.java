@@ -150,7 +150,7 @@ final class Contenders implements Runnable, AutoCloseable {
     }
 
     List<String> findings() {
-        final boolean isCutVoid = faultCounts.containsKey("cut off") && !links.hasLostAny();
+        final boolean isCutVoid = faultCounts.containsKey("cut off") && links.droppedCount() == 0;
         return isCutVoid && findings.isEmpty() ? List.of("lock: contenders were cut off, but no datagram was dropped") : findings;
     }
 

@@ -9,16 +9,24 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * Makes a member's disk hang: a preloaded library holds every fsync, fdatasync and msync of its process while a marker file exists. This needs Linux
- * and a C compiler, but no privileges. Immutable.
+ * Makes a member's disk hang: a preloaded library holds every fsync, fdatasync and msync of its process while a marker file exists, and appends a
+ * byte to that file for each call held. This needs Linux and a C compiler, but no privileges. Immutable.
  */
 record DiskStalls(Path library) {
     private static final String SOURCE = """
         #define _GNU_SOURCE
+        #include <fcntl.h>
         #include <stdlib.h>
         #include <sys/syscall.h>
         #include <unistd.h>
-        static void hold(void) { while (access(getenv("TORTURE_STALL"), F_OK) == 0) usleep(20000); }
+        static void hold(void) {
+            const char *marker = getenv("TORTURE_STALL");
+            int fd = open(marker, O_WRONLY | O_APPEND | O_CLOEXEC);
+            if (fd < 0) return;
+            write(fd, ".", 1);
+            close(fd);
+            while (access(marker, F_OK) == 0) usleep(20000);
+        }
         int fsync(int fd) { hold(); return syscall(SYS_fsync, fd); }
         int fdatasync(int fd) { hold(); return syscall(SYS_fdatasync, fd); }
         int msync(void *address, size_t length, int flags) { hold(); return syscall(SYS_msync, address, length, flags); }
@@ -54,6 +62,11 @@ record DiskStalls(Path library) {
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }
+    }
+
+    /** Returns the number of calls that the member's current stall has held. */
+    long heldCount(final int member) {
+        return markerOf(member).toFile().length();
     }
 
     private Path markerOf(final int member) {

@@ -2,21 +2,31 @@ package io.cairn.bench.torture;
 
 import io.cairn.bench.cluster.Links;
 import io.cairn.bench.cluster.MemberProcess;
+import io.cairn.bench.process.Threads;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Injects seeded random faults into a cluster and heals each after a random time. Every round has each kind of fault once, in random order. Kills and
  * pauses usually hit one member, and occasionally a majority; kills may also hit all. A member may also be killed or paused during a partition, or
- * killed while its disk is full or stalled. Clients must make progress after each fault, and during a fault of one member. Not thread-safe.
+ * killed while its disk is full or stalled. Clients must make progress after each fault, and during a fault of one member.
+ *
+ * <p>A partition, a loss or a stall lasts at least until it has dropped a datagram or held an fsync, and fails the run if it never does. No link is
+ * idle, because all members send each other hellos several times a second. Not thread-safe.
  */
 final class Nemesis {
     private static final int LOSS_MIN = 5;
     private static final int LOSS_MAX = 60;
     private static final int FREE_BYTES_MAX = 1 << 20;
+    private static final long EFFECT_TIMEOUT_S = 60;
+    private static final long EFFECT_POLL_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long FSYNC_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final TortureCluster cluster;
     private final List<MemberProcess> members;
@@ -26,6 +36,9 @@ final class Nemesis {
     private final SplittableRandom random;
     private final ProgressCheck progress;
     private final OperatorFaults operatorFaults;
+    private final Operator operator;
+    private long cutLinkCount;
+    private long heldFsyncCount;
 
     /** Creates the nemesis. No fault is injected until {@link #run} is called. */
     Nemesis(
@@ -35,6 +48,7 @@ final class Nemesis {
         this.kinds = kinds.stream().filter(cluster::supports).sorted().toList();
         this.schedule = schedule;
         this.progress = progress;
+        this.operator = operator;
         members = cluster.members();
         links = cluster.links();
         random = schedule.random();
@@ -47,7 +61,7 @@ final class Nemesis {
             case KILL -> List.of("kill", "kill of a majority", "kill of all");
             case PAUSE -> List.of("pause", "pause of a majority");
             case RESTART -> List.of("restart");
-            case PARTITION -> List.of("partition in two", "member cut off", "member unheard", "member deaf", "link cut one way", "bridge");
+            case PARTITION -> Arrays.stream(Partition.Shape.values()).map(Partition.Shape::spelling).toList();
             case LOSS -> List.of("loss of packets");
             case FULL_DISK -> List.of("full disk");
             case STALL -> List.of("stalled disk");
@@ -56,10 +70,14 @@ final class Nemesis {
         };
     }
 
-    /** Injects faults until the schedule is over. Throws if a member has exited unexpectedly, or if clients make no progress when they must. */
+    /**
+     * Injects faults until the schedule is over and the first round is complete. Throws if a member has exited unexpectedly, if clients make no
+     * progress when they must, or if a fault has no effect.
+     */
     void run() {
         final List<FaultKind> round = new ArrayList<>();
-        for (schedule.waitBetweenFaults(); !schedule.isFinished() && !kinds.isEmpty(); schedule.waitBetweenFaults()) {
+        schedule.waitBetweenFaults();
+        for (int count = 0; !kinds.isEmpty() && (count < kinds.size() || !schedule.isFinished()); count++) {
             if (round.isEmpty()) {
                 round.addAll(kinds);
             }
@@ -68,15 +86,27 @@ final class Nemesis {
             inject(kind);
             members.forEach(MemberProcess::requireAlive);
             progress.requireProgress("after a fault (" + kind.spelling() + ")");
-        }
-        if (kinds.contains(FaultKind.CERTIFICATES) && operatorFaults.hasOriginalAuthority()) {
-            operatorFaults.changeCertificates();
-            progress.requireProgress("after the CA was rotated");
+            schedule.waitBetweenFaults();
         }
         if (kinds.contains(FaultKind.MEMBERSHIP)) {
             operatorFaults.replaceOriginals();
             progress.requireProgress("after the last original member had gone");
         }
+    }
+
+    Torture.Effects effects() {
+        return new Torture.Effects(links.droppedCount(), cutLinkCount, heldFsyncCount);
+    }
+
+    private static void requireEffect(final String fault, final String otherwise, final BooleanSupplier hasEffect) {
+        if (!Threads.await(TimeUnit.SECONDS.toNanos(EFFECT_TIMEOUT_S), EFFECT_POLL_NS, hasEffect)) {
+            throw new IllegalStateException("a fault (" + fault + ") " + otherwise + " in " + EFFECT_TIMEOUT_S +
+                " s, so it tested nothing; if it cannot work on this machine, leave it out of --faults");
+        }
+    }
+
+    private void requireDrop(final String fault, final long[] droppedBefore) {
+        requireEffect(fault, "dropped no datagram", () -> links.droppingLinkCount(droppedBefore) > 0);
     }
 
     private void inject(final FaultKind kind) {
@@ -136,12 +166,18 @@ final class Nemesis {
     }
 
     private void partition() {
-        final List<String> faults = faultsOf(FaultKind.PARTITION);
-        final int shape = random.nextInt(members.size() > 2 ? faults.size() : faults.size() - 1);
-        disconnect(shape);
-        onInjected(faults.get(shape), shape >= 1 && shape <= 3);
+        final Partition partition = Partition.draw(members.size(), random);
+        final String fault = partition.shape().spelling();
+        final long[] droppedBefore = links.droppedByLink();
+        for (int from = 0; from < members.size(); from++) {
+            for (int to = 0; to < members.size(); to++) {
+                links.setLoss(members.get(from).id(), members.get(to).id(), partition.cuts(from, to) ? Links.FULL_LOSS : 0);
+            }
+        }
+        onInjected(fault, partition.isOfOneMember());
+        requireDrop(fault, droppedBefore);
         schedule.waitLong();
-        progress.checkDuringSingleFault(faults.get(shape));
+        progress.checkDuringSingleFault(fault);
         if (schedule.addsSecondFault()) {
             if (random.nextBoolean() && kinds.contains(FaultKind.KILL)) {
                 kill("kill", victims(1));
@@ -150,37 +186,21 @@ final class Nemesis {
             }
         }
         links.heal();
-    }
-
-    /** Cuts links in the given shape. Members are given by their position in the list, not by their id. */
-    private void disconnect(final int shape) {
-        final int one = random.nextInt(members.size());
-        final int other = (one + 1 + random.nextInt(members.size() - 1)) % members.size();
-        final int side = shape == 1 ? 1 << one : 1 + random.nextInt((1 << members.size()) - 2);
-        for (int from = 0; from < members.size(); from++) {
-            for (int to = 0; to < members.size(); to++) {
-                final boolean crosses = (side >> from & 1) != (side >> to & 1);
-                final boolean isCut = switch (shape) {
-                    case 0, 1 -> crosses;
-                    case 2 -> from == one;
-                    case 3 -> to == one;
-                    case 4 -> from == one && to == other;
-                    default -> crosses && from != one && to != one;
-                };
-                links.setLoss(members.get(from).id(), members.get(to).id(), isCut ? Links.FULL_LOSS : 0);
-            }
-        }
+        cutLinkCount += links.droppingLinkCount(droppedBefore);
     }
 
     private void losePackets() {
         schedule.count("loss of packets");
+        final long[] droppedBefore = links.droppedByLink();
+        final List<MemberProcess> certainLink = victims(2);
         for (final MemberProcess from : members) {
             for (final MemberProcess to : members) {
-                if (random.nextBoolean()) {
+                if (random.nextBoolean() || certainLink.equals(List.of(from, to))) {
                     links.setLoss(from.id(), to.id(), random.nextInt(LOSS_MIN, LOSS_MAX));
                 }
             }
         }
+        requireDrop("loss of packets", droppedBefore);
         schedule.waitLong();
         links.heal();
     }
@@ -220,13 +240,24 @@ final class Nemesis {
     private void stallDisk(final MemberProcess member) {
         schedule.count("stalled disk");
         cluster.stalls().stall(member.id(), true);
+        requireEffect("stalled disk", "held no fsync", () -> provokeFsync(member.id()));
         schedule.waitLong();
         progress.checkDuringSingleFault("stalled disk");
         if (schedule.addsSecondFault() && kinds.contains(FaultKind.KILL)) {
             member.kill();
             member.start();
         }
+        heldFsyncCount += cluster.stalls().heldCount(member.id());
         cluster.stalls().stall(member.id(), false);
         member.awaitReady(Torture.TIMEOUT_NS);
+    }
+
+    /** Returns true if the stalled member soon hangs in an fsync. Otherwise asks it for a snapshot, because under {@code os} writes need no fsync. */
+    private boolean provokeFsync(final int id) {
+        final boolean isHeld = Threads.await(FSYNC_WAIT_NS, EFFECT_POLL_NS, () -> cluster.stalls().heldCount(id) > 0);
+        if (!isHeld) {
+            operator.requestSnapshot(id);
+        }
+        return isHeld;
     }
 }

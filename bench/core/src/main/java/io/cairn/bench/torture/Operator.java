@@ -63,6 +63,11 @@ final class Operator implements AutoCloseable {
         return !membership.isJoint() && !membership.isStaging();
     }
 
+    /** Asks a member for a snapshot, without waiting for it. */
+    void requestSnapshot(final int id) {
+        sendRequest(id, AdminRequest.withOperation(AdminRequest.SNAPSHOT), STATUS_TIMEOUT);
+    }
+
     void awaitHealth() {
         await("the cluster did not become healthy", this::isHealthy);
     }

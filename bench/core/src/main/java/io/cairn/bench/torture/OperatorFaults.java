@@ -103,11 +103,6 @@ final class OperatorFaults {
         });
     }
 
-    /** Returns true until the first change of certificates, which rotates the CA. */
-    boolean hasOriginalAuthority() {
-        return certificateFaultCount == 0;
-    }
-
     void changeCertificates() {
         final int turn = certificateFaultCount++ % CERTIFICATES.size();
         final CertificateFiles files = cluster.certificates();

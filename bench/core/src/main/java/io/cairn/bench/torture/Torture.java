@@ -77,6 +77,16 @@ public final class Torture {
     }
 
     /**
+     * What the faults did, as counted inside the members' processes.
+     *
+     * @param droppedDatagrams the datagrams between members that partitions and packet loss dropped.
+     * @param cutLinks the links that dropped a datagram, counted once per partition and direction.
+     * @param heldFsyncs the calls of fsync, fdatasync and msync that stalled disks held.
+     */
+    public record Effects(long droppedDatagrams, long cutLinks, long heldFsyncs) {
+    }
+
+    /**
      * The outcome of a torture run.
      *
      * @param findings one line per violation; empty if the run passed.
@@ -93,6 +103,7 @@ public final class Torture {
         List<Operation> history,
         Verdict verdict,
         Map<String, Integer> faultCounts,
+        Effects effects,
         List<String> skipped,
         long longestOutageNs,
         int progressChecks,
@@ -128,11 +139,12 @@ public final class Torture {
         final TortureWatch watch = new TortureWatch(cluster.context(TlsRole.READ).timeout(Duration.ofNanos(TIMEOUT_NS)));
         final ProgressCheck check = new ProgressCheck(cluster, operator, List.of(clients.get(0), clients.get(plan.clients()), watch));
         final FaultSchedule schedule = new FaultSchedule(plan.seed(), () -> isNemesisFinished);
+        final Nemesis nemesis = new Nemesis(cluster, operator, plan.faults(), schedule, check);
         final Thread watcher = Threads.startDaemon("torture-watch", watch);
         String digest = null;
         try (Contenders contenders = new Contenders(plan, cluster, () -> isNemesisFinished)) {
             final Thread locking = plan.contenders() == 0 ? null : Threads.startDaemon("torture-contenders", contenders);
-            torture(clients, check, new Nemesis(cluster, operator, plan.faults(), schedule, check));
+            torture(clients, check, nemesis);
             if (locking != null) {
                 Threads.join(locking, TIMEOUT_NS);
                 findings.addAll(contenders.findings());
@@ -159,8 +171,8 @@ public final class Torture {
         }
         final long longestSilenceNs = clients.stream().mapToLong(client -> client.longestOutageNs()).max().orElse(0);
         return new Report(
-            List.copyOf(findings), List.copyOf(history), verdict, schedule.counts(), List.copyOf(cluster.skipped()), longestSilenceNs,
-            check.duringFaultCount(), watch.successCount(), digest, lockSummary);
+            List.copyOf(findings), List.copyOf(history), verdict, schedule.counts(), nemesis.effects(), List.copyOf(cluster.skipped()),
+            longestSilenceNs, check.duringFaultCount(), watch.successCount(), digest, lockSummary);
     }
 
     private void torture(final List<TortureClient> clients, final ProgressCheck check, final Nemesis nemesis) {

@@ -36,11 +36,12 @@ final class TortureTest {
         MethodHandles.lookup().ensureInitialized(TestCa.class);
     }
 
-    private Torture.Report torture(final int members, final int clients, final long seconds, final long seed, final Set<FaultKind> faults) {
+    private Torture.Report torture(
+        final String durability, final int members, final int clients, final long seconds, final long seed, final Set<FaultKind> faults) {
         final boolean usesTls = faults.contains(FaultKind.CERTIFICATES);
-        final Torture.Plan plan = new Torture.Plan(members, clients, faults.contains(FaultKind.KILL) && !usesTls ? 2 : 0, usesTls ? 100 : 0, usesTls,
+        final Torture.Plan plan = new Torture.Plan(members, clients, faults.contains(FaultKind.PAUSE) && !usesTls ? 2 : 0, usesTls ? 100 : 0, usesTls,
             TimeUnit.SECONDS.toNanos(seconds), seed, directory,
-            List.of("--profile", "small", "--set", usesTls ? "durability=group" : "durability=os"),
+            List.of("--profile", "small", "--set", "durability=" + durability),
             List.of("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"), faults);
 
         final Torture.Report report = new Torture(plan, text -> { }).run();
@@ -49,19 +50,29 @@ final class TortureTest {
         assertNotNull(report.digest());
         assertTrue(report.count(Operation.Outcome.OK) > 0 && report.watchedCount() > 0);
         assertTrue(report.faultCounts().values().stream().anyMatch(count -> count > 0), "no harm was done");
+        System.out.println(durability + ": " + report.faultCounts() + ", " + report.effects());
+        assertEquals(faults.contains(FaultKind.PARTITION), report.effects().cutLinks() > 0);
+        assertEquals(faults.contains(FaultKind.PARTITION), report.effects().droppedDatagrams() > 0);
+        assertEquals(report.faultCounts().containsKey("stalled disk"), report.effects().heldFsyncs() > 0);
         return report;
     }
 
     @Test
     @Timeout(600)
     void shouldLoseNothingWhenMembersAreKilledPausedAndRestarted() {
-        torture(3, 3, 25, 3, EnumSet.range(FaultKind.KILL, FaultKind.FULL_DISK));
+        torture("os", 3, 3, 10, 3, EnumSet.range(FaultKind.KILL, FaultKind.STALL));
+    }
+
+    @Test
+    @Timeout(600)
+    void shouldLoseNothingWhenMembersThatFsyncAreKilledAndPartitioned() {
+        torture("group", 3, 3, 7, 3, EnumSet.of(FaultKind.KILL, FaultKind.PARTITION));
     }
 
     @Test
     @Timeout(600)
     void shouldKeepClientsAndAWatchRunningWhileMembersAndCertificatesAreReplaced() {
-        final Torture.Report report = torture(3, 1, 12, 1, EnumSet.range(FaultKind.STALL, FaultKind.CERTIFICATES));
+        final Torture.Report report = torture("group", 3, 1, 6, 1, EnumSet.range(FaultKind.STALL, FaultKind.CERTIFICATES));
 
         assertEquals(3, report.faultCounts().get("replace member"));
         assertEquals(1, report.faultCounts().get("rotate CA"));
@@ -69,9 +80,9 @@ final class TortureTest {
 
     @Tag("soak")
     @ParameterizedTest
-    @CsvSource({"3,4", "5,4"})
+    @CsvSource({"group,3,4", "os,5,4"})
     @Timeout(1_200)
-    void shouldLoseNothingInFiveMinutes(final int members, final int clients) {
-        torture(members, clients, 300, System.nanoTime() >>> 10, EnumSet.allOf(FaultKind.class));
+    void shouldLoseNothingInFiveMinutes(final String durability, final int members, final int clients) {
+        torture(durability, members, clients, 300, System.nanoTime() >>> 10, EnumSet.allOf(FaultKind.class));
     }
 }
