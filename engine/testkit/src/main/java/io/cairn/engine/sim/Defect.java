@@ -251,7 +251,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             .map(Defect::withVariants).toList();
     }
 
-    static List<Defect> ofLeaseClients() {
+    private static List<Defect> ofLeaseClients() {
         return List.of(
             ofLeaseClient("call-a-lease-valid-beyond-its-time-to-live", "Lease", "LeaseRules.certainMs(ttlMs)", "ttlMs * 11 / 10", 4),
             ofLeaseClient("count-a-lease-from-the-reply", "Lease", "onRenewal(sentNs, answer, failure)",

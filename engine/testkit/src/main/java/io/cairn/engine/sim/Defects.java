@@ -17,10 +17,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
@@ -33,12 +35,30 @@ import javax.tools.ToolProvider;
 
 /**
  * Mutation testing for the simulator. It compiles the source file that a {@link Defect} modifies in memory, loads the product with the mutated
- * classes in a new class loader, and runs seeds until one catches the defect. Production code needs no switches or hooks for this.
- *
- * @param root the repository's root directory, from which the sources are read.
+ * classes in a new class loader, and runs seeds until one catches the defect: it fails with the mutation, and passes without it. Production code
+ * needs no switches or hooks for this. Thread-safe.
  */
-record Defects(Path root) {
+final class Defects {
     private static final int THREADS = 2;
+
+    private final Path root;
+    private final BiFunction<Long, Set<String>, String> control;
+    /** The control runs that have passed. Many defects are caught by the same seed. */
+    private final Set<Run> passed = ConcurrentHashMap.newKeySet();
+
+    private record Run(long seed, Set<String> without) {
+    }
+
+    /** @param root the repository's root directory, from which the sources are read. */
+    Defects(final Path root) {
+        this(root, Simulate::failure);
+    }
+
+    /** @param control runs a seed without any defect, as {@link Simulate#failure(long, Set)} does. */
+    Defects(final Path root, final BiFunction<Long, Set<String>, String> control) {
+        this.root = root;
+        this.control = control;
+    }
 
     /** A file manager that keeps the compiler's class files in memory. */
     private static final class Output extends ForwardingJavaFileManager<JavaFileManager> {
@@ -172,7 +192,10 @@ record Defects(Path root) {
         }
     }
 
-    /** Runs seeds against one defect, starting at its first seed, until one fails or the defect's seed limit is reached. */
+    /**
+     * Runs seeds against one defect, starting at its first seed, until one fails or the defect's seed limit is reached. A seed that also fails
+     * without the defect ends the search without a catch, because it shows a real bug that a later catch would hide.
+     */
     Caught hunt(final Defect defect) throws IOException, ReflectiveOperationException {
         final long startNs = System.nanoTime();
         try (URLClassLoader loader = load(defect)) {
@@ -186,11 +209,23 @@ record Defects(Path root) {
                 tried++;
                 final String failure = (String)simulate.invoke(null, (long)seed, defect.reduction().without());
                 if (failure != null) {
-                    return new Caught(defect, seed, tried, failure.lines().findFirst().orElse(""), (System.nanoTime() - startNs) / 1e9);
+                    final String controlFailure = runControl(new Run(seed, defect.reduction().without()));
+                    final boolean isCaught = controlFailure == null;
+                    final String shown = isCaught ? failure : "fails without the defect too: " + controlFailure;
+                    return new Caught(defect, isCaught ? seed : 0, tried, shown.lines().findFirst().orElse(""), (System.nanoTime() - startNs) / 1e9);
                 }
             }
         }
         return new Caught(defect, 0, defect.seedsMax(), "", (System.nanoTime() - startNs) / 1e9);
+    }
+
+    /** Returns the failure of a run without any defect, or null if it passes. */
+    private String runControl(final Run run) {
+        final String failure = passed.contains(run) ? null : control.apply(run.seed(), run.without());
+        if (failure == null) {
+            passed.add(run);
+        }
+        return failure;
     }
 
     /** Returns a class loader for a copy of the product that contains the defect. */

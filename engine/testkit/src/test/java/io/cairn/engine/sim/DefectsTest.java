@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,7 +19,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class DefectsTest {
     private static final Set<String> QUICK = Set.of(
-        "commit-what-one-member-holds", "skip-the-consistency-check", "win-with-half-of-the-votes", "take-a-payload-that-changed-on-the-way");
+        "commit-what-one-member-holds", "skip-the-consistency-check", "win-with-half-of-the-votes", "take-a-payload-that-changed-on-the-way",
+        "refuse-every-checkpoint");
 
     private final Defects defects = new Defects(Defects.findRoot());
 
@@ -34,6 +36,17 @@ final class DefectsTest {
     @Test
     void shouldCatchWhatIsCaughtAtOnce() {
         expectCaught(Defect.all().stream().filter(defect -> QUICK.contains(defect.name())).toList());
+    }
+
+    @Tag("full")
+    @Test
+    void shouldNotCountASeedThatFailsWithoutTheDefect() throws IOException, ReflectiveOperationException {
+        final Defect defect = Defect.all().stream().filter(one -> "win-with-half-of-the-votes".equals(one.name())).findFirst().orElseThrow();
+
+        final Defects.Caught caught = new Defects(Defects.findRoot(), (seed, without) -> "another bug").hunt(defect);
+
+        assertFalse(caught.isCaught());
+        assertEquals("fails without the defect too: another bug", caught.failure());
     }
 
     @Tag("soak")

@@ -45,15 +45,4 @@ final class LeaseScenarioTest {
         second.run();
         assertEquals(first.trace(), second.trace());
     }
-
-    @Test
-    @Tag("soak")
-    void shouldCatchEachDefectOfTheClientWithASeedThatPassesWithoutIt() throws Exception {
-        for (final Defect defect : Defect.ofLeaseClients()) {
-            final Defects.Caught caught = new Defects(Defects.findRoot()).hunt(defect);
-            System.out.println(caught);
-            assertTrue(caught.isCaught(), caught.toString());
-            new Simulation(caught.seed(), defect.reduction()).run();
-        }
-    }
 }
