@@ -17,6 +17,9 @@ final class FaultSchedule {
     private static final long FAULT_MIN_MS = 50;
     private static final long SHORT_MAX_MS = 3_000;
 
+    /** The end of the run does not shorten a fault to less than this, so that the members can still notice it. */
+    private static final long LATE_FAULT_MS = 1_000;
+
     /** Upper bound of a long fault, chosen to exceed Aeron's ten-second timeouts. */
     private static final long LONG_MAX_MS = 20_000;
     private static final int LONG_ONE_IN = 4;
@@ -56,19 +59,22 @@ final class FaultSchedule {
     }
 
     void waitBetweenFaults() {
-        waitFor(QUIET_MIN_MS, SHORT_MAX_MS);
+        waitFor(random.nextLong(QUIET_MIN_MS, SHORT_MAX_MS));
     }
 
     void waitShort() {
-        waitFor(FAULT_MIN_MS, SHORT_MAX_MS);
+        waitFor(random.nextLong(FAULT_MIN_MS, SHORT_MAX_MS));
     }
 
     void waitLong() {
-        waitFor(FAULT_MIN_MS, random.nextInt(LONG_ONE_IN) == 0 ? LONG_MAX_MS : SHORT_MAX_MS);
+        final long durationMs = random.nextLong(FAULT_MIN_MS, random.nextInt(LONG_ONE_IN) == 0 ? LONG_MAX_MS : SHORT_MAX_MS);
+        final long certainMs = Math.min(durationMs, LATE_FAULT_MS);
+        Threads.sleep(TimeUnit.MILLISECONDS.toNanos(certainMs));
+        waitFor(durationMs - certainMs);
     }
 
-    private void waitFor(final long minMs, final long maxMs) {
-        Threads.await(TimeUnit.MILLISECONDS.toNanos(random.nextLong(minMs, maxMs)), POLL_NS, isFinished);
+    private void waitFor(final long durationMs) {
+        Threads.await(TimeUnit.MILLISECONDS.toNanos(durationMs), POLL_NS, isFinished);
     }
 
     void count(final String fault) {

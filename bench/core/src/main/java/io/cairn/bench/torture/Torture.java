@@ -250,8 +250,9 @@ public final class Torture {
         String seen = "no status";
         do {
             try {
-                seen = MemberProcess.runCli(
-                    Stream.concat(Stream.of("cluster", "status", "--digest", "--json"), cluster.toolArguments().stream()).toList());
+                // On a busy machine, a new JVM needs longer for its TLS handshakes than the default timeout allows.
+                final Stream<String> command = Stream.of("cluster", "status", "--digest", "--json", "--timeout", "60s");
+                seen = MemberProcess.runCli(Stream.concat(command, cluster.toolArguments().stream()).toList());
                 final String digest = commonDigest(seen, cluster.members().size());
                 if (digest != null) {
                     return digest;
