@@ -63,6 +63,13 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             mix.timeoutMaxMs() < 250 && mix.variant().passingErrorMeanNs() == 0;
     }
 
+    /** Returns true if a volume's snapshot files are few and large, so that its margin alone is too small for cleaning one. */
+    private static boolean hasLargeFiles(final FaultMix mix) {
+        final DrawnSettings settings = DrawnSettings.draw(mix);
+        return !settings.keepsFallback(false) && settings.thresholdDivisor() == 64 && settings.values().containsKey("snapshot.trigger.bytes") &&
+            "4".equals(settings.values().get("snapshot.chain.max"));
+    }
+
     /** Returns a copy that must be detected within {@code seeds} seeds, or within its own limit if that is lower. */
     Defect within(final int seeds) {
         return new Defect(name, source, from, to, Math.min(seeds, seedsMax), where, firstSeed, reduction);
@@ -77,15 +84,14 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
         return List.of(
             new Defect("commit-an-earlier-term-by-counting", RAFT + "Leader.java", "held >= termStartIndex", "held >= 0", 60),
             new Defect("vote-twice-in-a-term", RAFT + "Elections.java",
-                "(state.vote == RaftState.NONE || state.vote == message.from) &&", "", 60),
+                "(state.vote == RaftState.NONE || state.vote == message.from) &&", "", 60).startingAt(2),
             new Defect("vote-for-a-shorter-log", RAFT + "RaftState.java",
-                "otherTerm > lastTerm || otherTerm == lastTerm && otherIndex >= lastIndex", "otherTerm >= 0", 60),
+                "otherTerm > lastTerm || otherTerm == lastTerm && otherIndex >= lastIndex", "otherTerm >= 0", 60).startingAt(28),
             new Defect("win-with-half-of-the-votes", RAFT + "Quorum.java",
                 "> Long.bitCount(voters) / 2", ">= Long.bitCount(voters) / 2", 60),
             new Defect("commit-what-one-member-holds", RAFT + "Quorum.java", "scratch[(count - 1) / 2]", "scratch[count - 1]", 60),
             new Defect("count-only-the-new-members-while-joint", RAFT + "Quorum.java",
-                "membership.isJoint() ? Math.min(incoming, majorityValue(membership.outgoing(), values)) : incoming", "incoming", 60)
-                .startingAt(29),
+                "membership.isJoint() ? Math.min(incoming, majorityValue(membership.outgoing(), values)) : incoming", "incoming", 60).startingAt(29),
             new Defect("forget-the-vote-over-a-restart", RAFT + "RaftCore.java", "state.vote = storedVote;", "state.vote = NONE;", 60).startingAt(18),
             new Defect("never-store-a-promise", PIPELINE + "syncer/SyncerAgent.java",
                 "stableStore.store(requests.hardState.request().term(), requests.hardState.request().vote());", "", 60),
@@ -93,98 +99,106 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "Math.min(state.durableIndex, matchedIndex)", "matchedIndex", 60),
             new Defect("acknowledge-before-the-force-as-leader", PIPELINE + "sequencer/SequencerAgent.java",
                 "durability == Durability.GROUP ? log.durablePosition() : syncBarrier.acknowledgeablePosition(syncerRequests)",
-                "log.appendedPosition()", 60),
-            new Defect("believe-a-force-of-before-the-cut", RAFT + "RaftState.java", "durableIndex = Math.min(durableIndex, index);", "", 60),
+                "log.appendedPosition()", 60).startingAt(2),
+            new Defect("believe-a-force-of-before-the-cut", RAFT + "RaftState.java", "durableIndex = Math.min(durableIndex, index);", "", 60)
+                .startingAt(2),
             new Defect("acknowledge-a-tail-that-was-not-compared", RAFT + "Follower.java",
                 "Math.min(state.durableIndex, matchedIndex)", "state.durableIndex", 60).startingAt(31),
-            new Defect("keep-entries-that-contradict-the-leader", RAFT + "Follower.java", "            return -index;", "            continue;", 60),
+            new Defect("keep-entries-that-contradict-the-leader", RAFT + "Follower.java", "            return -index;", "            continue;", 60)
+                .startingAt(2),
             new Defect("skip-the-consistency-check", RAFT + "Follower.java",
-                "index <= state.lastIndex && state.termAt(index) == term", "index <= state.lastIndex", 60),
+                "index <= state.lastIndex && state.termAt(index) == term", "index <= state.lastIndex", 60).startingAt(92),
             new Defect("apply-before-the-commit", PIPELINE + "sequencer/SequencerAgent.java",
                 "positions.committed.set(commitIndex);", "positions.committed.set(tail.lastIndex());", 60),
             new Defect("execute-a-retry-again", PIPELINE + "applier/EntryApplication.java",
                 "if (verdict == SessionTable.NEW) {", "if (verdict == SessionTable.NEW || verdict == SessionTable.DUPLICATE) {", 60),
             new Defect("answer-a-query-before-its-index-is-applied", PIPELINE + "applier/QueryServer.java",
-                "QueryDescriptor.readIndex(buffer, offset) > applied || ", "", 60),
+                "QueryDescriptor.readIndex(buffer, offset) > applied || ", "", 60).startingAt(12),
             new Defect("answer-a-query-that-was-never-confirmed", PIPELINE + "applier/QueryServer.java",
                 "ticket != 0 && !isConfirmed(ticket)", "false", 60),
             new Defect("expire-sessions-by-a-clock-of-ones-own", PIPELINE + "applier/ApplierAgent.java",
-                "sessions.expire(state.timestampMs);", "sessions.expire(state.timestampMs + clock.nanoTime() / 1_000_000 % 500);", 60),
+                "sessions.expire(state.timestampMs);", "sessions.expire(state.timestampMs + clock.nanoTime() / 1_000_000 % 500);", 60).startingAt(5),
             new Defect("answer-a-read-before-what-it-was-confirmed-for-is-applied", PIPELINE + "applier/QueryServer.java",
                 "positions.readConfirmed.get() >= ticket && positions.readIndex.get() <= applied", "positions.readConfirmed.get() >= ticket", 60),
             new Defect("look-at-the-wall-clock-for-elections", PIPELINE + "sequencer/SequencerAgent.java",
-                "return nanoClock.nanoTime() - lastPollNs >= POLL_NS;", "return epochClock.time() != lastPollMs;", 60),
+                "return nanoClock.nanoTime() - lastPollNs >= POLL_NS;", "return epochClock.time() != lastPollMs;", 60).startingAt(7),
             new Defect("lead-by-a-wall-clock-of-ones-own", PIPELINE + "clock/LogClock.java", "if (isNew || !isKnown) {", "if (false) {", 60),
             new Defect("let-log-time-run-after-the-wall-clock", PIPELINE + "clock/LogClock.java", "elapsedNs / CORRECTION", "elapsedNs / 2", 60),
             new Defect("forget-how-wrong-the-wall-clock-is", PIPELINE + "sequencer/SequencerAgent.java",
-                "new ClockFile(settings.storageIo(), settings.dataDirectory()).read()", "0", 60),
+                "new ClockFile(settings.storageIo(), settings.dataDirectory()).read()", "0", 60).startingAt(9),
             new Defect("lose-the-time-that-a-member-was-off", PIPELINE + "clock/LogClock.java",
-                "isWallTrusted ? Math.max(timestampMs, epochMs + storedOffsetMs) : timestampMs", "timestampMs", 60),
+                "isWallTrusted ? Math.max(timestampMs, epochMs + storedOffsetMs) : timestampMs", "timestampMs", 60).startingAt(9),
             new Defect("remove-nothing-when-told-to-cut", PIPELINE + "syncer/SyncerAgent.java",
-                "log.truncateSuffix(requests.truncation.request());", "", 60),
+                "log.truncateSuffix(requests.truncation.request());", "", 60).startingAt(2),
             new Defect("stay-full-when-the-disk-has-room-again", "wal:io/cairn/wal/SegmentAllocator.java",
                 "!diskFull || hasSpaceAgain()", "!diskFull", 400, mix -> mix.fullMeanNs() > 0 && mix.crashMeanNs() == 0).startingAt(416),
             new Defect("take-a-payload-that-changed-on-the-way", REPLICATION + "Replicator.java",
-                "damaged = Crc32c.compute(buffer, at + RecordDescriptor.HEADER_LENGTH, length) != crc;", "damaged = false;", 60),
+                "damaged = Crc32c.compute(buffer, at + RecordDescriptor.HEADER_LENGTH, length) != crc;", "damaged = false;", 60).startingAt(4),
             new Defect("take-a-message-that-changed-on-the-way", "engine/core:io/cairn/engine/net/peer/MessageCodec.java",
-                "return Crc32c.compute(scratch, 0, prefixLength) == found;", "return true;", 60).startingAt(21),
+                "return Crc32c.compute(scratch, 0, prefixLength) == found;", "return true;", 60).startingAt(20),
             new Defect("drop-the-session-table-from-the-snapshot", "fsm:io/cairn/fsm/SessionTable.java",
                 "for (boolean isOn = rows.firstSession(); isOn;", "for (boolean isOn = false; isOn;", 60),
             new Defect("apply-twice-after-a-restart", "engine/core:io/cairn/engine/storage/NodeStorage.java",
                 "!applierCursor.seek(appliedIndex + 1)", "!applierCursor.seek(Math.max(log.firstIndex(), appliedIndex))", 60),
             new Defect("keep-session-ids-across-a-restore", "fsm:io/cairn/fsm/SessionTable.java",
-                "if (historyId != ids.historyId()) {", "if (ids.historyId() == 0) {", 60, mix -> mix.features().isRestore()),
+                "if (historyId != ids.historyId()) {", "if (ids.historyId() == 0) {", 60, mix -> mix.features().isRestore()).startingAt(21),
             new Defect("acknowledge-a-write-of-a-lost-session", PIPELINE + "applier/EntryApplication.java",
                 "if (verdict == SessionTable.DUPLICATE) {",
                 "if (reply.status() == ApplyStatus.SESSION_EXPIRED) { reply.only(ApplyStatus.OK); reply.appendLong(0); } " +
-                    "else if (verdict == SessionTable.DUPLICATE) {", 60, mix -> mix.features().isRestore() && mix.sessionTimeoutMs() > 10_000),
+                    "else if (verdict == SessionTable.DUPLICATE) {", 60, mix -> mix.features().isRestore() && mix.sessionTimeoutMs() > 10_000)
+                .startingAt(6),
             new Defect("stream-a-command-that-had-no-effect", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
-                "isCommand && outcomes.tookEffect()", "isCommand", 60, mix -> mix.features().isWatch()),
+                "isCommand && outcomes.tookEffect()", "isCommand", 60, mix -> mix.features().isWatch()).startingAt(4),
             new Defect("back-up-a-member-without-a-read-index", "engine/core:io/cairn/engine/node/backup/NodeSource.java",
-                "isMember && !isStaleAllowed", "false", 60, mix -> mix.features().backupMeanNs() > 0),
+                "isMember && !isStaleAllowed", "false", 60, mix -> mix.features().backupMeanNs() > 0).startingAt(4),
             new Defect("leave-expired-keys-to-the-periodic-tick", PIPELINE + "sequencer/TickSchedule.java",
-                "admission.ticksDue() == 0 ||", "true ||", 60, mix -> mix.features().isExpiryBurst()),
+                "admission.ticksDue() == 0 ||", "true ||", 60, mix -> mix.features().isExpiryBurst()).startingAt(32),
             new Defect("count-an-outage-as-lease-time", "fsm:io/cairn/fsm/LeaseTable.java", "stepTimestampMs, LeaseRules.STEP_MAX_MS)",
                 "stepTimestampMs, LeaseRules.TTL_MAX_MS)", 20, mix -> LeaseScenario.isPartOf(mix) && mix.variant().isSingleNode()).withVariants()
                 .startingAt(139),
             new Defect("write-under-a-lock-without-its-fence", "engine/core:io/cairn/engine/lease/queue/QueueEntry.java",
-                "batch.ifPresent(tableId, key).ifLeaseAlive(leaseId)", "batch", 40, LeaseScenario::isPartOf).withVariants().startingAt(13),
+                "batch.ifPresent(tableId, key).ifLeaseAlive(leaseId)", "batch", 40, LeaseScenario::isPartOf).withVariants().startingAt(21),
             new Defect("evict-a-dirty-page", CACHE + "CachedPages.java", "(isIdleOnly || state != CLEAN)", "isIdleOnly", 60,
-                mix -> mix.cache().cachePages() > 0),
+                mix -> mix.cache().cachePages() > 0).startingAt(2),
             new Defect("leave-a-changed-page-clean", "fsm:io/cairn/fsm/page/PageArena.java", "memory.modify(pageId);", "", 60,
-                mix -> mix.cache().cachePages() > 0),
+                mix -> mix.cache().cachePages() > 0).startingAt(2),
             new Defect("clean-a-page-that-changed-after-it-was-written", CACHE + "CachedPages.java", "(entry & WRITTEN) != 0 &&",
-                "(entry & STATE) != CLEAN &&", 60, mix -> mix.cache().cachePages() > 0),
+                "(entry & STATE) != CLEAN &&", 60, mix -> mix.cache().cachePages() > 0).startingAt(2),
             new Defect("forget-the-file-of-a-cached-page", CACHE + "CachedPages.java", "entry > 0 ? (entry & STATE) == CLEAN : isOnDisk(entry)",
-                "isOnDisk(entry)", 60, mix -> mix.cache().cachePages() > 0),
+                "isOnDisk(entry)", 60, mix -> mix.cache().cachePages() > 0).startingAt(2),
             new Defect("serve-a-page-without-its-checksum", SNAPSHOT + "format/PageDecoder.java", "computed != checksum", "false", 60,
                 // Exclude other kinds of corruption: without the checksum, a corrupt offset could crash the JVM.
-                mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0),
+                mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0)
+                .startingAt(125),
             new Defect("freeze-the-trees-without-the-buffered-puts", "fsm:io/cairn/fsm/ReadViews.java",
-                "flush();\n        final long epoch", "final long epoch", 60),
+                "flush();\n        final long epoch", "final long epoch", 60,
+                // Only puts without a time to live are buffered, and on a single node only while its state exceeds the cache.
+                mix -> mix.members() > 1 && mix.variant().isPermanentKeys() && !mix.variant().isUpgrade()).withVariants().startingAt(16),
             new Defect("skip-the-log-after-a-rebuild", PIPELINE + "applier/StateReplacement.java", "state.use(next, next.index());",
-                "state.use(next, Math.max(state.index, next.index()));", 60, FaultMix::hasPageDamage));
+                "state.use(next, Math.max(state.index, next.index()));", 60, FaultMix::hasPageDamage).startingAt(125));
     }
 
     private static List<Defect> ofVariants() {
         return Stream.of(
             new Defect("evict-a-dirty-page-from-the-2q-queue", CACHE + "CachedPages.java",
                 "entry > 0 && (entry & STATE) == CLEAN && replace(pageId, entry, absentEntry(TRIED))",
-                "entry > 0 && replace(pageId, entry, absentEntry(TRIED))", 60, mix -> mix.variant().isSingleNode() && mix.variant().isLargeState()),
+                "entry > 0 && replace(pageId, entry, absentEntry(TRIED))", 60, mix -> mix.variant().isSingleNode() && mix.variant().isLargeState())
+                .startingAt(2),
             new Defect("read-past-the-write-buffer-on-the-callers-thread", EMBEDDED + "LocalReads.java",
                 "state.bufferedValue(version, tableId, key)", "null", 60,
                 mix -> mix.variant().isSingleNode() && mix.variant().isPermanentKeys() && mix.cache().cachePages() > 0).startingAt(50),
             new Defect("reply-to-a-local-write-before-the-fsync", PIPELINE + "local/CycleArbiter.java",
                 "request.waiter(Thread.currentThread());", "path.positions().committed.set(path.positions().appended.get());", 60,
-                mix -> mix.variant().isSingleNode() && "group".equals(mix.durability())),
+                mix -> mix.variant().isSingleNode() && "group".equals(mix.durability())).startingAt(2),
             new Defect("append-a-local-write-with-a-stale-log-time", PIPELINE + "sequencer/SequencerAgent.java",
                 "if (isNewMillisecond()) {", "if (false) {", 60, mix -> mix.variant().isSingleNode()).startingAt(12),
             new Defect("read-past-the-stores-asynchronous-write", PIPELINE + "sequencer/RequestAdmission.java",
-                "write.readerChannel().lastAppendedIndex(index);", "", 60, mix -> mix.variant().isSingleNode()),
+                "write.readerChannel().lastAppendedIndex(index);", "", 60, mix -> mix.variant().isSingleNode()).startingAt(2),
             new Defect("lose-the-reply-of-a-local-write", PIPELINE + "local/LocalWrites.java", "if (reply.length() > 0) {", "if (false) {", 60,
-                mix -> mix.variant().hasCallerClients() && !mix.variant().isUpgrade()),
+                mix -> mix.variant().hasCallerClients() && !mix.variant().isUpgrade()).startingAt(2),
             new Defect("commit-a-transaction-over-a-phantom", EMBEDDED + "TransactionTable.java",
-                "scans.forEach(scan -> batch.ifCount(", "scans.forEach(scan -> new WriteBatch().ifCount(", 60, mix -> mix.variant().isSingleNode()),
+                "scans.forEach(scan -> batch.ifCount(", "scans.forEach(scan -> new WriteBatch().ifCount(", 60, mix -> mix.variant().isSingleNode())
+                .startingAt(2),
             new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "CatalogReader.java",
                 "        final Findings found = new Findings(name, repairs);",
                 "final Findings found = new Findings(name); final Path own = dir.resolve(name); " +
@@ -192,31 +206,32 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                     "io.list(own).forEach(file -> io.delete(own.resolve(file))); io.delete(own); return; }", 60,
                 mix -> mix.variant().isSingleNode() && mix.variant().passingErrorMeanNs() > 0 && mix.trailingEntries() <= 100).startingAt(263),
             new Defect("take-a-refused-log-for-one-that-ends-there", "wal:io/cairn/wal/LogReader.java",
-                "return stopAtDamage(judged.refusal());", "", 60, mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade()).startingAt(20),
+                "return stopAtDamage(judged.refusal());", "", 60, mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade()).startingAt(12),
             new Defect("keep-the-warnings-of-a-log-from-a-copy", "engine/core:io/cairn/engine/node/backup/SegmentLogSource.java",
                 "scan.warnings());", "List.of());", 60, mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade()).startingAt(12),
             new Defect("refuse-every-checkpoint", "engine/core:io/cairn/engine/node/backup/CheckpointWriter.java",
                 "absolute.startsWith(own.toAbsolutePath().normalize())", "true", 60,
-                mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade() && mix.variant().passingErrorMeanNs() == 0),
+                mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade() && mix.variant().passingErrorMeanNs() == 0).startingAt(8),
             new Defect("lead-on-with-a-sick-disk", RAFT + "SickMember.java", "successor == RaftState.NONE ||", "true ||", 60,
-                mix -> mix.variant().isSickDisk() && !mix.variant().isUpgrade() && mix.members() >= 3 && mix.weak() == 0),
+                mix -> mix.variant().isSickDisk() && !mix.variant().isUpgrade() && mix.members() >= 3 && mix.weak() == 0).startingAt(28),
             new Defect("promote-a-learner-that-has-not-stored-the-change", RAFT + "Promotions.java",
                 "peer.isCaughtUp && peer.match >= state.configurationIndex", "peer.isCaughtUp", 60,
-                mix -> mix.variant().isSickDisk() && mix.spares() > 0 && mix.weak() == 0),
+                mix -> mix.variant().isSickDisk() && mix.spares() > 0 && mix.weak() == 0).startingAt(103),
             new Defect("answer-a-moved-member-at-its-old-address", "engine/core:io/cairn/engine/cluster/membership/NewerConfigurations.java",
                 "addresses[id].isNewerThan(clusterId, logTerm, index) ?", "false ?", 60,
                 mix -> mix.variant().isMoving() && mix.spares() > 0 && mix.members() >= 3 && mix.weak() == 0 && !mix.features().isRestore()),
             new Defect("keep-the-old-address-after-a-restore", REPLICATION + "MembershipController.java",
                 "configuration.membership().members() == 1L << selfId && !ownHello", "false && !ownHello", 60,
-                mix -> mix.variant().isMoving() && mix.features().isRestore() && mix.members() > 1),
+                mix -> mix.variant().isMoving() && mix.features().isRestore() && mix.members() > 1).startingAt(6),
             new Defect("count-the-vote-of-a-member-that-may-have-lost-pages", RAFT + "Quorum.java", "isMajority(voters, granted & ~unverified)",
                 "isMajority(voters, granted)", 400, Defect::isLosingPages).startingAt(26_238),
             new Defect("replay-under-the-version-of-the-code", PIPELINE + "applier/EntryApplication.java",
                 "appliedSessions;\n        entry.rules(sessions.featureLevel(), sessions.machineVersion());",
-                "appliedSessions;\n        entry.rules(sessions.featureLevel(), machine.version());", 60, mix -> mix.variant().isUpgrade()),
+                "appliedSessions;\n        entry.rules(sessions.featureLevel(), machine.version());", 60, mix -> mix.variant().isUpgrade())
+                .startingAt(18),
             new Defect("switch-the-version-before-all-members-have-it", PIPELINE + "sequencer/UpgradeEntries.java",
                 "peers.commonVersion(configurations.current().membership().members(), nowNs)", "ownVersion", 60,
-                mix -> mix.variant().isUpgrade() && mix.members() > 1))
+                mix -> mix.variant().isUpgrade() && mix.members() > 1).startingAt(47))
             .map(Defect::withVariants).toList();
     }
 
@@ -224,13 +239,15 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
     private static List<Defect> ofDiskSpace() {
         final Predicate<FaultMix> hasVolume = mix -> mix.variant().hasVolume() && mix.variant().isSingleNode();
         final Predicate<FaultMix> hasLongChains = mix -> hasVolume.test(mix) || mix.variant().isLargeState() && mix.variant().isSingleNode();
+        final Predicate<FaultMix> staysUp = hasVolume.and(
+            mix -> mix.crashMeanNs() + mix.diskFaultMeanNs() + mix.moments().blackoutMeanNs() + mix.variant().passingErrorMeanNs() == 0);
         final Predicate<FaultMix> restarts = mix -> mix.crashMeanNs() > 0 && mix.crashMeanNs() < 500 * Timeline.MS;
         return Stream.of(
             new Defect("drop-the-oldest-file-while-it-has-live-pages", SNAPSHOT + "Cleaning.java", "filter(depth -> keptBytes[depth] > 0)",
                 "filter(depth -> keptBytes[depth] > 0 && (depth < keptBytes.length - 1 || copiedBytes == 0))", 60, hasVolume.and(restarts))
                 .startingAt(65),
             new Defect("copy-a-page-without-its-encoding", SNAPSHOT + "chain/ChainPages.java", "isRecord ? PageRecord.entry(location)",
-                "isRecord ? PageRecord.entry(PageRecord.RAW, length)", 60, hasLongChains),
+                "isRecord ? PageRecord.entry(PageRecord.RAW, length)", 60, hasLongChains).startingAt(10),
             new Defect("share-a-file-with-the-fallback", SNAPSHOT + "SnapshotCatalog.java", "!Collections.disjoint(chain, other)", "false", 60,
                 hasLongChains.and(restarts)).startingAt(75),
             new Defect("give-up-a-fallback-that-was-asked-for", PIPELINE + "snapshotter/SnapshotSchedule.java",
@@ -241,9 +258,11 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("reserve-no-room-for-the-next-snapshot", SNAPSHOT + "plan/SpaceTerms.java",
                 "use.snapshotBytes() + use.overheadBytes + model.reserveBytes(stepBytes)", "0", 60, hasVolume).startingAt(10),
             new Defect("reserve-no-room-for-cleaning", SNAPSHOT + "plan/SpaceTerms.java",
-                "model.reserveBytes(stepBytes)", "0", 60, hasVolume).startingAt(725),
+                "model.reserveBytes(stepBytes)", "0", 60, staysUp.and(Defect::hasLargeFiles)).startingAt(7_922),
             new Defect("stay-full-until-data-is-deleted", SNAPSHOT + "plan/DiskBudget.java", "terms.isLow && (wasFull || !isReclaiming)",
-                "terms.isLow || wasFull && use.shrunkBytes == 0", 60, hasVolume).startingAt(687),
+                "terms.isLow || wasFull && use.shrunkBytes == 0", 60,
+                // Another program must fill the volume for a while. Any restart, delete or expiry afterwards hides the bug.
+                staysUp.and(mix -> mix.fullMeanNs() > 0 && mix.clients() <= 2 && mix.variant().isPermanentKeys())).startingAt(428_836),
             new Defect("let-commands-pass-without-a-reservation", PIPELINE + "snapshotter/DiskSpace.java",
                 "chargedBytes = ledger.chargedBytes.get();", "chargedBytes = Long.MAX_VALUE / 2;", 60, hasVolume).startingAt(10),
             new Defect("count-dead-pages-against-the-capacity", SNAPSHOT + "plan/FileByFileCleaning.java", "use.usedBytes - use.machineBytes",
@@ -256,8 +275,8 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             ofLeaseClient("call-a-lease-valid-beyond-its-time-to-live", "Lease", "LeaseRules.certainMs(ttlMs)", "ttlMs * 11 / 10", 4),
             ofLeaseClient("count-a-lease-from-the-reply", "Lease", "onRenewal(sentNs, answer, failure)",
                 "onRenewal(failure == null ? scheduler.nanoTime() : sentNs, answer, failure)", 4),
-            ofLeaseClient("give-up-a-failed-unlock", "LocksTable", "deleteLater(entry, ex);", "", 21),
-            ofLeaseClient("take-the-entry-of-another-waiter", "LockWaiter", "!entry.isFirstOf(keys)", "keys.isEmpty()", 235),
+            ofLeaseClient("give-up-a-failed-unlock", "LocksTable", "deleteLater(entry, ex);", "", 2_937),
+            ofLeaseClient("take-the-entry-of-another-waiter", "LockWaiter", "!entry.isFirstOf(keys)", "keys.isEmpty()", 22_669),
             ofLeaseClient("acquire-a-lock-while-in-doubt", "LockWaiter", "lock.state() == Lease.State.VALID", "!lease.isLost()", 127),
             ofLeaseClient("call-a-lagging-cache-current", "PrefixFollower", ".index() > appliedIndex", ".index() < 0", 4),
             ofLeaseClient("hide-a-broken-lock-from-its-holder", "FencedLock", " && entry.isFirstOf(QueueRequests.keysOf(answer))", "", 13));
@@ -291,9 +310,10 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                     mix.blankShare() < 0.4 && mix.crashMeanNs() <= 500 * Timeline.MS && mix.crashMeanNs() > 200 * Timeline.MS &&
                     mix.snapshotEntries() > 60 && mix.bounds().rotMeanNs() == 0 && !mix.hasPageDamage() && mix.timeoutMaxMs() < 200 &&
                     mix.partitionMeanNs() + mix.pauseMeanNs() == 0 && mix.latencyNs() < 2 * Timeline.MS && mix.moments().afterVote() == 0)
-                .startingAt(653_658),
+                .startingAt(683_985),
             new Defect("reuse-a-page-under-a-pin", "fsm:io/cairn/fsm/page/PageReclaimer.java",
                 "if (holder == null)", "if (true)", 400,
-                mix -> isCalm(mix) && mix.bounds().viewMeanNs() > 100 * Timeline.MS && mix.snapshotEntries() < 40 && mix.clients() >= 4));
+                mix -> isCalm(mix) && mix.bounds().viewMeanNs() > 100 * Timeline.MS && mix.snapshotEntries() < 40 && mix.clients() >= 4)
+                .startingAt(2_747));
     }
 }
