@@ -94,7 +94,7 @@ final class CapacityCommandTest {
         }
     }
 
-        @Test
+    @Test
     void shouldCompareCallsWithAnotherBuild() {
         assertEquals(0, run("--rows calls --only cairn --keys 2k --duration 200ms --data-dir " + directory + " --baseline " +
             System.getProperty("java.class.path")), text::toString);
@@ -102,7 +102,7 @@ final class CapacityCommandTest {
             text::toString);
     }
 
-@Test
+    @Test
     void shouldMeasureTheSortedLoadsBesideAReader() {
         assertEquals(0, run("--rows bulk --only cairn,rocksdb-sst --size 8m --no-cgroup --data-dir " + directory), text::toString);
         for (final String figure : List.of("cairn: bulk load, puts/s", "rocksdb-sst: bulk load, puts/s", "cairn: bulk load, p99 of a reader, us")) {

@@ -306,7 +306,7 @@ final class PlannerTest {
         return List.copyOf(steps);
     }
 
-        @Test
+    @Test
     void shouldPauseACompactionOnALowVolumeUntilTheFallbackIsDropped() {
         input.isCompacting = true;
         use.isFreeing = true;
@@ -315,7 +315,7 @@ final class PlannerTest {
         assertTrue(planWithHeadroom(0).plan.cleaningBytes > 0);
     }
 
-@Test
+    @Test
     void shouldKeepTheFallbackWhileItIsNeededOrSpaceIsBeingFreed() {
         assertEquals(Action.DROP_FALLBACK, planWithHeadroom(MARGIN).plan.action);
         use.isFreeing = true;
@@ -470,7 +470,7 @@ final class PlannerTest {
         use.freeBytes--;
         assertEquals(0, plan().plan.logMustLeaveBytes, "no snapshot fits");
 
-                input.isFailing = false;
+        input.isFailing = false;
         use.freeBytes++;
         assertTrue(plan().plan.logMustLeaveBytes >= use.cleaningSpaceBytes + 4 * MIB, "so does the attempt after a damaged page");
         assertEquals(0, plan.deleteBytes);

@@ -56,7 +56,7 @@ public final class MachineFacts {
         }
     }
 
-        /** Returns a warning if other processes kept the machine busy when this was first asked, and otherwise null. Ask before a run. */
+    /** Returns a warning if other processes kept the machine busy when this was first asked, and otherwise null. Ask before a run. */
     public static synchronized String loadWarning() {
         if (workBefore == null) {
             workBefore = OtherWork.sample();

@@ -118,7 +118,7 @@ public final class CapacityRun {
                 names.forEach(name -> memoryLimits.put(name, new MemoryLimit(name, plan.memoryBytes())));
             }
             // Under a memory limit, stores can be open at the same time only if each has its own.
-                        final boolean areOpenTogether = "calls".equals(row) || (hasTurns && !memoryLimits.isEmpty());
+            final boolean areOpenTogether = "calls".equals(row) || (hasTurns && !memoryLimits.isEmpty());
             final int together = areOpenTogether ? names.size() : 1;
             for (int run = 1; run <= plan.runs(); run++) {
                 for (int i = 0; i < names.size(); i += together) {
@@ -265,7 +265,7 @@ public final class CapacityRun {
         }
     }
 
-        /** Measures gets and puts, without and then with fsync. Warm JVMs in short turns show differences that the machine's drift would hide. */
+    /** Measures gets and puts, without and then with fsync. Warm JVMs in short turns show differences that the machine's drift would hide. */
     private void measureCalls(final List<String> names) throws IOException {
         final Map<String, StoreProcess> stores = new LinkedHashMap<>();
         final StoreTurns turns = new StoreTurns((name, cause) -> fail(name, "calls", cause));
@@ -288,7 +288,7 @@ public final class CapacityRun {
         }
     }
 
-private void measureSpace() throws IOException {
+    private void measureSpace() throws IOException {
         try (StoreProcess store = start("create")) {
             store.startSamplingWithMemory();
             long liveBytes = sendRequest(store, "load");

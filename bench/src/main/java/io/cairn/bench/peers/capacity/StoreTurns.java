@@ -34,7 +34,7 @@ final class StoreTurns {
         stores.put(product, store);
     }
 
-        /** Sends these commands to each store in turn. */
+    /** Sends these commands to each store in turn. */
     void send(final String... commands) {
         for (final String product : List.copyOf(stores.keySet())) {
             final StoreProcess store = stores.get(product);
@@ -51,7 +51,7 @@ final class StoreTurns {
         }
     }
 
-/**
+    /**
      * Runs a workload on each store for the same total time.
      *
      * @param workload a worker command without its duration arguments.

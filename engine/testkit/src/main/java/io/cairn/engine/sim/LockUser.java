@@ -113,7 +113,7 @@ final class LockUser {
         return true;
     }
 
-        /** A simulated client lets its session expire while it waits for the lock, so the first write of every turn may have an unknown outcome. */
+    /** A simulated client lets its session expire while it waits for the lock, so the first write of every turn may have an unknown outcome. */
     private boolean writeOrRetry() {
         try {
             return write();
@@ -125,7 +125,7 @@ final class LockUser {
         }
     }
 
-/** The keys go into the table of locks, so that one cache sees them and the queue. */
+    /** The keys go into the table of locks, so that one cache sees them and the queue. */
     private boolean write() {
         final int tableId = QueueRequests.replyOf(backend.ordered().query(QueueRequests.findTable(Leases.LOCKS_TABLE))).tableId();
         final String key = name + "/" + count++;
