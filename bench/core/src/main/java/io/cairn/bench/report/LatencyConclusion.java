@@ -70,7 +70,9 @@ final class LatencyConclusion {
     private String compare(final Result one, final Baseline baseline) {
         final List<String> factors = PERCENTILES.stream().map(key -> Figures.ratio(spread(one, key).median() / median(baseline, key))).toList();
         final List<String> times = PERCENTILES.stream().map(key -> Figures.nanos(median(baseline, key))).toList();
-        return String.join(" and ", factors) + " the " + baseline.label() + " (" + String.join(" and ", times) + ")";
+        final boolean hasSeveralInFlight = one.extraFields().get("inFlight") instanceof final Number inFlight && inFlight.longValue() > 1;
+        return String.join(" and ", factors) + " the " + baseline.label() + " (" + String.join(" and ", times)
+            + (hasSeveralInFlight ? ", with only 1 in flight)" : ")");
     }
 
     private static double median(final Baseline baseline, final String key) {

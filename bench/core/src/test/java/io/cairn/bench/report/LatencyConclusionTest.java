@@ -25,6 +25,18 @@ final class LatencyConclusionTest {
     }
 
     @Test
+    void shouldCompareAnOpenLoopWithBaselinesAtItsRate() {
+        assertTrue(summaryOf("put", 500L, Map.of()).contains("1.50 × the plain group commit (400 ns and 400 ns)"));
+        assertTrue(summaryOf("get", 500L, Map.of()).contains("3.00 × the ring at 500/s (200 ns and 200 ns)"));
+    }
+
+    @Test
+    void shouldSayThatTheBaselineHasFewerCallsInFlight() {
+        assertTrue(summaryOf("put", null, Map.of("inFlight", 2L)).contains("the fsync (300 ns and 300 ns, with only 1 in flight)"));
+        assertTrue(summaryOf("put", null, Map.of("inFlight", 1L)).contains("the fsync (300 ns and 300 ns)"));
+    }
+
+    @Test
     void shouldSayWhyNotToTrustTheFigures() {
         assertTrue(summary(document("group", 1_000, 500, 600, 751)).endsWith("1.5 ×:\n p50 of put, closed; p99 of put, closed\n"));
         assertTrue(summary(document("group", 1_000, 600, 600)).endsWith("Do not rely on these figures:\n " + Caveats.FEW_RUNS + '\n'));
@@ -39,6 +51,15 @@ final class LatencyConclusionTest {
         assertNull(OtherWork.between(afterABuild, aSecondLater, 900_000_000, 1_000_000_000).warning());
         assertEquals("the machine was busy before this run (other processes used 0.9 of 2 cores): its figures are worth little",
             OtherWork.between(afterABuild, aSecondLater, 100_000_000, 1_000_000_000).warning());
+    }
+
+    private static String summaryOf(final String operation, final Long rate, final Map<String, Object> fields) {
+        final List<Result> run =
+            List.of(new Result(operation, rate == null ? "closed" : "open", rate, 500.0, 1, Latency.fromHistogram(constant(600, 1)), 0.0, fields));
+        final List<Baseline> baselines = List.of(
+            Baseline.of(Baseline.RING_ROUND_TRIP, constant(100, 1)), Baseline.of(Baseline.RING_AT_RATE, constant(200, 1), "rate", 500L),
+            Baseline.of(Baseline.FSYNC, constant(300, 1)), Baseline.of(Baseline.GROUP_COMMIT, constant(400, 1), "rate", 500L));
+        return summary(new Document("latency", "balanced", "group", Map.of(), Map.of(), run, baselines, List.of(run), Map.of()));
     }
 
     private static String summary(final Document document) {
