@@ -9,6 +9,9 @@ import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -478,5 +481,116 @@ class WalRecoveryTest {
         assertEquals(300, WriteAheadLog.index(fixture.log.durablePosition()));
         fixture.log.close();
         assertEquals(List.of(), WalVerifier.verify(disk, DIR).findings());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, LOST", "1, LOST", "0, CORRUPT", "1, CORRUPT"})
+    void shouldSkipASegmentOnlyIfASnapshotCoversItsLastEntry(final int number, final WalException.Kind kind) {
+        final List<Path> segments = writeSegmentsAndKill();
+        final long last = baseIndex(segments.get(number + 1)) - 1;
+        if (kind == WalException.Kind.LOST) {
+            disk.damageByLoss(segments.get(number));
+        } else {
+            zeroFrom(segments.get(number), 0);
+        }
+        fixture.coveredIndex = last - 1;
+        final String message = refused(kind).getMessage();
+        assertEquals(kind == WalException.Kind.LOST, message.contains(" to " + last + " are missing"), message);
+
+        fixture.coveredIndex = last;
+        assertEquals(last + 1, fixture.open().firstIndex());
+        fixture.checkAll(last + 1, 300, 1);
+        assertEquals(segments.subList(number + 1, segments.size()), segments());
+        fixture.log.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void shouldReportAndSkipADamagedEntryThatIsTheLastOfASnapshot(final int index) {
+        fixture.open();
+        fixture.appendAll(1, 5, 1);
+        fixture.log.close();
+        damage(index);
+        fixture.coveredIndex = index;
+        final String findings = fixture.open().recovery().findings().toString();
+        assertTrue(findings.contains("index " + index + ": ") && findings.contains("a valid snapshot covers it"), findings);
+        if (index < 5) {
+            fixture.checkAll(index + 1, 5, 1);
+        }
+        fixture.log.close();
+    }
+
+    @Test
+    void shouldRefuseALogWhoseLastSegmentIsLost() {
+        final List<Path> segments = writeSegmentsAndKill();
+        fixture.open().close();
+        disk.damageByLoss(segments.get(segments.size() - 1));
+        assertTrue(refused(WalException.Kind.LOST).getMessage().contains("the segment is missing"));
+    }
+
+    @Test
+    void shouldRefuseASegmentWithTheRightIndexesFromACopyThatWentAnotherWay() {
+        fixture.open().close();
+        try (SimulatedStorageIo copy = disk.afterProcessCrash()) {
+            final Path second = writeSegmentsAndKill().get(1);
+            final LogFixture other = new LogFixture(DIR, copy);
+            other.open();
+            other.appendAll(1, 300, 2);
+            other.log.close();
+            for (int at = 0; at < disk.sizeOf(second); at++) {
+                disk.damage(second, at, copy.byteAt(second, at));
+            }
+        }
+        final String message = refused(WalException.Kind.CORRUPT).getMessage();
+        assertTrue(message.contains("does not continue the one before"), message);
+    }
+
+    @Test
+    void shouldCallCorruptWhatOnlyAnUnnamedSegmentSaysWasForced() {
+        forceTenEntriesOfManyAndKill();
+        final RecordSummary lastForced = record(10);
+        zeroFrom(lastForced.file(), (int)lastForced.offset());
+        assertTrue(refused(WalException.Kind.CORRUPT).getMessage().contains("index 10 was fsynced"));
+    }
+
+    @Test
+    void shouldAdoptUnnamedSegmentsAfterTheDamageOfAMember() {
+        forceTenEntriesOfManyAndKill();
+        damage(3);
+        openAsMember(0, 0);
+        assertEquals(3, fixture.log.repairs().from(0).first());
+        fixture.checkAll(4, 300, 1);
+        fixture.log.close();
+    }
+
+    private void forceTenEntriesOfManyAndKill() {
+        fixture.open();
+        fixture.appendAll(1, 10, 1);
+        fixture.log.force();
+        fixture.log.publish();
+        fixture.appendAll(11, 300, 1);
+        kill();
+    }
+
+    private List<Path> writeSegmentsAndKill() {
+        fixture.open();
+        fixture.appendAll(1, 300, 1);
+        fixture.log.force();
+        kill();
+        return segments();
+    }
+
+    private List<Path> segments() {
+        return disk.files().stream().filter(file -> SegmentNames.isActive(file.getFileName().toString())).sorted().toList();
+    }
+
+    private static long baseIndex(final Path segment) {
+        return SegmentNames.baseIndex(segment.getFileName().toString());
+    }
+
+    private void zeroFrom(final Path file, final int offset) {
+        for (int at = offset; at < disk.sizeOf(file); at++) {
+            disk.damage(file, at, (byte)0);
+        }
     }
 }
