@@ -182,6 +182,47 @@ final class LeaseTableTest {
         assertFalse(fixture.machine().hasTimers());
     }
 
+    @Test
+    void shouldAskForAnEntryOnlyWhenLeaseTimeMustAdvance() {
+        assertEquals(Long.MAX_VALUE, fixture.machine().nextTimerMs());
+        apply(LeaseCommands.grant(A, TTL_MS));
+        assertEquals(fixture.timestampMs() + LeaseRules.STEP_MS, fixture.machine().nextTimerMs());
+        assertEquals(ApplyStatus.NOT_FOUND, apply(LeaseCommands.revoke(B)));
+    }
+
+    /** Otherwise a member that restarts would end the lease at another entry than its peers. */
+    @Test
+    void shouldEndALeaseAtTheSameEntryAfterARestart() {
+        apply(LeaseCommands.grant(A, TTL_MS));
+        fixture.restart();
+        run(TTL_MS - 100);
+        assertEquals(1, fixture.machine().leaseCount());
+        run(100);
+        assertEquals(0, fixture.machine().leaseCount());
+    }
+
+    @Test
+    void shouldShareTheLimitOfAnEntryAmongLeasesAndExpiredKeys() {
+        final int keys = Limits.EXPIRIES_PER_ENTRY_MAX * 3 / 4;
+        apply(LeaseCommands.grant(A, TTL_MS));
+        apply(LeaseCommands.grant(B, TTL_MS));
+        for (int i = 0; i < keys; i++) {
+            putLeased("a" + i, A);
+            putLeased("b" + i, B);
+        }
+        apply(bytes, commands.encodePut(bytes, 0, 0, key("t"), 0, 1, key("t"), 0, 1, TTL_MS));
+        run(TTL_MS);
+        assertEquals(Limits.EXPIRIES_PER_ENTRY_MAX - 1, evicted.size(), "the first lease counts as one");
+        tick();
+        assertEquals(2 * keys + 1, evicted.size());
+    }
+
+    @Test
+    void shouldLetAClientRelyOnTwoThirdsOfTheTimeToLive() {
+        assertEquals(2_000, LeaseRules.certainMs(3_000));
+        assertTrue(LeaseRules.TTL_MIN_MS - LeaseRules.certainMs(LeaseRules.TTL_MIN_MS) > LeaseRules.STEP_MAX_MS);
+    }
+
     private Set<String> keysOf(final long id) {
         final Set<String> keys = new TreeSet<>();
         for (long position = 0; position >= 0; position = reply.buffer().getLong(0)) {
