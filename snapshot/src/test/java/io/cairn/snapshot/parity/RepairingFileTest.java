@@ -160,4 +160,30 @@ final class RepairingFileTest {
             assertThrows(StorageException.class, file::hasParity);
         }
     }
+
+    @Test
+    void shouldRepairAFileThatEndsInAHoleAfterAPowerLoss() {
+        bytes = Arrays.copyOf(new byte[] {1, 2, 3}, 10_000);
+        io.createDirectories(DIR);
+        FileBytes.writeAll(io, FILE, bytes);
+        final ParityWriter parity = new ParityWriter(io, DIR);
+        parity.of("file").add(0, new UnsafeBuffer(bytes), 0, 3);
+        parity.of("file").end(bytes.length);
+        parity.finish("name", 7);
+        assertEquals(0, io.openHandles());
+        io.forceDirectory(DIR);
+        io.forceDirectory(DIR.getParent());
+        io.powerLoss(1);
+        flip(FILE, 9_999);
+        assertArrayEquals(bytes, read());
+    }
+
+    @Test
+    void shouldNotCountBytesAsReadThatAreCutOffBeyondRepair() {
+        write(3 * ROW, "name");
+        io.damageSize(FILE, ROW);
+        try (RepairingFile file = origin.openForCopy()) {
+            assertEquals(ROW, file.read(0, new UnsafeBuffer(new byte[3 * ROW]), 0, 3 * ROW));
+        }
+    }
 }

@@ -38,13 +38,16 @@ final class DiskBudgetTest {
             }
             drawSizes(1L << random.nextInt(20, 44));
             drawConditions();
-            final boolean wasShort = planner.budget.state().isShort();
+            final State previous = planner.budget.state();
             planner.plan();
 
             final boolean isBusy = plan.action != Plan.Action.NONE || input.isWriting || use.writingBytes > 0 || plan.awaitsFreeing;
             final boolean mayUseReserve = planner.budget.state().isExhausted() && (input.isFailing || !isBusy);
             checkGrowth();
-            checkAnswer(isBusy || input.isCompacting || !wasShort);
+            checkAnswer(isBusy || input.isCompacting || !previous.isShort());
+            checkTerms();
+            checkOtherFiles();
+            checkWaiting(previous);
             if (!mayUseReserve) {
                 checkShares();
                 strictCount++;
@@ -73,6 +76,20 @@ final class DiskBudgetTest {
         assertTrue(planWith(600, 400).excessBytes > 200 && planner.plan.growthBytes > 0 && planner.plan.cleaningBytes > 0);
         assertEquals(0, planWith(300, 400).excessBytes);
         assertEquals(0, planWith(300, 0).excessBytes);
+    }
+
+    @Test
+    void shouldLetACompactionCopyBesideAMandatoryFallback() {
+        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, false, true, false, 0, 0), new WriteLimit());
+        use = planner.budget.use;
+        use.usedBytes = 600;
+        use.liveStoredBytes = 600;
+        use.cycleSpaceBytes = 600;
+        use.cycleSpaceBytesMin = 600;
+        planner.input.isCompacting = true;
+        assertEquals(2, planner.budget.terms.model.weight());
+        assertTrue(planWith(100, 1_000).cleaningBytes > 0);
+        assertTrue(planWith(100, 400).cleaningBytes > 0, "a cycle that has started continues while a step fits");
     }
 
     /** The first plan on a short volume waits for the trailing log to be deleted. */
@@ -119,6 +136,46 @@ final class DiskBudgetTest {
         final boolean isGranted = !use.isLogFull && use.commandBytes <= (use.isCommandGrowth ? plan.growthBytes : plan.deleteBytes);
         check(!isGranted || !plan.refusesCommand, "a command that fits is not refused");
         check(use.commandBytes == 0 || isGranted || plan.refusesCommand || isSpaceComing || use.isLargestDeleteGuessed, "nobody waits in vain");
+    }
+
+    /** The definitions of docs/decisions/disk-space.md. */
+    private void checkTerms() {
+        final SpaceTerms terms = planner.budget.terms;
+        check(terms.margin <= Math.max(2 * limits.unitBytes(), (use.roomBytes() + use.usedBytes) / 32), "the margin is 1/32 of a large volume");
+        check(!planner.budget.state().isExhausted() || terms.isLow || use.isLogFull || terms.isAwaited, "exhaustion has a cause");
+        check(plan.growthBytes == 0 || use.grownBytes <= terms.capacityLeft + terms.margin, "new pages count against the capacity");
+        final boolean isOrdinaryDelete = !use.isCommandGrowth && use.commandBytes <= use.largestDeleteBytes;
+        check(!isOrdinaryDelete || !terms.neverFits, "no batch of deletes is too large for a full volume");
+    }
+
+    private void checkOtherFiles() {
+        final long besideSnapshotBytes = plan.freeBytes - use.snapshotBytes();
+        check(plan.scratchBytes <= besideSnapshotBytes, "scratch files leave room for the next snapshot");
+        check(plan.incomingBytes <= besideSnapshotBytes - use.cleaningSpaceBytes, "a received snapshot leaves the reserve");
+        check(plan.temporaryBytes <= Math.max(0, plan.freeBytes - neededBytes()), "temporary files leave the reserve");
+        final boolean hasBacklog = input.isFollowing && use.hasUnapplied && use.logUsedBytes >= use.logBytesMin;
+        if (hasBacklog && !use.isLogOnOtherVolume) {
+            check(plan.logMustLeaveBytes > planner.budget.terms.takenBytes, "a follower's log leaves room to apply it");
+        }
+    }
+
+    /** A node first frees what it can, and only then refuses writes or exceeds its limit. */
+    private void checkWaiting(final State previous) {
+        final SpaceTerms terms = planner.budget.terms;
+        final boolean keepsLogForFollowers = previous.isShort() && use.doFollowersNeedOldLog && !use.isLogFull;
+        final boolean givesUpTransfers = previous.isExhausted() && use.isHeldByTransfers;
+        check(plan.awaitsFreeing || !(keepsLogForFollowers || givesUpTransfers), "what other members hold is awaited");
+        check(number % INPUTS_PER_PLANNER > 0 || plan.excessBytes == 0, "the first plan keeps to the limit");
+        if (input.isFailing) {
+            return;
+        }
+        if (input.isWriting || plan.awaitsFreeing) {
+            check(!plan.refusesCommand, "a command waits for the space that is coming");
+            check(previous.refusesGrowth() || !planner.budget.state().refusesGrowth(), "a node does not become full while space is coming");
+        }
+        if (terms.isShort && !previous.isShort()) {
+            check(!plan.refusesCommand || terms.neverFits, "a command waits for the trailing log to be deleted");
+        }
     }
 
     private void check(final boolean holds, final String rule) {
