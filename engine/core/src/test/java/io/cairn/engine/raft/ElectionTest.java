@@ -483,4 +483,25 @@ final class ElectionTest {
         assertFalse(leader.core.log().onLogFull());
         assertEquals(Role.LEADER, leader.core.role());
     }
+
+    @Test
+    void shouldNotCampaignWhileItStoresAVoteOrLeads() {
+        final Cluster cluster = Cluster.of(3);
+        final RaftCore core = cluster.member(0).core;
+        assertTrue(core.onElectionTimeout());
+        assertFalse(core.onElectionTimeout(), "a crash could then lose two terms");
+        cluster.exchange();
+        assertFalse(core.onElectionTimeout());
+        assertEquals(Role.LEADER, core.role());
+    }
+
+    @Test
+    void shouldGiveEachPreVoteRoundAWholeTimeout() {
+        final Member member = Cluster.of(3).member(0);
+        final long startNs = member.core.deadlineNs();
+        member.core.onTime(startNs);
+        assertEquals(Message.PRE_VOTE, member.send(1).message().type);
+        member.core.onTime(startNs + 99 * Cluster.MS);
+        assertNull(member.send(1));
+    }
 }

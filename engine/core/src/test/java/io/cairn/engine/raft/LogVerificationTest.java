@@ -146,4 +146,16 @@ final class LogVerificationTest {
         first.core.beginShutdown();
         assertNotEquals(first, cluster.elect());
     }
+
+    @Test
+    void shouldWinAnElectionWhoseLastAnswerIsAnAbstention() {
+        commit(5);
+        cluster.members.forEach(member -> member.crashLosing(0));
+        cluster.members.forEach(member -> member.restart(cluster.nowNs));
+        third.incarnation = 7;
+        third.core.mayVote(false);
+        assertTrue(first.core.onElectionTimeout());
+        cluster.exchange();
+        assertEquals(first, cluster.leader());
+    }
 }

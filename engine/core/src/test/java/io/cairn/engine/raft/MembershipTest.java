@@ -499,4 +499,35 @@ final class MembershipTest {
         assertEquals(committed, leader.core.commitIndex(), "a directory that was made anew has promised nothing");
         assertTrue(leader.core.rejectedMessageCount() > 0);
     }
+
+    @Test
+    void shouldWithdrawOnlyAChangeOfVotersAndOnlyUntilItCommits() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        leader.proposeChange(0b111, 0b1000);
+        leader.settle();
+        assertFalse(leader.core.mayWithdrawChange());
+        cluster.exchange();
+
+        assertEquals(Proposal.ACCEPTED, leader.core.proposeMembership(leader.core.membership().withVoter(2, false)));
+        leader.settle();
+        assertTrue(leader.core.mayWithdrawChange());
+        cluster.deliver(leader.send(1));
+        final Packet stored = cluster.member(1).send(0);
+        leader.core.onMessage(stored.message(), stored);
+        assertEquals(leader.core.configurationIndex(), leader.core.commitIndex());
+        assertFalse(leader.core.mayWithdrawChange());
+    }
+
+    @Test
+    void shouldStepDownDuringAChangeIfTheOldVotersAreSilentToo() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        cluster.isolate(0);
+        leader.proposeChange(0b011, NO_LEARNERS);
+        cluster.run(100);
+        assertTrue(leader.core.mayWithdrawChange());
+        cluster.run(101);
+        assertEquals(Role.FOLLOWER, leader.core.role());
+    }
 }

@@ -242,4 +242,15 @@ final class ReadTest {
         cluster.deliver(held[0]);
         assertTrue(follower.core.confirmedTicket() < ticket);
     }
+
+    @Test
+    void shouldConfirmAReadThroughAFollowerThatCannotStoreTheEntriesOfItsRound() {
+        final Cluster two = Cluster.of(2);
+        final Member leading = two.elect(0);
+        two.member(1).hasNoRoom = true;
+        leading.propose(1);
+        final long ticket = leading.core.beginRead();
+        two.exchange();
+        assertEquals(ticket, leading.core.confirmedTicket());
+    }
 }

@@ -648,4 +648,50 @@ final class RepairTest {
         assertEquals(2, broken.entry(known + 1).term(), "what was promised there stays promised");
         assertTrue(broken.faults.containsKey(known + 1));
     }
+
+    @Test
+    void shouldAnswerButNotTruncateAConflictThatFollowsADamagedEntry() {
+        final Member follower = Cluster.of(3).member(1);
+        final Entry old = new Entry(1, 0, null);
+        follower.receive(appendOfTerm(1, 0));
+        follower.receive(appendOfTerm(1, 0, old, old, old));
+        follower.send(0);
+        follower.receive(appendOfTerm(2, 0));
+        follower.send(0);
+        follower.damage(2, RaftLog.CORRUPT, false);
+
+        assertEquals(Outcome.DONE, follower.receive(appendOfTerm(2, 0, old, old, new Entry(2, 0, null))));
+        assertEquals(3, follower.last());
+        final Message answer = follower.send(0).message();
+        assertEquals(Message.APPEND_RESPONSE, answer.type);
+        assertEquals(1, answer.logIndex);
+    }
+
+    @Test
+    void shouldNotReportThatItLacksAnEntryWhileItsLogIsDamaged() {
+        final Member follower = Cluster.of(3).member(1);
+        follower.receive(appendOfTerm(1, 0));
+        assertEquals(Outcome.APPEND, follower.receive(appendOfTerm(1, 0, new Entry(1, 0, null))));
+        follower.send(0);
+        follower.receive(appendOfTerm(1, 5));
+        assertTrue(follower.send(0).message().lacksEntry);
+
+        follower.damage(1, RaftLog.CORRUPT, false);
+        follower.receive(appendOfTerm(1, 5));
+        final Message answer = follower.send(0).message();
+        assertEquals(Message.APPEND_REJECTED, answer.type);
+        assertFalse(answer.lacksEntry, "the leader would take the directory for an older copy");
+    }
+
+    /** Returns an AppendEntries message from member 0 to member 1. The first of a term only makes the follower store that term. */
+    private static Packet appendOfTerm(final long term, final long previous, final Entry... entries) {
+        final Message message = new Message();
+        message.type = Message.APPEND;
+        message.from = 0;
+        message.to = 1;
+        message.term = term;
+        message.logIndex = previous;
+        message.logTerm = previous == 0 ? 0 : term;
+        return new Packet(message, List.of(entries));
+    }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -443,5 +444,63 @@ final class ReplicationTest {
         final Cluster cluster = Cluster.of(1);
         final Member leader = cluster.elect(0);
         assertThrows(IllegalStateException.class, () -> leader.core.log().onAppended(leader.last() + 2));
+    }
+
+    @Test
+    void shouldSendOneHeartbeatInEachInterval() {
+        final Cluster cluster = Cluster.of(2);
+        final Member leader = cluster.elect(0);
+        final long dueNs = cluster.nowNs + 20 * Cluster.MS;
+        assertEquals(dueNs, leader.core.deadlineNs());
+        leader.core.onTime(dueNs - 1);
+        assertNull(leader.send(1));
+        leader.core.onTime(dueNs);
+        assertEquals(Message.APPEND, leader.send(1).message().type);
+    }
+
+    @Test
+    void shouldNeedAFullFollowerOnlyWhileNoQuorumHasSpace() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        assertFalse(leader.core.needsFullFollower());
+        cluster.member(1).core.onVolumeStatus(true, Long.MAX_VALUE);
+        cluster.member(2).core.onVolumeStatus(true, Long.MAX_VALUE);
+        cluster.run(20);
+        assertTrue(leader.core.needsFullFollower());
+
+        cluster.isolate(2);
+        cluster.member(1).core.onVolumeStatus(false, Long.MAX_VALUE);
+        cluster.run(250);
+        assertFalse(leader.core.needsFullFollower());
+    }
+
+    @Test
+    void shouldNeedNoSnapshotForAFollowerThatCaughtUpWithoutIt() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        cluster.isolate(2);
+        leader.propose(1);
+        cluster.exchange();
+        leader.compact(leader.last());
+        cluster.heal();
+        cluster.run(50);
+        assertTrue(leader.core.isSnapshotDue(2));
+
+        cluster.member(2).install(leader);
+        final long index = leader.propose(2);
+        cluster.exchange();
+        assertFalse(leader.core.isSnapshotDue(2));
+        assertEquals(index, cluster.member(2).last());
+    }
+
+    @Test
+    void shouldHandAFullLogOverToAFollowerThatIsNotShuttingDown() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        cluster.member(1).core.beginShutdown();
+        cluster.run(50);
+        assertTrue(leader.core.log().onLogFull());
+        cluster.exchange();
+        assertEquals(cluster.member(2), cluster.leader());
     }
 }
