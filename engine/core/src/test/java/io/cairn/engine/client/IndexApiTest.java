@@ -2,6 +2,7 @@ package io.cairn.engine.client;
 
 import io.cairn.engine.Cairn;
 import io.cairn.engine.client.IndexModel.User;
+import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -150,5 +151,41 @@ final class IndexApiTest {
             LongStream.range(0, 300).forEach(key -> inside.in(tx).delete(inside.by(EMAIL).in(tx).get("user" + key).getKey()));
         });
         assertEquals(4_700, users.by(AGE).count(KeyRange.all()));
+    }
+
+    @Test
+    void shouldLeaveNoNoteAfterASwapOfUniqueKeys() {
+        users.putAll(model.headMap(3L));
+        final long rows = cairn.table(KeyValueStore.INDEXES_TABLE).count();
+        cairn.runTransaction(tx -> {
+            users.in(tx).put(1L, model.get(2L));
+            users.in(tx).put(2L, model.get(1L));
+        });
+        assertEquals(rows, cairn.table(KeyValueStore.INDEXES_TABLE).count());
+    }
+
+    @Test
+    void shouldCountARowThatCannotBeIndexedAsMissing() {
+        users.raw().put(LONG.encode(7L), new byte[] {-1});
+        assertEquals(new TableIndex.Check(1, 0), users.by(AGE).check());
+    }
+
+    @Test
+    void shouldFailACheckWhoseIndexIsReplacedMeanwhile() {
+        final AtomicBoolean isArmed = new AtomicBoolean();
+        final Index<User, Integer> replaced = Index.of("age", KeyCodec.INT, user -> {
+            if (isArmed.getAndSet(false)) {
+                EmbeddedKeyValueStore.asAnotherCaller(() -> {
+                    users.dropIndex("age");
+                    IndexModel.open(cairn);
+                });
+            }
+            return user.age();
+        });
+        users.putAll(model.headMap(3L));
+        final TypedTable<Long, User> checked = cairn.table("users", LONG, USERS, List.of(EMAIL, replaced));
+        assertTrue(checked.by(replaced).check().isConsistent());
+        isArmed.set(true);
+        assertTrue(assertThrows(IllegalStateException.class, checked.by(replaced)::check).getMessage().contains("was rebuilt"));
     }
 }

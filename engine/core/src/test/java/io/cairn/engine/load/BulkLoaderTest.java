@@ -16,6 +16,7 @@ import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.StoreRig;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
+import io.cairn.wal.io.OperationObserver;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import org.junit.jupiter.api.Tag;
@@ -358,6 +359,37 @@ final class BulkLoaderTest {
         }
         try (Cairn cairn = open(dir)) {
             assertHolds(model, cairn);
+        }
+    }
+
+    @Test
+    void shouldRefuseAnExpiryOfZeroAndATableThatOnlySharesTheIdOfALoadedOne() {
+        try (Cairn cairn = open(dir.resolve("a")); Cairn other = open(dir.resolve("b")); BulkLoader loader = cairn.bulkLoader(SMALL)) {
+            assertThrows(IllegalArgumentException.class, () -> loader.putUntil(cairn, bytes("k"), bytes("v"), 0));
+            loader.put(cairn.createTable("first"), bytes("k"), bytes("v"));
+            cairn.createTable("second");
+            assertThrows(IllegalArgumentException.class, () -> loader.put(other.createTable("second"), bytes("k"), bytes("v")));
+        }
+    }
+
+    @Test
+    void shouldWriteNoFurtherBatchOnceItIsClosed() {
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1); Cairn cairn = Cairn.open(new EngineContext().dataDirectory(Path.of("/data"))
+            .storageIo(disk).profile("small").set("durability", "group").set("threading.mode", "invoker").handDriven(1))) {
+            final BulkLoader loader = cairn.bulkLoader(SMALL);
+            final Thread closer = new Thread(loader::close);
+            disk.observer((number, operation, path) -> {
+                if (loader.progress().rowsWritten() > 0) {
+                    disk.observer(OperationObserver.NONE);
+                    closer.start();
+                    Members.await(() -> closer.getState() == Thread.State.WAITING);
+                }
+            });
+            assertRefused(ReplyStatus.CLOSED, () -> loadScattered(loader, cairn, 700));
+            assertTrue(cairn.count() < 700);
+            assertEquals(cairn.count(), loader.progress().rowsWritten());
+            assertThrows(IllegalStateException.class, () -> loader.put(cairn, bytes("late"), bytes("")));
+            Members.await(() -> !closer.isAlive());
         }
     }
 

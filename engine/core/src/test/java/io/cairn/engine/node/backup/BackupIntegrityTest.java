@@ -6,6 +6,8 @@ import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.OperationObserver;
+import io.cairn.wal.io.SimulatedOperation;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -168,5 +170,59 @@ final class BackupIntegrityTest {
         assertRefused("has not finished", () -> rig.backup().take(OTHER));
         assertRefused("there is something in this directory", () -> rig.backup().restore(rig.context(rig.io, OTHER).set("wal.dir", "/data/wal")));
         assertEquals(rig.digests.get(last), rig.digestOf(rig.io, DATA));
+    }
+
+    @Test
+    void shouldCopyDamagedLogBeforeTheNewestSnapshotAgainAndSaySo() {
+        rig.launch(DATA);
+        final Backup backup = rig.backup().includeLog(true);
+        rig.put(1);
+        rig.take(backup, Source.ENGINE);
+        final long between = rig.put(2);
+        rig.put(2);
+        rig.take(backup, Source.ENGINE);
+        final Path log = rig.files(BACKUP, ".log").get(0);
+        rig.flip(log, rig.io.sizeOf(log) / 4);
+
+        rig.put(1);
+        assertTrue(rig.take(backup, Source.ENGINE).warnings().get(0).contains("an earlier copy was damaged"));
+        rig.assertRestores(between);
+    }
+
+    @Test
+    void shouldBackUpAnOlderSnapshotAndTheLogIfTheSourcesNewestIsDamaged() {
+        rig.settings.put("snapshot.retain", "3");
+        rig.launch(DATA);
+        rig.put(3);
+        rig.snapshot();
+        final long last = rig.put(3);
+        final Path newest = DATA.resolve("snapshots").resolve(rig.snapshot().name()).resolve("pages.dat");
+        rig.flipBeyondRepair(newest, rig.io.sizeOf(newest) - 3);
+
+        assertFalse(rig.take(rig.backup(), Source.DIRECTORY).warnings().isEmpty());
+        assertEquals(last, rig.verified(rig.backup()::restore));
+    }
+
+    @Test
+    void shouldNotSucceedIfTheSourcesLogBecomesUnreadableDuringTheCopy() {
+        rig.launch(DATA);
+        rig.put(1);
+        rig.snapshot();
+        rig.put(6);
+        rig.stop();
+        rig.io.observer((number, operation, path) -> {
+            if (path.toString().contains(CatalogFile.FILE_NAME) && operation == SimulatedOperation.RENAME) {
+                rig.io.observer(OperationObserver.NONE);
+                rig.flip(rig.files(DATA, ".wal").get(0), 10_000);
+            }
+        });
+        assertRefused("the writes after the newest snapshot cannot be copied", () -> rig.backup().take(DATA));
+    }
+
+    @Test
+    void shouldNotBackUpIntoTheSnapshotsOfANode() {
+        rig.launch(OTHER);
+        rig.launch(DATA);
+        assertRefused("a node keeps its own snapshots", () -> EngineInternals.newBackup(rig.io, OTHER.resolve("snapshots")).take(DATA));
     }
 }

@@ -210,4 +210,31 @@ final class CheckpointTest {
             }
         }
     }
+
+    @Test
+    void shouldCopyAnOlderSnapshotAndTheLogIfTheNewestIsDamaged() {
+        rig.settings.put("snapshot.retain", "3");
+        rig.io.linksSupported(false);
+        final long last = fill();
+        final Path newest = rig.files(DATA, "pages.dat").get(1);
+        rig.flipBeyondRepair(newest, rig.io.sizeOf(newest) - 3);
+
+        assertEquals(1, take(rig.io).warnings().size());
+        assertEquals(rig.digests.get(last), rig.digestOf(rig.io, TARGET));
+    }
+
+    @Test
+    void shouldCopyADamagedLogOnlyIfStaleIsAllowed() {
+        rig.launch(DATA);
+        final long first = rig.put(1);
+        rig.snapshot();
+        rig.put(6);
+        rig.stop();
+        rig.flip(rig.files(DATA, ".wal").get(0), 10_000);
+
+        assertRefused("the writes after the newest snapshot cannot be copied", () -> take(rig.io));
+        final Path salvaged = Path.of("/salvaged");
+        assertFalse(new Checkpoint(salvaged).allowStale(true).take(rig.context(rig.io, DATA)).isCurrent());
+        assertEquals(rig.digests.get(first + 1), rig.digestOf(rig.io, salvaged));
+    }
 }
