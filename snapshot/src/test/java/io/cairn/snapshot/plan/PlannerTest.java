@@ -7,7 +7,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.lang.management.ManagementFactory;
 import java.util.LinkedHashSet;
@@ -542,58 +541,6 @@ final class PlannerTest {
     }
 
     @Test
-    void shouldSlowWritersSoThatTheReplayBoundHolds() {
-        input.logBytes = 20 * MIB;
-        input.replayNs = 2 * SECOND;
-        assertEquals(14 * MIB, plannedLimit().fromBytes, 1);
-        assertEquals(18 * MIB, writeLimit.untilBytes, 1);
-
-        input.logBytes = 50 * MIB;
-        input.replayNs = 5 * SECOND;
-        assertEquals(0, plannedLimit().fromBytes);
-        assertEquals(0, writeLimit.untilBytes);
-        assertTrue(writeLimit.allowanceBytesMin > 0, "writers never stop entirely");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"following", "failing", "starting", "closing"})
-    void shouldNotSlowWritersForTheReplayWhereThatCannotHelp(final String condition) {
-        input.logBytes = 50 * MIB;
-        input.replayNs = 5 * SECOND;
-        input.isLeading = !condition.equals("following");
-        input.isFailing = condition.equals("failing");
-        input.isStarting = condition.equals("starting");
-        input.isClosing = condition.equals("closing");
-        assertTrue(plannedLimit().fromBytes > 100 * MIB);
-    }
-
-    @Test
-    void shouldSpreadWhatIsAllowedOverTheRestOfTheSnapshot() {
-        input.durationNs = 5 * SECOND;
-        assertEquals(5 * SECOND, plannedLimit().horizonNs, SECOND / 10.0);
-        input.isWriting = true;
-        input.progress = 0.75;
-        input.writingNs = 3 * SECOND;
-        assertEquals(SECOND, plannedLimit().horizonNs, SECOND / 10.0);
-    }
-
-    @Test
-    void shouldLiftTheRateOfASnapshotThatIsLate() {
-        input.isWriting = true;
-        input.progress = 0.5;
-        input.nextLogBytes = 2 * MIB;
-        input.nextReplayNs = SECOND / 4;
-        input.replayNs = 2 * SECOND + input.nextReplayNs;
-        assertFalse(plan().plan.isUnthrottled);
-        input.nextReplayNs = SECOND;
-        input.replayNs = 2 * SECOND + input.nextReplayNs;
-        assertTrue(plan().plan.isUnthrottled);
-        input.nextReplayNs = 0;
-        input.hasTooManyCopies = true;
-        assertTrue(plan().plan.isUnthrottled);
-    }
-
-    @Test
     void shouldAllocateNothing() {
         final ThreadMXBean threads = (ThreadMXBean)ManagementFactory.getThreadMXBean();
         long allocated = Long.MAX_VALUE;
@@ -612,11 +559,6 @@ final class PlannerTest {
         planner.plan();
         planner.plan();
         return planner;
-    }
-
-    private WriteLimit plannedLimit() {
-        plan();
-        return writeLimit;
     }
 
     private static boolean isFull(final Planner planned) {

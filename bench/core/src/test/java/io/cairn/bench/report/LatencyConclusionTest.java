@@ -1,6 +1,5 @@
 package io.cairn.bench.report;
 
-import io.cairn.engine.Cairn;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 

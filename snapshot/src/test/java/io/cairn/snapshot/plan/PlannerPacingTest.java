@@ -1,0 +1,90 @@
+package io.cairn.snapshot.plan;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** How a leader with plenty of space paces its writers and snapshots, to keep the replay within four seconds. */
+final class PlannerPacingTest {
+    private static final long MIB = 1 << 20;
+    private static final long SECOND = 1_000_000_000L;
+
+    private final WriteLimit writeLimit = new WriteLimit();
+    private final Planner planner =
+        new Planner(new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, false, false, false, 0, 0), writeLimit);
+    private final Measurements input = planner.input;
+
+    PlannerPacingTest() {
+        input.entries = 1;
+        input.ageNs = SECOND;
+        input.chainBytes = 300 * MIB;
+        input.isLeading = true;
+        planner.budget.use.freeBytes = 2048 * MIB;
+    }
+
+    @Test
+    void shouldSlowWritersSoThatTheReplayBoundHolds() {
+        input.logBytes = 20 * MIB;
+        input.replayNs = 2 * SECOND;
+        assertEquals(14 * MIB, plannedLimit().fromBytes, 1);
+        assertEquals(18 * MIB, writeLimit.untilBytes, 1);
+
+        input.logBytes = 50 * MIB;
+        input.replayNs = 5 * SECOND;
+        assertEquals(0, plannedLimit().fromBytes);
+        assertEquals(0, writeLimit.untilBytes);
+        assertTrue(writeLimit.allowanceBytesMin > 0, "writers never stop entirely");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"following", "failing", "starting", "closing"})
+    void shouldNotSlowWritersForTheReplayWhereThatCannotHelp(final String condition) {
+        input.logBytes = 50 * MIB;
+        input.replayNs = 5 * SECOND;
+        input.isLeading = !condition.equals("following");
+        input.isFailing = condition.equals("failing");
+        input.isStarting = condition.equals("starting");
+        input.isClosing = condition.equals("closing");
+        assertTrue(plannedLimit().fromBytes > 100 * MIB);
+    }
+
+    @Test
+    void shouldSpreadWhatIsAllowedOverTheRestOfTheSnapshot() {
+        input.durationNs = 5 * SECOND;
+        assertEquals(5 * SECOND, plannedLimit().horizonNs, SECOND / 10.0);
+        input.isWriting = true;
+        input.progress = 0.75;
+        input.writingNs = 3 * SECOND;
+        assertEquals(SECOND, plannedLimit().horizonNs, SECOND / 10.0);
+    }
+
+    @Test
+    void shouldLiftTheRateOfASnapshotThatIsLate() {
+        input.isWriting = true;
+        input.progress = 0.5;
+        input.nextLogBytes = 2 * MIB;
+        input.nextReplayNs = SECOND / 4;
+        input.replayNs = 2 * SECOND + input.nextReplayNs;
+        assertFalse(plan().plan.isUnthrottled);
+        input.nextReplayNs = SECOND;
+        input.replayNs = 2 * SECOND + input.nextReplayNs;
+        assertTrue(plan().plan.isUnthrottled);
+        input.nextReplayNs = 0;
+        input.hasTooManyCopies = true;
+        assertTrue(plan().plan.isUnthrottled);
+    }
+
+    private Planner plan() {
+        planner.plan();
+        return planner;
+    }
+
+    private WriteLimit plannedLimit() {
+        plan();
+        return writeLimit;
+    }
+}
