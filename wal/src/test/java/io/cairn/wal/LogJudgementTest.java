@@ -5,6 +5,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -164,6 +165,23 @@ class LogJudgementTest {
                 }
             }
             assertTrue(judgedCount > 190, judgedCount + " judgements");
+            fixture.log.close();
+        }
+    }
+
+    @Test
+    void shouldStillWarnOfALostSegmentWhileTheLogGrows() {
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1)) {
+            final LogFixture fixture = new LogFixture(DIR, disk);
+            fixture.open();
+            fixture.appendAll(1, 300, 1);
+            fixture.log.force();
+            disk.damageByLoss(WalInspector.segmentPaths(disk, DIR).get(0));
+            final StorageIo growing = interleave(StorageIo.class, disk,
+                () -> fixture.appendAll(fixture.log.lastIndex() + 1, fixture.log.lastIndex() + 1, 1));
+
+            final String warnings = JudgedLog.of(growing, DIR, 300).warnings().toString();
+            assertTrue(warnings.contains("is missing"), warnings);
             fixture.log.close();
         }
     }

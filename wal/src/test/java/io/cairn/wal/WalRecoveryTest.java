@@ -563,6 +563,21 @@ class WalRecoveryTest {
         fixture.log.close();
     }
 
+    /** A mark that overwrote the newest one could be torn, and leave no evidence of the last fsync. */
+    @Test
+    void shouldContinueTheRotationOfMarksAfterARestart() {
+        for (int index = 1; index <= 3; index++) {
+            fixture.open();
+            fixture.appendAll(index, index, 1);
+            fixture.log.force();
+            kill();
+        }
+        final UnsafeBuffer segment = new UnsafeBuffer(bytes(segments().get(0)));
+        final int firstMark = SegmentDescriptor.MARKS_OFFSET + SegmentDescriptor.SECTOR_LENGTH;
+        assertEquals(1, segment.getLong(firstMark + SegmentDescriptor.MARK_LAST_INDEX_OFFSET));
+        assertEquals(2, segment.getLong(firstMark + SegmentDescriptor.SECTOR_LENGTH + SegmentDescriptor.MARK_SEQUENCE_OFFSET));
+    }
+
     private void forceTenEntriesOfManyAndKill() {
         fixture.open();
         fixture.appendAll(1, 10, 1);

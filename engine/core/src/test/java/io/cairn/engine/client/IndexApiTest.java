@@ -188,4 +188,16 @@ final class IndexApiTest {
         isArmed.set(true);
         assertTrue(assertThrows(IllegalStateException.class, checked.by(replaced)::check).getMessage().contains("was rebuilt"));
     }
+
+    @Test
+    void shouldOpenAndFinishADeferredBuildThatMeetsADuplicate() {
+        users.dropIndex("email");
+        final TypedTable<Long, User> plain = cairn.table("users", LONG, USERS, List.of(AGE));
+        plain.putAll(Map.of(1L, new User("ada", 1), 2L, new User("ada", 2), 3L, new User("bob", 3)));
+        cairn.table("users", LONG, USERS, List.of(AGE, EMAIL.deferred()));
+
+        final TypedTable<Long, User> opened = IndexModel.open(cairn);
+        assertEquals(3L, opened.by(EMAIL).get("bob").getKey());
+        assertThrows(DuplicateKeyException.class, () -> opened.by(EMAIL).get("ada"));
+    }
 }

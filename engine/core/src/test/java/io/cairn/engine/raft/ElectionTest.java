@@ -504,4 +504,30 @@ final class ElectionTest {
         member.core.onTime(startNs + 99 * Cluster.MS);
         assertNull(member.send(1));
     }
+
+    @Test
+    void shouldNotCarryAnUnsentVoteIntoItsOwnElection() {
+        final Member voter = Cluster.of(3).member(0);
+        final Packet request = vote(1, 0, 1, 0, 0);
+        request.message().isTransfer = true;
+        voter.receive(request);
+        assertEquals(1, voter.core.vote());
+
+        assertTrue(voter.core.onElectionTimeout());
+        voter.settle();
+        assertEquals(0, voter.core.vote());
+        assertEquals(Message.VOTE, voter.send(1).message().type);
+        assertNull(voter.send(1), "the old answer would be a second vote in the new term");
+    }
+
+    @Test
+    void shouldPassOverAPreferredLeaderThatIsDown() {
+        final Cluster cluster = Cluster.of(3, settings -> settings.preferredLeaders(0b110));
+        cluster.isolate(1);
+        cluster.elect(0);
+        cluster.run(100);
+        assertEquals(0, cluster.leader().id, "a new leader first serves for an election timeout");
+        cluster.run(3_000);
+        assertEquals(2, cluster.leader().id);
+    }
 }

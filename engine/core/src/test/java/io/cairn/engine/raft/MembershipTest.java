@@ -530,4 +530,24 @@ final class MembershipTest {
         cluster.run(101);
         assertEquals(Role.FOLLOWER, leader.core.role());
     }
+
+    @Test
+    void shouldWaitForAMissingVoterFromTheChangeAndAgainFromEachElection() {
+        final Cluster cluster = Cluster.of(3);
+        final Member old = cluster.elect(0);
+        cluster.run(3_000);
+        cluster.add(3, Membership.of(0, 1, 2));
+        cluster.add(4, Membership.of(0, 1, 2));
+        cluster.isolate(4);
+        assertEquals(Proposal.ACCEPTED, old.proposeChange(0b11111, NO_LEARNERS));
+        cluster.run(1_500);
+        assertEquals(0b111, old.core.membership().voters());
+
+        old.crash(0);
+        final Member fresh = cluster.elect();
+        cluster.run(1_500);
+        assertEquals(0b111, fresh.core.membership().voters());
+        cluster.run(1_000);
+        assertEquals(0b1111, fresh.core.membership().voters());
+    }
 }

@@ -253,4 +253,21 @@ final class ReadTest {
         two.exchange();
         assertEquals(ticket, leading.core.confirmedTicket());
     }
+
+    @Test
+    void shouldConfirmAReadOfASoleVoterThatRestartsWithAFullLog() {
+        final Cluster one = Cluster.of(1);
+        final Member sole = one.elect(0);
+        final long index = sole.propose(1);
+        sole.crash(0);
+        sole.restart(one.nowNs);
+        sole.core.onElectionTimeout();
+        sole.storePromise();
+        assertEquals(RaftCore.NONE, sole.core.beginRead());
+
+        sole.core.log().onLogFull();
+        final long ticket = sole.core.beginRead();
+        assertEquals(ticket, sole.core.confirmedTicket());
+        assertEquals(index, sole.core.confirmedIndex());
+    }
 }

@@ -503,4 +503,16 @@ final class ReplicationTest {
         cluster.exchange();
         assertEquals(cluster.member(2), cluster.leader());
     }
+
+    @Test
+    void shouldReportWhetherTheLeadersOwnFsyncCommits() {
+        final Cluster cluster = Cluster.of(2);
+        final Member leader = cluster.elect(0);
+        leader.forcesAtOnce = false;
+        assertFalse(leader.completeForce(leader.propose(1), leader.generation()));
+        final long index = leader.propose(2);
+        cluster.exchange();
+        assertTrue(leader.completeForce(index, leader.generation()));
+        assertEquals(index, leader.core.commitIndex());
+    }
 }

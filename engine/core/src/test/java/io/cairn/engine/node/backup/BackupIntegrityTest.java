@@ -225,4 +225,27 @@ final class BackupIntegrityTest {
         rig.launch(DATA);
         assertRefused("a node keeps its own snapshots", () -> EngineInternals.newBackup(rig.io, OTHER.resolve("snapshots")).take(DATA));
     }
+
+    @Test
+    void shouldDiscardTheLogOfAnotherStoresUnfinishedFirstBackup() {
+        rig.launch(OTHER);
+        rig.put(1);
+        rig.snapshot();
+        rig.put(6);
+        rig.stop();
+        rig.io.observer((number, operation, path) -> {
+            if (path.startsWith(BACKUP) && path.endsWith("pages.dat")) {
+                rig.io.observer(OperationObserver.NONE);
+                throw new IllegalStateException("interrupted");
+            }
+        });
+        assertRefused("interrupted", () -> rig.backup().take(OTHER));
+        assertFalse(rig.files(BACKUP, ".log").isEmpty());
+
+        rig.launch(DATA);
+        final long last = rig.put(1);
+        rig.take(rig.backup(), Source.ENGINE);
+        assertTrue(rig.files(BACKUP, ".log").isEmpty());
+        assertEquals(last, rig.verified(rig.backup()::restore));
+    }
 }
