@@ -69,6 +69,13 @@ final class BadInputTest {
         members.close();
     }
 
+    @Test
+    void shouldWaitAQuarterOfTheTimeoutForAMemberThatIsAskedOnlyOnce() {
+        final long startNs = System.nanoTime();
+        refused(1, "no member answers", "cluster", "snapshot", "--cluster", at(90), "--timeout", "16s");
+        assertTrue(System.nanoTime() - startNs > 3_500_000_000L, "it gave up early");
+    }
+
     private void serves() {
         final byte[] key = ("key-" + puts++).getBytes(UTF_8);
         store.put(key, key);

@@ -35,6 +35,7 @@ import java.util.stream.Stream;
 public final class ClusterConsole implements AutoCloseable {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long STATUS_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long SINGLE_ATTEMPT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(8);
 
     private final CairnClient client;
     private final List<String> targets;
@@ -106,6 +107,14 @@ public final class ClusterConsole implements AutoCloseable {
         targets = new ArrayList<>(new LinkedHashSet<>(List.of(members.replace(" ", "").split(","))));
         deadlineNs = System.nanoTime() + timeoutNs;
         client = CairnClient.unconnected(connection.context(members).timeout(Duration.ofNanos(timeoutNs)));
+    }
+
+    /**
+     * Opens a console for a command that looks for the members only once, and then works on those that answered. It waits longer for each than a
+     * command that polls, because a TLS handshake on a busy machine can take seconds.
+     */
+    public static ClusterConsole forEachMember(final String members, final ConnectionOptions connection, final long timeoutNs) {
+        return new ClusterConsole(members, connection, timeoutNs, Math.min(timeoutNs / 4, SINGLE_ATTEMPT_TIMEOUT_NS));
     }
 
     private long remainingNs(final long atMostNs) {
@@ -348,7 +357,7 @@ public final class ClusterConsole implements AutoCloseable {
 
     /** Sends a request to one member. Returns its reply, or a string that explains the failure. */
     public Object send(final String endpoint, final AdminRequest request) {
-        return sendToAll(Set.of(endpoint), request, 4 * STATUS_TIMEOUT_NS).get(endpoint);
+        return sendToAll(Set.of(endpoint), request, SINGLE_ATTEMPT_TIMEOUT_NS).get(endpoint);
     }
 
     @Override

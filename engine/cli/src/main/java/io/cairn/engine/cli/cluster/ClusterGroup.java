@@ -55,11 +55,15 @@ public final class ClusterGroup extends Subcommand {
     private static final long STATUS_TIMEOUT_NS = 8_000_000_000L;
     private static final long CHANGE_TIMEOUT_NS = 60_000_000_000L;
 
-    private ClusterConsole open(final long otherwiseNs) {
+    private void requireEndpoints() {
         if (cluster == null) {
             throw usageError("name some members with --cluster HOST:PORT,...");
         }
         parse(() -> MemberList.checkEndpoints(cluster));
+    }
+
+    private ClusterConsole open(final long otherwiseNs) {
+        requireEndpoints();
         final long limitNs = timeoutNs == null ? otherwiseNs : timeoutNs;
         // A query takes up to four rounds, so each gets a quarter of the timeout. A change polls repeatedly, so it waits only briefly for a member
         // that is down.
@@ -210,7 +214,8 @@ public final class ClusterGroup extends Subcommand {
 
     @Command(name = "snapshot", description = "Takes a snapshot on every reachable member, and waits for them.")
     void snapshot() {
-        try (ClusterConsole console = open(CHANGE_TIMEOUT_NS)) {
+        requireEndpoints();
+        try (ClusterConsole console = ClusterConsole.forEachMember(cluster, connection, timeoutNs == null ? CHANGE_TIMEOUT_NS : timeoutNs)) {
             final ClusterConsole.View view = console.queryOneCluster();
             view.requireReply();
             final List<String> failures = new ArrayList<>();

@@ -126,7 +126,7 @@ public final class CompactCommand extends DirectoryCommand implements Runnable {
     private void compactCluster() {
         final List<String> failures = new ArrayList<>();
         final Json json = new Json().object().array("members");
-        try (ClusterConsole console = new ClusterConsole(cluster, connection, timeoutNs)) {
+        try (ClusterConsole console = ClusterConsole.forEachMember(cluster, connection, timeoutNs)) {
             final ClusterConsole.View view = console.queryOneCluster();
             view.requireReply();
             for (final ClusterConsole.MemberResult member : view.members()) {
