@@ -22,6 +22,10 @@ final class DefectsTest {
         "commit-what-one-member-holds", "skip-the-consistency-check", "win-with-half-of-the-votes", "take-a-payload-that-changed-on-the-way",
         "refuse-every-checkpoint");
 
+    private static final Set<String> OF_LEASE_CLIENTS = Set.of(
+        "call-a-lease-valid-beyond-its-time-to-live", "count-a-lease-from-the-reply", "give-up-a-failed-unlock", "take-the-entry-of-another-waiter",
+        "acquire-a-lock-while-in-doubt", "call-a-lagging-cache-current");
+
     private final Defects defects = new Defects(Defects.findRoot());
 
     @Test
@@ -47,6 +51,14 @@ final class DefectsTest {
 
         assertFalse(caught.isCaught());
         assertEquals("fails without the defect too: another bug", caught.failure());
+    }
+
+    @Tag("full")
+    @Test
+    void shouldCatchTheDefectsOfLeaseClients() {
+        final List<Defect> hunted = Defect.all().stream().filter(defect -> OF_LEASE_CLIENTS.contains(defect.name())).toList();
+        assertEquals(OF_LEASE_CLIENTS.size(), hunted.size());
+        expectCaught(hunted);
     }
 
     @Tag("soak")
