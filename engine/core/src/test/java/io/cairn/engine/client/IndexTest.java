@@ -229,4 +229,15 @@ final class IndexTest {
             IndexModel.assertMatches(model, IndexModel.open(copy));
         }
     }
+
+    @Test
+    void shouldFailABuildWhoseEntryIsTooLargeForTheLog(@TempDir final Path other) {
+        try (Cairn small = Cairn.open(new EngineContext().dataDirectory(other).profile("small").set("wal.record.max", "4k"))) {
+            small.table("words", KeyCodec.LONG, Codec.STRING).put(1L, "x");
+            final Index<String, String> repeated = Index.of("repeated", KeyCodec.STRING, word -> word.repeat(8000));
+            final KeyValueException refusal =
+                assertThrows(KeyValueException.class, () -> small.table("words", KeyCodec.LONG, Codec.STRING, List.of(repeated)));
+            assertEquals(ReplyStatus.TOO_LARGE, refusal.status());
+        }
+    }
 }
