@@ -4,10 +4,13 @@ import io.cairn.engine.build.Build;
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Console;
 import io.cairn.engine.cli.command.ErrorMessages;
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.Profile;
+import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.engine.raft.Membership;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineCounters;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +31,7 @@ import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 class CairnCliTest {
@@ -207,5 +211,12 @@ class CairnCliTest {
         final String unforeseen = ErrorMessages.describe(new IllegalStateException("x\ny"));
         assertTrue(unforeseen.startsWith("internal error: IllegalStateException: x y at "), unforeseen);
         assertTrue(unforeseen.endsWith(" (set CAIRN_TRACE=1 to see more)"), unforeseen);
+    }
+
+    @Test
+    void shouldNotCallDataOfANewerLevelAnInternalError() {
+        final byte[] newer = ConfigurationCodec.encode(ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(99));
+        final String message = ErrorMessages.describe(assertThrows(IllegalArgumentException.class, () -> ConfigurationCodec.decode(newer)));
+        assertTrue(message.matches("the data has feature level 99, .*; use a newer program"), message);
     }
 }

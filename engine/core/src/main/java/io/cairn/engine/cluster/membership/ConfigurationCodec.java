@@ -157,8 +157,7 @@ public final class ConfigurationCodec {
     private static ClusterConfiguration withLevelAndHistory(final ClusterConfiguration configuration, final DirectBuffer buffer, final int start) {
         final int level = buffer.getInt(start + LEVEL_OFFSET, LITTLE_ENDIAN);
         if (level < FeatureLevel.BASE || level > FeatureLevel.CURRENT) {
-            throw new IllegalArgumentException(
-                "the data has feature level " + level + ", this program knows " + FeatureLevel.CURRENT + "; use a newer program");
+            throw new UnknownLevelException(level);
         }
         final long singleHistoryId = configuration.clusterId() == 0 ? buffer.getLong(start + HISTORY_ID_OFFSET, LITTLE_ENDIAN) : 0;
         return configuration.withFeatureLevel(level).withSingleHistoryId(singleHistoryId);
@@ -171,5 +170,14 @@ public final class ConfigurationCodec {
             case VERSION_WITHOUT_READMITTED -> READMITTED_OFFSET;
             default -> HEADER_LENGTH;
         };
+    }
+
+    /** Has a class of its own, so that the tools show its message instead of an internal error. */
+    private static final class UnknownLevelException extends IllegalArgumentException {
+        private static final long serialVersionUID = 1L;
+
+        UnknownLevelException(final int level) {
+            super("the data has feature level " + level + ", this program knows " + FeatureLevel.CURRENT + "; use a newer program");
+        }
     }
 }
