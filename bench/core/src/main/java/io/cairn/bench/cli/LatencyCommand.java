@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
         "The main benchmark: latency percentiles of put and get on an embedded engine in a real directory, at a fixed rate (open loop, timed from "
             + "the intended send time) and one after the other (closed loop), beside this machine's baselines from the same run.",
         "The report lists the worst spikes with their causes; --html plots latency over time above the engine's events, GC and host pauses.",
-        "By default: a million keys of 16 bytes with values of 100 bytes, 10,000 operations per second, 3 runs; about a minute."
+        "By default: a million keys of 16 bytes with values of 100 bytes, 10,000 operations per second, 3 runs; about two minutes."
     })
 final class LatencyCommand extends LoadCommand {
     private static final long WARM_UP_OPERATIONS_MAX = 1_500_000;

@@ -3,7 +3,6 @@ package io.cairn.bench.report;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -70,25 +69,14 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
             out.append(" |\n");
         }
         if (!isDetailed) {
-            out.append(commits(runs));
+            commits(runs).forEach(commit -> out.append("\nMeasured on ").append(commit).append(".\n"));
         }
         return out.toString();
     }
 
-    /** Names the commit of most rows, and the rows of each other commit by their numbers. */
-    private String commits(final MeasuredRuns runs) {
-        final Map<String, List<String>> rowsByCommit = new LinkedHashMap<>();
-        final List<Row> shown = rows.stream().filter(row -> runs.find(row.figure).isPresent()).toList();
-        for (int i = 0; i < shown.size(); i++) {
-            final MeasuredRuns.Source source = runs.sources.get(shown.get(i).figure.benchmark());
-            if (source != null) {
-                rowsByCommit.computeIfAbsent(source.commit(), commit -> new ArrayList<>()).add(Integer.toString(i + 1));
-            }
-        }
-        final List<String> commits = rowsByCommit.keySet().stream().sorted(Comparator.comparingInt(one -> -rowsByCommit.get(one).size())).toList();
-        return commits.isEmpty() ? "" : "\nMeasured on " + commits.get(0) + commits.stream().skip(1).map(commit ->
-            (rowsByCommit.get(commit).size() == 1 ? "; row " : "; rows ") + String.join(", ", rowsByCommit.get(commit)) + " on " + commit)
-            .collect(Collectors.joining()) + ".\n";
+    List<String> commits(final MeasuredRuns runs) {
+        return rows.stream().map(row -> runs.sources.get(row.figure.benchmark())).filter(Objects::nonNull).map(MeasuredRuns.Source::commit)
+            .distinct().toList();
     }
 
     private static boolean isPeer(final Column column) {

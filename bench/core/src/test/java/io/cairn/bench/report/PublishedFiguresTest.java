@@ -86,6 +86,12 @@ class PublishedFiguresTest {
     }
 
     @Test
+    void shouldTakeAllFiguresOfTheReadmeFromTheCommitOfItsChart() {
+        tables.stream().filter(table -> table.name().startsWith("readme")).forEach(table ->
+            assertEquals(List.of(runs.sources.get("latency").commit()), table.commits(runs), "measure the README's benchmarks together"));
+    }
+
+    @Test
     void shouldGiveNoVerdictOnAPercentileOfTooFewCalls() {
         final MeasuredRuns sample = new MeasuredRuns();
         for (final int run : List.of(1, 2, 3)) {
