@@ -75,6 +75,7 @@
     <cairn.lint.jdk></cairn.lint.jdk>
     <cairn.test.heap>1g</cairn.test.heap>
     <cairn.test.agent></cairn.test.agent>
+    <cairn.test.flags></cairn.test.flags>
     <!-- Quick tests end before the C2 compiler pays off. Every run that includes longer tests uses all tiers. -->
     <cairn.test.jit>1</cairn.test.jit>
     <!-- Most tests of processes and members wait more than they work: two JVMs of tests share two cores well. -->
@@ -330,7 +331,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>${cairn.test.agent} -Xmx${cairn.test.heap} -XX:TieredStopAtLevel=${cairn.test.jit} -XX:+UseParallelGC -Djava.net.preferIPv4Stack=true -Dslf4j.internal.verbosity=ERROR -Dagrona.disable.bounds.checks=false -Daeron.driver.timeout=60000 ${cairn.jvm.flags} ${cairn.jvm.flags.jdk}</argLine>
+            <argLine>${cairn.test.agent} ${cairn.test.flags} -Xmx${cairn.test.heap} -XX:TieredStopAtLevel=${cairn.test.jit} -XX:+UseParallelGC -Djava.net.preferIPv4Stack=true -Dslf4j.internal.verbosity=ERROR -Dagrona.disable.bounds.checks=false -Daeron.driver.timeout=60000 ${cairn.jvm.flags} ${cairn.jvm.flags.jdk}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <excludedGroups>${excludedGroups}</excludedGroups>
           </configuration>
