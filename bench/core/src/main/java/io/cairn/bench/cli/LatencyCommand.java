@@ -14,7 +14,7 @@ import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Spread;
-import org.openjdk.jmh.annotations.Setup;
+import io.cairn.engine.config.ConfigKeys;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -91,6 +91,8 @@ final class LatencyCommand extends LoadCommand {
         require(!rows.isEmpty(), "--rows is empty");
         rows = rows.stream().distinct().sorted().toList();
         hasTimelines = !isWithoutTimeline;
+        // No write arrives during the gets and the baselines. An idle engine's snapshot would slow the baselines, which must be the machine's own.
+        engineOptions.overrides.putIfAbsent(ConfigKeys.SNAPSHOT_TRIGGER_IDLE.name(), "0");
         return run(inFlight, 1, this::measure);
     }
 
@@ -130,14 +132,18 @@ final class LatencyCommand extends LoadCommand {
             closed.phase(bench, series.name(), List.of(series), mix, inFlight, durationNs);
     }
 
+    /** Each round has all operations, because they share code: compiled for only one of them, it would be compiled again in the first run. */
     private void warmUp(final LoadSession session) {
+        final List<WarmUp.Round<RuntimeException>> parts = new ArrayList<>();
         for (final int operation : rows.stream().map(row -> row.operation).distinct().toList()) {
-            progress.show("warming up: " + LoadOperation.name(operation));
-            WarmUp.untilCompiled(warmUpNs, () -> {
-                session.closedLoop(OperationMix.only(operation), data.chooser(), (int) inFlight, warmUpNs, WARM_UP_OPERATIONS_MAX);
-                session.openLoop(OperationMix.only(operation), data.chooser(), rate, warmUpNs);
+            final OperationMix mix = OperationMix.only(operation);
+            parts.add(() -> {
+                progress.show("warming up: " + LoadOperation.name(operation));
+                session.openLoop(mix, data.chooser(), rate, warmUpNs);
             });
+            parts.add(() -> session.closedLoop(mix, data.chooser(), (int) inFlight, warmUpNs, WARM_UP_OPERATIONS_MAX));
         }
+        WarmUp.untilCompiled(warmUpNs, parts);
     }
 
     private static List<String> compareWithGroupCommit(final List<Result> puts, final List<Latency> baselineRuns) {

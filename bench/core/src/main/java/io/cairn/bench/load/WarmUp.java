@@ -4,6 +4,7 @@ import io.cairn.bench.report.Result;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
 
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -29,22 +30,31 @@ public final class WarmUp {
      * @param warmUpNs the warm-up that was asked for, from which the round takes its length.
      */
     public static <E extends Exception> void untilCompiled(final long warmUpNs, final Round<E> round) throws E {
+        untilCompiled(warmUpNs, List.of(round));
+    }
+
+    /** The same for a round of several parts. Each must have settled, because a report judges each phase by itself. */
+    public static <E extends Exception> void untilCompiled(final long warmUpNs, final List<Round<E>> parts) throws E {
         if (warmUpNs < REPEATED_NS_MIN) {
-            round.run();
+            for (final Round<E> part : parts) {
+                part.run();
+            }
         } else {
-            untilCompiled(round, SystemNanoClock.INSTANCE, new CompilerTime()::totalNs);
+            untilCompiled(parts, SystemNanoClock.INSTANCE, new CompilerTime()::totalNs);
         }
     }
 
-    static <E extends Exception> void untilCompiled(final Round<E> round, final NanoClock clock, final LongSupplier compilerNs) throws E {
+    static <E extends Exception> void untilCompiled(final List<Round<E>> parts, final NanoClock clock, final LongSupplier compilerNs) throws E {
         final long startNs = clock.nanoTime();
-        for (int rounds = 0; rounds < ROUNDS_MAX && clock.nanoTime() - startNs < TOTAL_NS_MAX; rounds++) {
-            final long compiledBeforeNs = compilerNs.getAsLong();
-            final long beforeNs = clock.nanoTime();
-            round.run();
-            final long roundNs = clock.nanoTime() - beforeNs;
-            if (compilerNs.getAsLong() - compiledBeforeNs <= Result.COMPILER_CORES_SETTLED * roundNs) {
-                return;
+        boolean hasSettled = false;
+        for (int rounds = 0; !hasSettled && rounds < ROUNDS_MAX && clock.nanoTime() - startNs < TOTAL_NS_MAX; rounds++) {
+            hasSettled = true;
+            for (final Round<E> part : parts) {
+                final long compiledBeforeNs = compilerNs.getAsLong();
+                final long beforeNs = clock.nanoTime();
+                part.run();
+                final long partNs = clock.nanoTime() - beforeNs;
+                hasSettled &= compilerNs.getAsLong() - compiledBeforeNs <= Result.COMPILER_CORES_SETTLED * partNs;
             }
         }
     }

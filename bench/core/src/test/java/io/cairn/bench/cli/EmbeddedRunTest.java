@@ -68,6 +68,7 @@ final class EmbeddedRunTest {
         assertEquals("group", document.durability());
         assertEquals(4, document.results().size());
         document.results().forEach(EmbeddedRunTest::assertSound);
+        assertEquals("0", document.configuration().get("snapshot.trigger.idle"));
         assertEquals(200, document.results().get(0).count());
         assertEquals(2, document.runs().size());
         assertEquals(8, Timeline.readAll(document).size());
@@ -96,8 +97,9 @@ final class EmbeddedRunTest {
         final Path data = directory.resolve("data");
         final Document document = run(
             "latency --profile small --threading invoker --durability os --keys 200 --rate 2000 --duration 30ms --warm-up 10ms",
-            "--runs", "1", "--data-dir", data.toString(), "--no-timeline");
+            "--runs", "1", "--data-dir", data.toString(), "--no-timeline", "--set", "snapshot.trigger.idle=5s");
 
+        assertEquals("5s", document.configuration().get("snapshot.trigger.idle"));
         assertEquals(List.of(), Timeline.readAll(document));
         assertEquals("INVOKER", document.configuration().get("threading"));
         document.results().forEach(EmbeddedRunTest::assertSound);

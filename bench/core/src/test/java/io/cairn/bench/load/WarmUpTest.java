@@ -1,8 +1,10 @@
 package io.cairn.bench.load;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -17,11 +19,24 @@ final class WarmUpTest {
     void shouldRepeatUntilARoundCompilesLittleOrABoundIsReached(final int roundMs, final int compilingRounds, final int expected) {
         final long roundNs = TimeUnit.MILLISECONDS.toNanos(roundMs);
 
-        WarmUp.untilCompiled(() -> {
+        WarmUp.untilCompiled(List.<WarmUp.Round<RuntimeException>>of(() -> {
             nowNs += roundNs;
             compilerNs += rounds++ < compilingRounds ? roundNs / 2 : roundNs / 100;
-        }, () -> nowNs, () -> compilerNs);
+        }), () -> nowNs, () -> compilerNs);
 
         assertEquals(expected, rounds);
+    }
+
+    @Test
+    void shouldNotLetAQuietPartHideOneThatStillCompiles() {
+        final WarmUp.Round<RuntimeException> compiling = () -> {
+            nowNs += 1_000;
+            compilerNs += rounds++ < 2 ? 100 : 0;
+        };
+        final WarmUp.Round<RuntimeException> quiet = () -> nowNs += 9_000;
+
+        WarmUp.untilCompiled(List.of(compiling, quiet), () -> nowNs, () -> compilerNs);
+
+        assertEquals(3, rounds);
     }
 }
