@@ -5,9 +5,11 @@ import io.cairn.engine.raft.FeatureLevel;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.lang.module.ModuleDescriptor.Version;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** Files that users copy cannot refer to the root pom, so they spell the version out. It must be the one that is built. */
 final class VersionTest {
     private static final String VERSION = Build.CURRENT.version();
+    private static final Pattern RELEASE_ROW = Pattern.compile("(?m)^\\| (\\d+\\.\\d+\\.\\d+) \\| \\d+ \\|");
     private static final Pattern MENTION = Pattern.compile("cairn[a-z-]*(?:[-:]|</artifactId>\\s*<version>)(\\d+\\.\\d+\\.\\d+(?:-SNAPSHOT)?)");
 
     @Test
@@ -39,5 +42,14 @@ final class VersionTest {
     void shouldListAReleaseInTheUpgradeTable() throws IOException {
         final String row = "| " + VERSION + " | " + FeatureLevel.CURRENT + " |";
         assertTrue(VERSION.endsWith("-SNAPSHOT") || Page.of("docs/operations.md").text().contains(row), "the upgrade table lacks " + row);
+    }
+
+    /** Maven would keep the artifact that it already has under a number that is used again. */
+    @Test
+    void shouldNotGoBackBehindARelease() throws IOException {
+        final Version newest = RELEASE_ROW.matcher(Page.of("docs/operations.md").text()).results()
+            .map(row -> Version.parse(row.group(1))).max(Comparator.naturalOrder()).orElseThrow();
+
+        assertTrue(Version.parse(VERSION).compareTo(newest) >= 0, VERSION + " is older than the release " + newest + "; run .ci/set-version");
     }
 }
