@@ -63,7 +63,7 @@ spec:
                   app.kubernetes.io/name: cairn
       containers:
         - name: cairn
-          image: cairn:0.2.0
+          image: cairn:0.2.1
           command:
             - bash
             - -euc
