@@ -282,6 +282,8 @@
               <!-- processing: annotation processors of test libraries claim nothing; classfile and path: third-party jars. -->
               <arg>-Xlint:all,-processing,-classfile,-path,-options${cairn.lint.jdk}</arg>
               <arg>-Werror</arg>
+              <!-- A broken link would otherwise fail only the Javadoc of the profile release. -->
+              <arg>-Xdoclint:reference/protected</arg>
               <!-- Linking a call site for each string concatenation slows the start of an engine in a new JVM. -->
               <arg>-XDstringConcat=inline</arg>
             </compilerArgs>

@@ -230,7 +230,7 @@ public final class RaftCore {
      * Processes a message from a peer. A message with invalid fields can stall only its sender's progress.
      *
      * @param message must come from a member of this cluster and be addressed to this member.
-     * @param entries the terms of the entries in an {@link Message#APPEND}, or else {@link EntryTerms#NONE}.
+     * @param entries the terms of the entries in an {@link Message#APPEND}. It is not read for other messages.
      * @return an {@link Outcome} that tells the owner what to do next.
      */
     public int onMessage(final Message message, final EntryTerms entries) {
