@@ -92,8 +92,10 @@ build() {
         : >"$stamp.begun"
         if ! mvn -B -f "$root/pom.xml" -pl "$module" -am -Pjars package </dev/null >"$target/launcher.log" 2>&1 9>&-; then
             local reason
-            reason=$(sed -n 's/^\[ERROR\] \(.*[^ ].*\)/\1/p' "$target/launcher.log" | grep -E -m 1 -v 'problems were encountered|COMPILATION ERROR' || echo "no reason given")
-            die "the build failed: $reason (all of it: $target/launcher.log)"
+            reason=$(sed -n 's/^\[ERROR\] \(.*[^ ].*\)/\1/p' "$target/launcher.log" | grep -E -m 1 -v 'problems were encountered|COMPILATION ERROR' || true)
+            # If Maven's JVM does not start, no line is marked as an error.
+            [ -n "$reason" ] || reason=$(tail -n 1 "$target/launcher.log")
+            die "the build failed: ${reason:-no reason given} (all of it: $target/launcher.log)"
         fi
         mv "$stamp.begun" "$stamp"
     fi

@@ -83,13 +83,17 @@ class LauncherBuildTest {
         return start(launcher, "--version");
     }
 
-    private String start(final String launcher, final String argument) throws IOException, InterruptedException {
-        final Path err = dir.resolve("err");
-        final ProcessBuilder builder = new ProcessBuilder(root.resolve(launcher).toString(), argument).redirectError(err.toFile());
+    private ProcessBuilder command(final String launcher, final String argument) {
+        final ProcessBuilder builder = new ProcessBuilder(root.resolve(launcher).toString(), argument);
         builder.environment().remove("CAIRN_CLASSPATH");
         builder.environment().put("JAVA_HOME", root.resolve("jdk").toString());
         builder.environment().put("PATH", root.resolve("tools") + ":" + System.getenv("PATH"));
-        final Process process = builder.start();
+        return builder;
+    }
+
+    private String start(final String launcher, final String argument) throws IOException, InterruptedException {
+        final Path err = dir.resolve("err");
+        final Process process = command(launcher, argument).redirectError(err.toFile()).start();
         try {
             final String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             assertTrue(process.waitFor(60, TimeUnit.SECONDS), "still running");
@@ -121,6 +125,22 @@ class LauncherBuildTest {
             assertEquals("", start(launcher));
             assertEquals(1, builds(), launcher);
         }
+    }
+
+    @Test
+    void shouldSayWhyMavenDidNotStart() throws IOException, InterruptedException {
+        executable("tools/mvn", """
+            #!/usr/bin/env bash
+            echo "Error occurred during initialization of VM"
+            echo "Multiple garbage collectors selected"
+            exit 1
+            """);
+
+        final Process process = command("engine/bin/cairn", "--version").start();
+        final String err = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+
+        assertEquals(1, process.waitFor());
+        assertTrue(err.contains("the build failed: Multiple garbage collectors selected"), err);
     }
 
     @Test
