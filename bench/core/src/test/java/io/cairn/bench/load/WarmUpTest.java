@@ -4,6 +4,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -25,6 +26,16 @@ final class WarmUpTest {
         }), () -> nowNs, () -> compilerNs);
 
         assertEquals(expected, rounds);
+    }
+
+    @Test
+    void shouldRunEachPartOnceWhenTheWarmUpIsShort() {
+        final List<String> calls = new ArrayList<>();
+        final List<WarmUp.Round<RuntimeException>> parts = List.of(() -> calls.add("put"), () -> calls.add("get"));
+
+        WarmUp.untilCompiled(TimeUnit.MILLISECONDS.toNanos(199), parts);
+
+        assertEquals(List.of("put", "get"), calls);
     }
 
     @Test
