@@ -33,11 +33,14 @@ public final class OutputOptions {
     @Option(names = "--hlog", paramLabel = "FILE", description = "Write an HdrHistogram log, with a tag for each series and one interval a second.")
     Path hlog;
 
+    /** Tests replace it, because they cannot control how busy the machine is. */
+    Supplier<String> loadWarningSupplier = MachineFacts::loadWarning;
+
     private String loadWarning;
 
     /** Checks before the benchmark starts that the output files are writable, notes whether the machine is busy, and starts the interval log. */
     public void check() {
-        loadWarning = MachineFacts.loadWarning();
+        loadWarning = loadWarningSupplier.get();
         check("--json", json);
         check("--html", html);
         check("--hgrm", hgrm);

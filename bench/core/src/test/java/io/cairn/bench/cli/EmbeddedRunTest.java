@@ -37,11 +37,14 @@ final class EmbeddedRunTest {
     private final StringWriter err = new StringWriter();
 
     private Document run(final String line, final String... more) throws IOException {
+        return run(CommandLines.create(), line, more);
+    }
+
+    private Document run(final CommandLine commandLine, final String line, final String... more) throws IOException {
         final Path json = directory.resolve("out.json");
         final List<String> args = new ArrayList<>(List.of(line.split(" ")));
         args.addAll(List.of(more));
         args.addAll(List.of("--json", json.toString()));
-        final CommandLine commandLine = CommandLines.create();
         commandLine.setOut(new PrintWriter(out, true));
         commandLine.setErr(new PrintWriter(err, true));
         assertEquals(0, commandLine.execute(args.toArray(new String[0])), err.toString());
@@ -81,6 +84,17 @@ final class EmbeddedRunTest {
         assertTrue(out.toString().contains("survives power loss"));
         assertEquals(200, ((Number) baseline(document, Baseline.GROUP_COMMIT).extraFields().get("count")).intValue());
         assertTrue(out.toString().matches("(?s).*p90 is [^\n]* that of a plain group commit.*"), out.toString());
+    }
+
+    @Test
+    void shouldWarnInTheSummaryOfLatencyWhenTheMachineWasBusy() throws IOException {
+        final CommandLine commandLine = CommandLines.create();
+        final LatencyCommand latency = commandLine.getSubcommands().get("latency").getCommand();
+        latency.output.loadWarningSupplier = () -> "it was busy";
+
+        run(commandLine, "latency --profile small --keys 100 --rows get-closed --duration 10ms --warm-up 10ms --runs 1 --no-timeline");
+
+        assertTrue(out.toString().contains("Do not rely on these figures:\n  it was busy\n"), out.toString());
     }
 
     @Test
