@@ -1,7 +1,9 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.Durability;
+import io.cairn.engine.config.EffectiveConfiguration.Layer;
 import io.cairn.engine.config.Profile;
 import io.cairn.engine.config.ThreadingMode;
 import picocli.CommandLine.Option;
@@ -32,6 +34,15 @@ final class EngineOptions {
 
     EngineSettings settings() {
         return new EngineSettings(profile, durability, threading, overrides, config);
+    }
+
+    /** Sets a key unless the user has, in a file, a system property or an option. Throws if the settings are invalid. */
+    void setDefault(final ConfigKey key, final String value) {
+        check();
+        final boolean isSetByUser = settings().conclude().setting(key).layer().compareTo(Layer.PROFILE) > 0;
+        if (!isSetByUser) {
+            overrides.put(key.name(), value);
+        }
     }
 
     /** Rejects an unknown profile before the benchmark starts. */

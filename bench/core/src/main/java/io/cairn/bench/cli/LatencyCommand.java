@@ -92,7 +92,7 @@ final class LatencyCommand extends LoadCommand {
         rows = rows.stream().distinct().sorted().toList();
         hasTimelines = !isWithoutTimeline;
         // No write arrives during the gets and the baselines. An idle engine's snapshot would slow the baselines, which must be the machine's own.
-        engineOptions.overrides.putIfAbsent(ConfigKeys.SNAPSHOT_TRIGGER_IDLE.name(), "0");
+        engineOptions.setDefault(ConfigKeys.SNAPSHOT_TRIGGER_IDLE, "0");
         return run(inFlight, 1, this::measure);
     }
 

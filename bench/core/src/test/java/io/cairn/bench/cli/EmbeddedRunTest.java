@@ -6,6 +6,7 @@ import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.TextReport;
 import io.cairn.bench.report.Timeline;
+import io.cairn.engine.Cairn;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,6 +96,30 @@ final class EmbeddedRunTest {
         run(commandLine, "latency --profile small --keys 100 --rows get-closed --duration 10ms --warm-up 10ms --runs 1 --no-timeline");
 
         assertTrue(out.toString().contains("Do not rely on these figures:\n  it was busy\n"), out.toString());
+    }
+
+    @Test
+    void shouldKeepTheIdleTriggerOfAConfigurationFile() throws IOException {
+        final Path file = Files.writeString(directory.resolve("cairn.properties"), "snapshot.trigger.idle=3s\n");
+
+        final Document document = run("latency --profile small --keys 100 --rows get-closed --duration 10ms --warm-up 10ms --runs 1 --no-timeline",
+            "--config", file.toString());
+
+        assertEquals("3s", document.configuration().get("snapshot.trigger.idle"));
+    }
+
+    @Test
+    void shouldSendButNotRecordThePutsOfTheWarmUp() throws IOException {
+        final Path data = directory.resolve("data");
+
+        final Document document = run("latency --profile small --keys 100 --rows put-open --rate 2000 --duration 10ms --warm-up 100ms",
+            "--runs", "1", "--no-timeline", "--data-dir", data.toString());
+
+        assertEquals(20, document.results().get(0).count());
+        try (Cairn cairn = Cairn.open(data)) {
+            final long index = cairn.put(new byte[1], new byte[1]);
+            assertTrue(index > 100 + 200 + 20, "the load, the warm-up and the run end before entry " + index);
+        }
     }
 
     @Test
