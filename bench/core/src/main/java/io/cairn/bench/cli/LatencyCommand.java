@@ -103,6 +103,7 @@ final class LatencyCommand extends LoadCommand {
             final String durability = Figures.name(setup.engine().durability());
             final List<Result> synced = series(phases).stream().map(Series::result).filter(put -> put.waitsForFsync(durability)).toList();
             synced.forEach(put -> meter.groupCommits().prepare(put.rate(), durationNs));
+            snapshotLoadedKeys(setup.engine());
             warmUp(bench.session());
             final List<List<Result>> byRun = repeat(bench, phases, () -> {
                 meter.measureSlice();
@@ -130,6 +131,14 @@ final class LatencyCommand extends LoadCommand {
             new Series(name, row.operation, null, Map.of("inFlight", inFlight));
         return row.isOpen ? new Phase(series.name(), List.of(series), keys -> bench.session().openLoop(mix, keys, rate, durationNs)) :
             closed.phase(bench, series.name(), List.of(series), mix, inFlight, durationNs);
+    }
+
+    /** The log of the load would otherwise trigger a snapshot in one of the runs, before the code that writes it has been compiled. */
+    private void snapshotLoadedKeys(final EmbeddedEngine engine) {
+        progress.show("taking a snapshot of the loaded keys");
+        final SnapshotLoop snapshot = new SnapshotLoop(engine);
+        snapshot.run();
+        snapshot.await();
     }
 
     /** Each round has all operations, because they share code: compiled for only one of them, it would be compiled again in the first run. */

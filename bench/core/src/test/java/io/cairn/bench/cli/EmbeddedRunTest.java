@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -119,6 +120,18 @@ final class EmbeddedRunTest {
         try (Cairn cairn = Cairn.open(data)) {
             final long index = cairn.put(new byte[1], new byte[1]);
             assertTrue(index > 100 + 200 + 20, "the load, the warm-up and the run end before entry " + index);
+        }
+    }
+
+    @Test
+    void shouldTakeASnapshotOfTheLoadedKeys() throws IOException {
+        final Path data = directory.resolve("data");
+
+        run("latency --profile small --keys 100 --rows get-closed --duration 10ms --warm-up 10ms --runs 1 --no-timeline",
+            "--set", "snapshot.trigger.ratio=0", "--data-dir", data.toString());
+
+        try (Stream<Path> files = Files.walk(data)) {
+            assertEquals(1, files.filter(file -> file.endsWith("MANIFEST")).count());
         }
     }
 
