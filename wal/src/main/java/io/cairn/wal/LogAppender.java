@@ -261,6 +261,11 @@ final class LogAppender {
         if (next == null) {
             return noSegmentStatus();
         }
+        if (!next.canBegin()) {
+            health.fail();
+            next.close();
+            throw new WalException(WalException.Kind.IO, next.path() + ": its header cannot be read; check the disk, and open the log again");
+        }
         writeStaged();
         tail.publishedEnd(offset);
         tail.lastIndex(nextIndex - 1);

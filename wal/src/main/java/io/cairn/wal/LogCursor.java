@@ -195,6 +195,9 @@ public final class LogCursor implements AutoCloseable {
 
     /** Reads a range with {@code pread} before it is accessed through the mapping, where an unreadable sector would crash the process. */
     private boolean checkReadable(final int from, final int length) {
+        if (!isFromDisk && tryLoad(from, length)) {
+            return true;
+        }
         try {
             if (bytes.isReadable(from, length)) {
                 readableUntil = bytes.readableUntil(from);
@@ -205,6 +208,26 @@ public final class LogCursor implements AutoCloseable {
             readFailure = failure;
         }
         return false;
+    }
+
+    /**
+     * Checks the next chunk of a segment that is normally in memory, which is much cheaper than reading it. Records that are published later need no
+     * check, because writing them loads their pages.
+     */
+    private boolean tryLoad(final int from, final int length) {
+        final int until = from + Math.max(length, CHUNK_LENGTH);
+        final int writtenEnd = segment.next() == null ? segment.publishedEnd() : limit;
+        if (segment.region().tryLoad(from, Math.max(length, Math.min(until, writtenEnd) - from))) {
+            readableUntil = until;
+            return true;
+        }
+        readFromDisk();
+        return false;
+    }
+
+    private void readFromDisk() {
+        isFromDisk = true;
+        bytes.open(segment.file(), segment.length());
     }
 
     private void move(final long index) {
@@ -241,7 +264,7 @@ public final class LogCursor implements AutoCloseable {
     }
 
     private boolean isInRun(final long index, final int bytesMax) {
-        final int length = UnsafeApi.getInt(address + nextOffset);
+        final int length = isReadable(nextOffset, RecordDescriptor.HEADER_LENGTH) ? UnsafeApi.getInt(address + nextOffset) : 0;
         return RecordDescriptor.isLengthPossible(length, limit - nextOffset) &&
             nextOffset - runOffset + RecordDescriptor.alignedLength(length - RecordDescriptor.HEADER_LENGTH) <= bytesMax &&
             !(faultyRanges.mayContain(index) && faultyRanges.find(index) != null) &&
@@ -357,11 +380,11 @@ public final class LogCursor implements AutoCloseable {
         limit = found.limit();
         verifiesHeaders = found.isLoadedFromFooter();
         isFromDisk = verifiesHeaders || found.isSealed() || found.isAnyUnreadable();
-        readableUntil = isFromDisk ? 0 : Integer.MAX_VALUE;
+        readableUntil = 0;
         unreadableReason = null;
         readFailure = null;
         if (isFromDisk) {
-            bytes.open(found.file(), found.length());
+            readFromDisk();
         }
         buffer.wrap(address, found.length());
         if (verifiesHeaders) {
@@ -391,7 +414,12 @@ public final class LogCursor implements AutoCloseable {
 
     private int offsetIn(final Segment found, final long index) {
         try {
-            return found.offsetOf(index, faultyRanges, isFromDisk ? bytes : null);
+            final int inMemory = isFromDisk ? -1 : found.offsetOf(index, faultyRanges);
+            if (inMemory >= 0) {
+                return inMemory;
+            }
+            readFromDisk();
+            return found.offsetOf(index, faultyRanges, bytes);
         } catch (final StorageException failure) {
             readFailure = failure;
             return -1;

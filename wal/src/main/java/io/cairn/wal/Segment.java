@@ -16,6 +16,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
@@ -322,7 +323,27 @@ final class Segment {
     void zero(final StorageIo storageIo, final int from, final int until) {
         replaceUnreadable(storageIo, from, until);
         allocate();
-        UnsafeApi.setMemory(address + from, until - from, (byte)0);
+        zero(file, region, from, until);
+    }
+
+    /**
+     * Zeroes a range through a mapping, unless a page of it has become unreadable. Writes then replace the whole pages, and fail for a part of an
+     * unreadable one.
+     */
+    static void zero(final StorageFile file, final MappedRegion region, final int from, final int until) {
+        if (region.tryLoad(from, until - from)) {
+            UnsafeApi.setMemory(region.buffer().addressOffset() + from, until - from, (byte)0);
+            return;
+        }
+        final ByteBuffer zeros = ByteBuffer.allocate(SegmentDescriptor.PAGE_LENGTH);
+        for (int at = from; at < until; at += zeros.limit()) {
+            file.write(at, zeros.clear().limit(Math.min(until - at, zeros.capacity() - at % zeros.capacity())));
+        }
+    }
+
+    /** Returns false if the header or the marks have become unreadable since the spare was prepared, so that using it would crash the process. */
+    boolean canBegin() {
+        return region.tryLoad(0, SegmentDescriptor.RECORDS_OFFSET);
     }
 
     /** Marks all readable pages before {@code until} as dirty, so that the next fsync writes them again. */
@@ -499,8 +520,8 @@ final class Segment {
     /**
      * Finds the record with the given index in a segment whose pages may have to be read from disk.
      *
-     * @param bytes a reader of this segment's file, which checks that each page is readable before it is accessed; null if the pages were just
-     *     written or read.
+     * @param bytes a reader of this segment's file, which checks that each page is readable before it is accessed; null if the pages are
+     *     likely to be in memory.
      */
     int offsetOf(final long wanted, final FaultyRanges damaged, final ChunkedFileReader bytes) {
         final int indexed = bytes == null || bytes.isReadable(limit, length - limit) ? index.offsetBefore(wanted) : firstRecordOffset;
@@ -524,6 +545,7 @@ final class Segment {
         long start = wanted;
         long before = FaultyRange.UNKNOWN;
         int offset = firstRecordOffset;
+        int checkedOffset = 0;
         for (long at = firstRecordIndex(); at <= wanted; at++) {
             final FaultyRange range = damaged.find(at);
             if (range != null) {
@@ -536,7 +558,8 @@ final class Segment {
                 continue;
             }
             // Check the length again: it may have been corrupted since the log was opened, and no reader has verified it since.
-            final int recordLength = offset <= limit - RecordDescriptor.HEADER_LENGTH ? UnsafeApi.getInt(address + offset) : 0;
+            final int recordLength = isHeaderReadable(offset, checkedOffset, null) ? UnsafeApi.getInt(address + offset) : 0;
+            checkedOffset = offset;
             if (!RecordDescriptor.isLengthPossible(recordLength, limit - offset)) {
                 return wanted;
             }
@@ -550,16 +573,23 @@ final class Segment {
         return start;
     }
 
-    private boolean isHeaderReadable(final int offset, final ChunkedFileReader bytes) {
+    /** @param checkedOffset the offset of the preceding header, which was readable, or 0. */
+    private boolean isHeaderReadable(final int offset, final int checkedOffset, final ChunkedFileReader bytes) {
         if (offset > limit - RecordDescriptor.HEADER_LENGTH || isUnreadable(offset)) {
             return false;
         }
-        return bytes == null || bytes.isReadable(offset, RecordDescriptor.HEADER_LENGTH);
+        if (bytes != null) {
+            return bytes.isReadable(offset, RecordDescriptor.HEADER_LENGTH);
+        }
+        final int lastPage = (offset + RecordDescriptor.HEADER_LENGTH - 1) / SegmentDescriptor.PAGE_LENGTH;
+        return lastPage == checkedOffset / SegmentDescriptor.PAGE_LENGTH || region.tryLoad(offset, RecordDescriptor.HEADER_LENGTH);
     }
 
     private int findRecordFrom(final int from, final long wanted, final ChunkedFileReader bytes) {
         int offset = from;
-        while (isHeaderReadable(offset, bytes)) {
+        int checkedOffset = 0;
+        while (isHeaderReadable(offset, checkedOffset, bytes)) {
+            checkedOffset = offset;
             final int recordLength = UnsafeApi.getInt(address + offset);
             if (!RecordDescriptor.isLengthPossible(recordLength, limit - offset)) {
                 return -1;

@@ -257,7 +257,7 @@ final class SegmentFactory {
                 final int length = Math.min(SLICE_LENGTH, segmentBytes - at);
                 if (!writeZeros(file, region, at, length)) {
                     region.prefetch(at, 2 * SLICE_LENGTH);
-                    region.buffer().setMemory(at, length, (byte)0);
+                    Segment.zero(file, region, at, at + length);
                 }
                 endSlice(file, region);
             }

@@ -28,6 +28,7 @@ final class ChannelMappedRegion implements MappedRegion {
 
     private final Path path;
     private final FileChannel channel;
+    private final long position;
     private final MappedByteBuffer mapping;
     private final UnsafeBuffer buffer;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -35,6 +36,7 @@ final class ChannelMappedRegion implements MappedRegion {
     ChannelMappedRegion(final Path path, final FileChannel channel, final long position, final int lengthBytes, final boolean writable) {
         this.path = path;
         this.channel = channel;
+        this.position = position;
         try {
             if (!isUnmapLinked) {
                 // Unmap once now, before the heap can be full. The JVM allocates during its first unmap, and the JDK exits the process if an unmap
@@ -94,6 +96,18 @@ final class ChannelMappedRegion implements MappedRegion {
         buffer.boundsCheck(offset, length);
         final long from = PAGES.alignDown(buffer.addressOffset() + offset);
         return PosixMemory.populate(from, buffer.addressOffset() + offset + length - from);
+    }
+
+    @Override
+    public boolean tryLoad(final int offset, final int length) {
+        final long from = PAGES.alignDown(buffer.addressOffset() + offset);
+        final long lengthBytes = buffer.addressOffset() + offset + length - from;
+        if (PosixMemory.tryLoad(from, lengthBytes)) {
+            return true;
+        }
+        // The bad sector may lie elsewhere in a large folio.
+        new CachedChannel(channel).dropFolios(position + offset, length);
+        return PosixMemory.tryLoad(from, lengthBytes);
     }
 
     @Override

@@ -3,9 +3,7 @@ package io.cairn.wal.io;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
-import org.agrona.UnsafeApi;
 
-import java.io.FileDescriptor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -34,6 +32,7 @@ final class ChannelStorageFile implements StorageFile {
     private final boolean writable;
     /** The writable regions that must be flushed before an fsync. Empty on systems where an fsync covers mapped stores. */
     private final List<ChannelMappedRegion> unsyncedRegions = new CopyOnWriteArrayList<>();
+    private volatile boolean isMapped;
     private ByteBuffer lastSource;
     private ByteBuffer lastView;
     private ByteBuffer scratch;
@@ -99,7 +98,7 @@ final class ChannelStorageFile implements StorageFile {
         try {
             int count = 0;
             while (count >= 0 && done < length) {
-                count = channel.read(dst, position + done);
+                count = readSome(dst, position + done);
                 done += Math.max(0, count);
             }
         } catch (final IOException failure) {
@@ -118,14 +117,25 @@ final class ChannelStorageFile implements StorageFile {
         readAhead.request(position, length);
     }
 
+    private int readSome(final ByteBuffer dst, final long position) throws IOException {
+        try {
+            return channel.read(dst, position);
+        } catch (final IOException failure) {
+            if (!ReadRetry.isMediaError(failure)) {
+                throw failure;
+            }
+            return FailedRead.repeat(new CachedChannel(channel), isMapped, dst, position);
+        }
+    }
+
     private int readSome(final long position, final MutableDirectBuffer dst, final int offset, final int length) throws IOException {
         final ByteBuffer view = view(dst, offset, length);
         if (view != null) {
-            return channel.read(view, position);
+            return readSome(view, position);
         }
         final ByteBuffer staged = scratch();
         staged.clear().limit(Math.min(length, staged.capacity()));
-        final int count = channel.read(staged, position);
+        final int count = readSome(staged, position);
         if (count > 0) {
             dst.putBytes(offset, staged, 0, count);
         }
@@ -253,13 +263,8 @@ final class ChannelStorageFile implements StorageFile {
     /** Uses the channel's own descriptor, because the file may have been unlinked. */
     @Override
     public boolean tryDeallocate(final long position, final long lengthBytes) {
-        final long descriptorOffset = JdkFields.offset(channel.getClass(), "fd", FileDescriptor.class);
-        final long numberOffset = JdkFields.offset(FileDescriptor.class, "fd", int.class);
-        if (!PosixMemory.isAvailable() || descriptorOffset == JdkFields.MISSING || numberOffset == JdkFields.MISSING || !channel.isOpen()) {
-            return false;
-        }
-        final int descriptor = UnsafeApi.getInt(UnsafeApi.getReference(channel, descriptorOffset), numberOffset);
-        return PosixMemory.POSIX.punchHole(descriptor, position, lengthBytes) == 0;
+        final int descriptor = new CachedChannel(channel).descriptor();
+        return PosixMemory.isAvailable() && descriptor >= 0 && PosixMemory.POSIX.punchHole(descriptor, position, lengthBytes) == 0;
     }
 
     @Override
@@ -277,6 +282,7 @@ final class ChannelStorageFile implements StorageFile {
         if (writableRegion && !OperatingSystem.CURRENT.syncsMappingAndFileTogether()) {
             unsyncedRegions.add(region);
         }
+        isMapped = true;
         return region;
     }
 

@@ -41,6 +41,16 @@ public interface MappedRegion extends AutoCloseable {
     }
 
     /**
+     * Reads the pages of a byte range into memory, and returns false if an access to one of them would crash the process. Returns true if the system
+     * cannot tell.
+     *
+     * @hidden
+     */
+    default boolean tryLoad(final int offset, final int length) {
+        return true;
+    }
+
+    /**
      * Starts reading the pages of a byte range that are not in memory, without waiting for them. Any part beyond the region is ignored. This is only
      * a hint.
      */

@@ -31,6 +31,7 @@ public final class PosixMemory {
     private static final int MAP_FIXED_NORESERVE = 0x4010;
     private static final int MAP_PRIVATE_ANONYMOUS = 0x22;
     private static final int MAP_PRIVATE_NORESERVE = 0x4002;
+    private static final int FADV_RANDOM = 1;
     private static final int FADV_DONTNEED = 4;
     private static final int MADV_NORMAL = 0;
     private static final int MADV_RANDOM = 1;
@@ -39,6 +40,7 @@ public final class PosixMemory {
     private static final int MADV_DONTNEED = 4;
     private static final int MADV_HUGEPAGE = 14;
     private static final int MADV_NOHUGEPAGE = 15;
+    private static final int MADV_POPULATE_READ = 22;
     private static final int MADV_POPULATE_WRITE = 23;
     /** Null if native code is unavailable. */
     static final CLibrary POSIX = OperatingSystem.CURRENT.hasLinuxInterfaces() ? load() : null;
@@ -124,6 +126,17 @@ public final class PosixMemory {
         }
     }
 
+    /** Ends read-ahead for a descriptor, which is what makes large folios, and drops the clean, unmapped folios that overlap a range. */
+    static void dropFolios(final int fd, final long position, final int length) {
+        if (POSIX != null && fd >= 0) {
+            // The kernel keeps a folio that lies only partly in the range. None is larger than a huge page.
+            final long folioMax = SystemPages.CURRENT.hugeSizeBytes();
+            final long from = position & -folioMax;
+            POSIX.fadvise(fd, 0, 0, FADV_RANDOM);
+            POSIX.fadvise(fd, from, (position + length + folioMax - 1 & -folioMax) - from, FADV_DONTNEED);
+        }
+    }
+
     /** Maps a file copy-on-write, so that stores never reach the file. Returns the address, or 0 if that fails or is unavailable. */
     static long mapPrivate(final Path path, final long lengthBytes) {
         final int fd = POSIX == null || lengthBytes == 0 ? -1 : POSIX.open(path, O_RDONLY);
@@ -167,6 +180,12 @@ public final class PosixMemory {
     /** Faults in a page-aligned range for writing with one {@code madvise} call. Returns false on failure, as on kernels before Linux 5.14. */
     static boolean populate(final long address, final long lengthBytes) {
         return POSIX != null && POSIX.madvise(address, lengthBytes, MADV_POPULATE_WRITE) == 0;
+    }
+
+    /** Faults in a page-aligned range for reading, and returns false if that fails. Returns true where it cannot be tried, as before Linux 5.14. */
+    static boolean tryLoad(final long address, final long lengthBytes) {
+        // For an empty range, the call fails only if the kernel does not know the advice.
+        return POSIX == null || POSIX.madvise(address, lengthBytes, MADV_POPULATE_READ) == 0 || POSIX.madvise(address, 0, MADV_POPULATE_READ) != 0;
     }
 
     /** Calls {@code madvise} on a page-aligned range. Returns false if the call fails or is unavailable. */

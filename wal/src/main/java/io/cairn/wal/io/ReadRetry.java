@@ -130,7 +130,7 @@ public final class ReadRetry {
     }
 
     /** Matches the exception's message, because the JDK reports the system's error text and not the errno. */
-    private static boolean isMediaError(final IOException failure) {
+    static boolean isMediaError(final IOException failure) {
         final String text = String.valueOf(failure.getMessage());
         return IntStream.of(MEDIA_ERRORS).mapToObj(PosixMemory::errorText).anyMatch(text::contains);
     }

@@ -1,17 +1,25 @@
 package io.cairn.wal.io;
 
+import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /** An open file of a {@link SimulatedStorageIo}. After a simulated crash of its process, any further I/O on it throws. */
 final class SimulatedFile implements StorageFile {
+    private static final int FOLIO_LENGTH = 256 << 10;
+
     private final SimulatedStorageIo io;
     private final int processGeneration;
     private final Path path;
     private final SimulatedContent content;
     private final boolean writable;
+    /** The unit in which reads through the cache fail. */
+    private int folioLength = FOLIO_LENGTH;
+    private boolean isMapped;
     private boolean closed;
     private boolean mayTruncateMapped = true;
 
@@ -59,11 +67,23 @@ final class SimulatedFile implements StorageFile {
             return -1;
         }
         final int available = (int)Math.min(length, content.size() - position);
-        if (content.isUnreadable(position, available)) {
-            throw new StorageException(StorageException.Kind.IO, path, length + " bytes cannot be read at " + position + ": a sector is damaged");
+        if (isReadable(position, available, folioLength)) {
+            dst.putBytes(offset, content.cache(), (int)position, available);
+            return available;
         }
-        dst.putBytes(offset, content.cache(), (int)position, available);
-        return available;
+        try {
+            final ByteBuffer bytes = ByteBuffer.allocate(available);
+            final int count = FailedRead.repeat(new Cache(), isMapped, bytes, position);
+            dst.putBytes(offset, bytes, 0, count);
+            return count;
+        } catch (final IOException failure) {
+            throw new StorageException(StorageException.Kind.IO, path, length + " bytes cannot be read at " + position + ": " + failure.getMessage());
+        }
+    }
+
+    private boolean isReadable(final long position, final int length, final int unitLength) {
+        final long from = position & -unitLength;
+        return length == 0 || !content.isUnreadable(from, BitUtil.align((int)(position - from) + length, unitLength));
     }
 
     @Override
@@ -131,6 +151,7 @@ final class SimulatedFile implements StorageFile {
         if (writableRegion && !writable) {
             throw new IllegalArgumentException(path + ": opened for reading only");
         }
+        isMapped = true;
         return new SimulatedRegion(this, content, position, lengthBytes);
     }
 
@@ -163,6 +184,32 @@ final class SimulatedFile implements StorageFile {
         checkOpen();
         if (!writable) {
             throw new StorageException(StorageException.Kind.UNSUPPORTED, path, "opened for reading only");
+        }
+    }
+
+    private final class Cache implements FailedRead.CachedFile {
+        @Override
+        public int read(final ByteBuffer dst, final long position) throws IOException {
+            return read(dst, position, folioLength);
+        }
+
+        @Override
+        public void dropFolios(final long position, final int length) {
+            folioLength = SimulatedContent.PAGE;
+        }
+
+        @Override
+        public int readUncached(final ByteBuffer dst, final long position) throws IOException {
+            return FailedRead.readBlocks((block, at) -> read(block, at, SimulatedContent.PAGE), dst, position);
+        }
+
+        private int read(final ByteBuffer dst, final long position, final int unitLength) throws IOException {
+            final int count = (int)Math.min(dst.remaining(), content.size() - position);
+            if (!isReadable(position, count, unitLength)) {
+                throw new IOException("a sector is damaged");
+            }
+            content.cache().getBytes((int)position, dst, count);
+            return count;
         }
     }
 }

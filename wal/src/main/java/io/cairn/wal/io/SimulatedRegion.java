@@ -51,6 +51,11 @@ final class SimulatedRegion implements MappedRegion {
     }
 
     @Override
+    public boolean tryLoad(final int offset, final int length) {
+        return !content.isUnreadable(position + offset, length);
+    }
+
+    @Override
     public void advise(final Advice advice) {
         file.checkAlive();
     }

@@ -201,7 +201,8 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     /**
      * Injects bad sectors. The pages that overlap the byte range lose their contents and fail every read until they are entirely overwritten. Through
-     * a mapping, where a real process would crash, they read as garbage.
+     * a mapping, where a real process would crash, they read as garbage. As on Linux, the first attempt at a read fails for the whole
+     * folio of 256 KiB around them.
      */
     public void damageUnreadable(final Path path, final int offset, final int length) {
         tree.file(path).content().makeUnreadable(offset, length);

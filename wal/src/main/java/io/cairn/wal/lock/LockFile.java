@@ -127,10 +127,14 @@ public final class LockFile implements AutoCloseable {
         return isLockedHere;
     }
 
-    /** Returns up to the first 8 KiB of the file as text. */
+    /** Returns up to the first 8 KiB of the file as text. It is empty if it lies on a bad sector, which must not keep everyone out. */
     public String text() throws IOException {
         final ByteBuffer bytes = ByteBuffer.allocate((int)Math.min(TEXT_BYTES_MAX, channel.size()));
-        channel.read(bytes, 0);
+        try {
+            channel.read(bytes, 0);
+        } catch (final IOException unreadable) {
+            return "";
+        }
         return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
     }
 
