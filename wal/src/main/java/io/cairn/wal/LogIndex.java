@@ -27,6 +27,8 @@ final class LogIndex {
     private volatile int sparseCount;
     /** The address of the mapped footer, or 0 until the segment is sealed. Written before {@link #sparseEntries} becomes null. */
     private volatile long footerAddress;
+    /** The offset at which the records end, or 0 until the segment is sealed. A copy of the footer's field, for threads that pin no segment. */
+    private volatile int recordsEnd;
     /** The first index in this segment of each of the {@link #termCount} terms in {@link #terms}, in ascending order. */
     private long[] termIndexes = new long[CAPACITY_INITIAL];
     private long[] terms = new long[CAPACITY_INITIAL];
@@ -203,9 +205,14 @@ final class LogIndex {
     }
 
     /** Switches to reading the sparse offsets from the footer and drops the heap array. The footer must be valid and must stay mapped. */
-    void onSealed(final long footer) {
+    void onSealed(final long footer, final int end) {
+        recordsEnd = end;
         footerAddress = footer;
         sparseEntries = null;
+    }
+
+    int recordsEnd() {
+        return recordsEnd;
     }
 
     /**
@@ -228,6 +235,6 @@ final class LogIndex {
             addConfiguration(UnsafeApi.getLong(at), (int)UnsafeApi.getLong(at + 8));
             at += 16;
         }
-        onSealed(mapped);
+        onSealed(mapped, UnsafeApi.getInt(footer + SegmentDescriptor.FOOTER_RECORDS_END_OFFSET));
     }
 }

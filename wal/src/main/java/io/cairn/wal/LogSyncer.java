@@ -361,7 +361,7 @@ final class LogSyncer {
         // Sync from the end of the last record, so that zeros stored between it and the footer become durable too.
         full.region().force(offset, full.length() - offset);
         full.sealed(true);
-        full.index().onSealed(footer);
+        full.index().onSealed(footer, offset);
     }
 
     /** Durably renames a spare that has come into use to its final name, and records it in the metadata. */

@@ -142,15 +142,15 @@ final class LogTruncation {
         long removableBytes = 0;
         final long bound = Math.min(below, LogPositions.index(positions.durable()) + 1);
         for (Segment segment = first; segment.next() != null && segment.next().baseIndex() <= bound; segment = segment.next()) {
-            removableBytes += segment.length();
+            removableBytes += trailingBytesOf(segment);
         }
         for (Segment next = newFirst.next(); next != null && next.baseIndex() <= bound; next = newFirst.next()) {
-            final boolean leavesTrailingBytes = removableBytes - newFirst.length() >= trailingBytes;
+            final boolean leavesTrailingBytes = removableBytes - trailingBytesOf(newFirst) >= trailingBytes;
             final boolean mayRemove = leavesTrailingBytes && isCompactable(newFirst) && next.isActivated();
             if (!mayRemove || count >= countMax) {
                 break;
             }
-            removableBytes -= newFirst.length();
+            removableBytes -= trailingBytesOf(newFirst);
             newFirst = next;
             count++;
         }
@@ -160,6 +160,13 @@ final class LogTruncation {
             metadata.recordFirstIndex(newFirst.baseIndex());
         }
         return newFirst;
+    }
+
+    /** Returns what a segment counts as trailing log: its length, or only its records if it was rolled early, as at a close. */
+    private long trailingBytesOf(final Segment segment) {
+        final int unusedBytes = segment.limit() - SegmentDescriptor.RECORDS_OFFSET - segment.recordBytes();
+        final boolean wasRolledEarly = unusedBytes > context.segmentBytesMin() && !segment.index().isFilledByTerms();
+        return wasRolledEarly ? segment.recordBytes() : segment.length();
     }
 
     /**

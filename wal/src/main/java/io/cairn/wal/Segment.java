@@ -246,6 +246,11 @@ final class Segment {
         return length;
     }
 
+    /** Returns the size of the published records, or less if damage hides their end. Any thread may call this, without a pin. */
+    int recordBytes() {
+        return Math.max(publishedEnd(), index.recordsEnd()) - SegmentDescriptor.RECORDS_OFFSET;
+    }
+
     /** Returns the offset of the footer, which is where the record area ends. */
     int limit() {
         return limit;

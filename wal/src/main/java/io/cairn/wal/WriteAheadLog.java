@@ -555,7 +555,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /** Returns the total size in bytes of the segments that lie entirely before the given index. Any thread may call this. */
     public long sizeBytesBefore(final long index) {
-        return sizeBytesBefore(firstSegment, index);
+        return SegmentSums.before(firstSegment, index, Segment::length);
     }
 
     /**
@@ -563,28 +563,12 @@ public final class WriteAheadLog implements AutoCloseable {
      * term. Any thread may call this.
      */
     public long nearlyEmptyBytesBefore(final long index) {
-        long bytes = 0;
-        Segment segment = firstSegment;
-        for (Segment next = segment.next(); next != null && next.baseIndex() <= index; next = segment.next()) {
-            bytes += segment.index().isFilledByTerms() ? segment.length() : 0;
-            segment = next;
-        }
-        return bytes;
+        return SegmentSums.before(firstSegment, index, segment -> segment.index().isFilledByTerms() ? segment.length() : 0);
     }
 
     /** Returns the size of a log that is compacted completely: the active segment and the prepared ones, each as short as possible. */
     public long diskBytesMin() {
         return (1L + context.segmentsAhead()) * context.segmentBytesMin();
-    }
-
-    private static long sizeBytesBefore(final Segment from, final long index) {
-        long bytes = 0;
-        Segment segment = from;
-        for (Segment next = segment.next(); next != null && next.baseIndex() <= index; next = segment.next()) {
-            bytes += segment.length();
-            segment = next;
-        }
-        return bytes;
     }
 
     /**
@@ -594,15 +578,17 @@ public final class WriteAheadLog implements AutoCloseable {
      * @return the base index of the first segment to keep, or 0 if all segments are needed.
      */
     public long firstIndexKeeping(final long index, final long bytes) {
-        Segment segment = firstSegment;
-        long excessBytes = sizeBytesBefore(segment, index) - bytes;
-        long start = 0;
-        for (Segment next = segment.next(); next != null && next.baseIndex() <= index && excessBytes >= segment.length(); next = segment.next()) {
-            excessBytes -= segment.length();
-            start = next.baseIndex();
-            segment = next;
-        }
-        return start;
+        return SegmentSums.firstIndexKeeping(firstSegment, index, bytes, Segment::length);
+    }
+
+    /** Like {@link #firstIndexKeeping}, but keeps at least this many bytes of the newest records. The unused space of segments does not count. */
+    public long firstIndexKeepingRecords(final long bytes) {
+        return SegmentSums.firstIndexKeeping(firstSegment, SegmentSums.WHOLE_LOG, bytes, Segment::recordBytes);
+    }
+
+    /** Like {@link #firstIndexKeeping}, but keeps this many {@linkplain #nearlyEmptyBytesBefore nearly empty} segments, and all later ones. */
+    public long firstIndexKeepingNearlyEmpty(final long index, final int count) {
+        return SegmentSums.firstIndexKeeping(firstSegment, index, count, segment -> segment.index().isFilledByTerms() ? 1 : 0);
     }
 
     /**

@@ -27,6 +27,7 @@ final class SegmentSizingTest {
     private long nowMs;
     private int recordBytesMax = 2000;
     private int recycledMax = 8;
+    private long trailingBytes;
 
     @AfterEach
     void verifyAndClose() {
@@ -39,6 +40,7 @@ final class SegmentSizingTest {
 
     private void open(final boolean isUnforced) {
         log = new WriteAheadLog(fixture.context().segmentBytes(MAX).recordBytesMax(recordBytesMax).sizingByLoad(true).segmentsAhead(2)
+            .trailingBytes(trailingBytes)
             .recycledMax(recycledMax).throttlePreparation(false).acknowledgesUnforced(isUnforced).epochClockMs(() -> nowMs).conclude());
         fixture.log = log;
         settle();
@@ -155,6 +157,32 @@ final class SegmentSizingTest {
 
         releaseAll();
         assertTrue(write(20, 0), "recycles");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldCountOnlyTheRecordsOfASegmentThatWasRolledEarly(final boolean isReopened) {
+        trailingBytes = MAX / 2;
+        open(false);
+        assertTrue(write(1_500, 0));
+        for (final long sizeBytes = log.sizeBytes(); log.sizeBytes() == sizeBytes;) {
+            assertTrue(write(1, 0));
+        }
+        log.force();
+        log.allocator().shrink(true);
+        settle();
+        assertTrue(log.rollIfOversized());
+        log.sealShortened(0);
+        if (isReopened) {
+            log.close();
+            open(false);
+        }
+
+        final long firstKept = log.firstIndexKeepingRecords(trailingBytes);
+        final long keptBytes = (log.lastIndex() - firstKept) * PAYLOAD_BYTES;
+        assertTrue(keptBytes >= trailingBytes && keptBytes <= MAX, keptBytes + " bytes");
+        releaseAll();
+        assertEquals(firstKept, log.firstIndex());
     }
 
     @Test

@@ -205,8 +205,9 @@ public final class ConfigKeys {
     /** The number of entries kept before the log's compaction point, for slow followers and subscribers. */
     public static final ConfigKey LOG_TRAILING_ENTRIES = register(ConfigKey.integer("log.trailing.entries", "1000000").between("0", "1000000000000")
         .auto().doc("Entries kept before the log's compaction point, for slow followers and subscribers. auto is 1000000; a number also turns off "
-            + "log.trailing.bytes.max while that is auto. If all three log.trailing keys are auto, a compaction and an idle node keep only "
-            + "those that a follower or an open subscriber still needs. A node that is short of disk space keeps none.")
+            + "log.trailing.bytes.max while that is auto. If all three log.trailing keys are auto, an idle or closing node keeps the newest "
+            + "16 MiB and what a follower or an open subscriber still needs; a compaction that you request keeps only the latter. "
+            + "A node that is short of disk space keeps none.")
         .cost("Takes disk."));
 
     /** The maximum bytes of log that {@link #LOG_TRAILING_ENTRIES} may retain. */

@@ -12,27 +12,42 @@ import java.util.stream.Stream;
  * {@code log.trailing.bytes}.
  */
 public final class LogRetention {
+    /** Unless settings ask for less, only a user's compaction or a shortage of space deletes any of these newest bytes of records. */
+    private static final long RECENT_BYTES = 16 << 20;
+    /** A log of mostly empty segments goes back only this many of them, so that starts alone do not grow it. Each holds 64 terms. */
+    private static final int NEARLY_EMPTY_SEGMENTS_MAX = 2;
+
     private LogRetention() {
     }
 
     /**
      * Returns the index before which the log may be compacted, at most {@code coveredIndex}. It keeps {@code log.trailing.entries}, limited by
      * {@code log.trailing.bytes.max}. The byte limit counts back from the newest snapshot, because the log kept for the fallback snapshot serves
-     * followers too. By default, a trailing log of mostly empty segments is not kept. This method parses the keys, so do not call it in every duty
-     * cycle.
+     * followers too. This method parses the keys, so do not call it in every duty cycle.
      *
      * @param coveredIndex recovery needs no entry before this index.
      * @param newestIndex the index of the newest snapshot.
      */
     public static long compactableIndex(
         final EffectiveConfiguration configuration, final WriteAheadLog log, final long coveredIndex, final long newestIndex) {
-        final long nearlyEmptyBytes = log.nearlyEmptyBytesBefore(coveredIndex);
-        if (nearlyEmptyBytes > log.sizeBytesBefore(coveredIndex) / 2 && !isExplicit(configuration)) {
-            return coveredIndex;
-        }
-        final long byEntries = Math.max(0, coveredIndex - configuration.integer(ConfigKeys.LOG_TRAILING_ENTRIES));
+        final long entriesIndex = Math.max(0, coveredIndex - configuration.integer(ConfigKeys.LOG_TRAILING_ENTRIES));
+        final boolean areEntriesExplicit = isSetByUser(configuration, ConfigKeys.LOG_TRAILING_ENTRIES);
+        final long byEntries = areEntriesExplicit ? entriesIndex : Math.min(entriesIndex, firstRecentIndex(log));
+
+        // A long segment that was rolled early can use up the byte limit with a few records.
         final long bytesMax = configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES_MAX);
-        return bytesMax == 0 ? byEntries : Math.max(byEntries, Math.min(coveredIndex, log.firstIndexKeeping(newestIndex, bytesMax)));
+        final long byBytes = bytesMax == 0 ? 0 :
+            Math.min(log.firstIndexKeeping(newestIndex, bytesMax), log.firstIndexKeepingRecords(Math.min(bytesMax, RECENT_BYTES)));
+
+        final boolean isMostlyEmpty = log.nearlyEmptyBytesBefore(coveredIndex) > log.sizeBytesBefore(coveredIndex) / 2;
+        final boolean limitsTerms = isMostlyEmpty && !isExplicit(configuration);
+        final long byTerms = limitsTerms ? log.firstIndexKeepingNearlyEmpty(coveredIndex, NEARLY_EMPTY_SEGMENTS_MAX) : 0;
+        return Math.min(coveredIndex, Math.max(byEntries, Math.max(byBytes, byTerms)));
+    }
+
+    /** Returns the index from which even an idle or closing node keeps its log, for subscribers and backups that are not connected. */
+    public static long firstRecentIndex(final WriteAheadLog log) {
+        return log.firstIndexKeepingRecords(RECENT_BYTES);
     }
 
     /**

@@ -35,6 +35,8 @@ final class DirectorySizeTest {
     private static final int SEGMENTS_AHEAD = 2;
     private static final int ROWS = 1_500;
     private static final long DATA_BYTES = (long)ROWS * VALUE_BYTES;
+    /** The newest 16 MiB, and the rest of the segments at both ends. */
+    private static final long RECENT_LOG_BYTES = (16 + 2 * 8) << 20;
     private static final long WAIT_NS = TimeUnit.SECONDS.toNanos(60);
 
     @TempDir
@@ -69,7 +71,8 @@ final class DirectorySizeTest {
             store.engine().takeSnapshot().join();
             load(store.table("rows"));
         }
-        assertTrue(sizeOf(scratch.toFile()) < 1.4 * DATA_BYTES, () -> sizeOf(scratch.toFile()) + " bytes");
+        assertTrue(sizeOf(scratch.resolve("data/snapshots").toFile()) < 1.3 * DATA_BYTES);
+        assertTrue(sizeOf(scratch.toFile()) < 1.4 * DATA_BYTES + RECENT_LOG_BYTES, () -> sizeOf(scratch.toFile()) + " bytes");
         try (Cairn store = open("false")) {
             assertEquals(ROWS, store.table("rows").count());
         }
@@ -97,7 +100,7 @@ final class DirectorySizeTest {
             store.engine().takeSnapshot().join();
             store.dropTable("rows");
             final long startNs = System.nanoTime();
-            for (int i = 0; i % 100 != 0 || sizeOf(scratch.toFile()) > DATA_BYTES / 2; i++) {
+            for (int i = 0; i % 100 != 0 || sizeOf(scratch.toFile()) > DATA_BYTES / 4 + RECENT_LOG_BYTES; i++) {
                 assertTrue(System.nanoTime() - startNs < WAIT_NS, () -> sizeOf(scratch.toFile()) + " bytes");
                 store.put(key(i % 100), new byte[100]);
                 LockSupport.parkNanos(100_000);

@@ -21,12 +21,15 @@ final class ManyStartsTest {
     @Test
     void shouldNotGrowWithStartsThatOnlyRead(@TempDir final Path dir) throws IOException {
         final byte[] key = {1};
-        for (int start = 0; start < 330; start++) {
+        final long[] startIndexes = new long[330];
+        for (int start = 0; start < startIndexes.length; start++) {
             try (Cairn store = Cairn.open(new EngineContext().dataDirectory(dir).profile("small").set("wal.record.max", "4k"))) {
                 if (start == 0) {
                     store.put(key, key);
                 }
                 assertArrayEquals(key, store.get(key));
+                startIndexes[start] = store.engine().appliedIndex();
+                assertTrue(store.engine().firstIndex() <= startIndexes[Math.max(0, start - 120)], "subscribers can resume at start " + start);
             }
         }
         try (Stream<Path> files = Files.list(dir.resolve("wal"))) {

@@ -52,6 +52,9 @@ final class Compaction {
     private long failedNs;
     /** True from the shrinking of the state until its compaction begins. That runs like a user's, but nobody waits for it. */
     private boolean isDue;
+    /** Whether a compaction must begin to remove a damaged file, and whether the running one does so. Such a compaction is never withdrawn. */
+    private boolean isDueForDamage;
+    private boolean isForDamage;
     /** The state's largest size since it was last compacted for shrinking, and its size and the time when it was last seen to shrink fast. */
     private long peakStateBytes;
     private long settledStateBytes;
@@ -96,10 +99,16 @@ final class Compaction {
         final boolean isRequesting = hasShrunk && mayRequest && !isUnwanted && !isRequested();
         peakStateBytes = isRequesting || isUnwanted ? stateBytes : Math.max(peakStateBytes, stateBytes);
         isDue |= isRequesting;
-        if (isUnwanted && (isDue || isRequested()) && !requests.isWaiting()) {
+        final boolean mayWithdraw = (isDue || isRequested()) && !requests.isWaiting() && !isForDamage;
+        if (isUnwanted && mayWithdraw) {
             isDue = false;
             end();
         }
+    }
+
+    /** Requests a compaction that removes a file whose dead pages are damaged. */
+    void requestForDamage() {
+        isDueForDamage = true;
     }
 
     /** Must not be called while a compaction is running. */
@@ -118,7 +127,8 @@ final class Compaction {
 
     private void end() {
         store.upkeep().compact(0);
-        ofLog.shrink(false);
+        ofLog.shrink(false, false);
+        isForDamage = false;
         state = State.IDLE;
     }
 
@@ -152,16 +162,19 @@ final class Compaction {
     /** Advances a requested compaction by one step. Must not be called while a snapshot is being written or received. */
     int serveRequests(final long appliedIndex, final SnapshotHistory history) {
         if (!isRequested()) {
-            if (!isDue && !requests.hasQueued()) {
+            if (!isDue && !isDueForDamage && !requests.hasQueued()) {
                 return 0;
             }
             // An oversized active segment is rolled first, so that the snapshot covers all of it.
-            ofLog.shrink(true);
+            ofLog.shrink(true, false);
             if (!log.allocator().isTrimmed()) {
                 return 0;
             }
             isDue = false;
+            isForDamage = isDueForDamage;
+            isDueForDamage = false;
             requests.accept();
+            ofLog.shrink(true, requests.isWaiting());
             begin(State.REQUESTED, appliedIndex);
             status = new CompactionStatus(0, store.upkeep().compactionBytesLeft(), diskBytes(), diskBytes());
             return 1;

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
 
 /** Tells the Syncer how far it may compact the log, whenever a snapshot, a compaction or a transfer changes that. Runs on the Snapshotter. */
 final class LogCompaction {
-    /** A node that is idle or short of space deletes its trailing log only if that frees at least this much. */
-    private static final long TRIMMED_BYTES_MIN = 16 << 20;
+    /** A close leaves a smaller log as it is. */
+    private static final long SHRUNK_BYTES_MIN = 16 << 20;
 
     private final SnapshotStore store;
     private final WriteAheadLog log;
@@ -22,8 +22,9 @@ final class LogCompaction {
     private final SyncerRequests syncer;
     private final LongSupplier neededFrom;
     private final boolean isTrailingExplicit;
-    /** True from the preparation of a requested compaction until its end. The default trailing log is then not kept. */
+    /** True from the preparation of a requested compaction until its end. The second is true if a user has requested it. */
     private boolean isShrinking;
+    private boolean isShrinkingForUser;
     /** The inputs from which {@link #compactableIndex} was computed: the index before which recovery needs no entry, and the latest snapshot's. */
     private long coveredIndex;
     private long newestIndex;
@@ -44,7 +45,7 @@ final class LogCompaction {
 
     /** Shrinks a large log for the close of a single node, and returns true once that is done. Call it between snapshots. */
     boolean shrinkForClose() {
-        if (log.diskBytes() < TRIMMED_BYTES_MIN) {
+        if (log.diskBytes() < SHRUNK_BYTES_MIN) {
             return true;
         }
         log.allocator().shrink(true);
@@ -52,9 +53,10 @@ final class LogCompaction {
         return isDone() && log.allocator().isTrimmed();
     }
 
-    /** Sets whether a requested compaction runs, for which the log becomes as small as it can. */
-    void shrink(final boolean value) {
+    /** Sets whether a requested compaction runs, for which the log shrinks. Only a user's deletes the recent log too. */
+    void shrink(final boolean value, final boolean isForUser) {
         isShrinking = value;
+        isShrinkingForUser = isForUser;
         log.allocator().shrink(value);
     }
 
@@ -95,7 +97,7 @@ final class LogCompaction {
             coveredIndex = store.releasableIndex();
             compactableIndex = LogRetention.compactableIndex(configuration, log, coveredIndex, newestIndex);
         }
-        final long wantedIndex = Math.max(compactableIndex, indexWithoutTrailing());
+        final long wantedIndex = Math.max(compactableIndex, trimmedIndex());
         if (wantedIndex > syncer.compactBelow()) {
             compactBelow(Math.min(Math.min(wantedIndex, retainedIndex), neededFrom.getAsLong()));
         }
@@ -111,14 +113,14 @@ final class LogCompaction {
         return isMore;
     }
 
-    /** Returns the first index that recovery, a follower or an open cursor needs, or 0 if the trailing log must be kept. */
-    private long indexWithoutTrailing() {
+    /** Returns the first index that a node keeps while it reclaims space, or 0 if the whole trailing log must be kept. */
+    private long trimmedIndex() {
         final boolean isReclaimingSpace = isShrinking || log.allocator().isTrimming();
         if (isTrailingExplicit || coveredIndex == 0 || !isReclaimingSpace) {
             return 0;
         }
         final long index = Math.min(coveredIndex + 1, Math.min(syncer.followersNeedFrom(), log.firstUnreadIndex()));
-        return isShrinking || log.sizeBytesBefore(index) >= TRIMMED_BYTES_MIN ? index : 0;
+        return isShrinkingForUser || store.upkeep().isShortOfSpace() ? index : Math.min(index, LogRetention.firstRecentIndex(log));
     }
 
     /** Returns true if the Syncer has completed all requested log compaction. */

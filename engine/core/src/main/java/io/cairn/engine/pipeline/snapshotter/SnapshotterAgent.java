@@ -355,7 +355,7 @@ public final class SnapshotterAgent implements Agent {
 
     private void onDeadDataDamaged(final SnapshotFinding finding) {
         statistics.onDamage(new SnapshotException("snapshot damaged: " + finding + "; no live data is affected, and a compaction removes the file"));
-        compaction.requests.add();
+        compaction.requestForDamage();
     }
 
     private int awaitRebuild(final long nowNs) {
