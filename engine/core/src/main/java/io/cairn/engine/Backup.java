@@ -74,6 +74,7 @@ public final class Backup {
     private Retention retention = Retention.ALL;
     private boolean includesLog;
     private boolean isStaleAllowed;
+    private Path sourceLog;
     /** Null to use the clock of the node being backed up, or the system clock. */
     private EpochClock clock;
     private LongSupplier historyIds = History::randomId;
@@ -166,6 +167,17 @@ public final class Backup {
         return this;
     }
 
+    /**
+     * Sets the {@code wal.dir} of a source that is given as a data directory. That is needed only if the log was moved or copied since the node last
+     * ran, or is mounted at another path here.
+     *
+     * @param directory null, the default, reads the log where the node last opened it.
+     */
+    public Backup sourceLog(final Path directory) {
+        sourceLog = directory;
+        return this;
+    }
+
     /** Replaces the wall clock, for simulation. */
     Backup clock(final EpochClock value) {
         clock = value;
@@ -216,7 +228,7 @@ public final class Backup {
             return take(dataDirectory);
         }
         checkDistinct(snapshots);
-        try (DirectorySource source = new DirectorySource(storageIo, dataDirectory)) {
+        try (DirectorySource source = new DirectorySource(storageIo, dataDirectory, sourceLog)) {
             return write(source.open(snapshots, isStaleAllowed, nowMs()));
         }
     }
@@ -334,7 +346,7 @@ public final class Backup {
         }
         final Path from = snapshots == null ? dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY) : snapshots;
         checkDistinct(from);
-        return newFollower(CommittedLog.ofDirectory(storageIo, dataDirectory), backup -> backup.take(dataDirectory, from), () -> true,
+        return newFollower(CommittedLog.ofDirectory(storageIo, dataDirectory, sourceLog), backup -> backup.take(dataDirectory, from), () -> true,
             CopyPermissions.of(storageIo, dataDirectory, from), BackupFollower.SNAPSHOT_BYTES_MIN).start(0);
     }
 
@@ -356,7 +368,7 @@ public final class Backup {
         copy.progress = value.maintenance().checkingFilesDuring(progress);
         copy.retention = retention;
         copy.follower = value;
-        return copy.includeLog(true);
+        return copy.includeLog(true).sourceLog(sourceLog);
     }
 
     private void checkDistinct(final Path snapshots) {

@@ -72,7 +72,7 @@ public final class Checkpoint {
         if (!DirectorySource.isDataDirectory(settings.storageIo(), dir)) {
             throw new EngineException(dir + ": there is no store here; name a data directory (to make one from a backup, restore it)");
         }
-        try (DirectorySource files = new DirectorySource(settings.storageIo(), dir)) {
+        try (DirectorySource files = new DirectorySource(settings.storageIo(), dir, settings.configuration().directory(ConfigKeys.WAL_DIR, null))) {
             final BackupSource opened = files.open(NodeStorage.snapshotDirectory(settings), isStaleAllowed, settings.epochClock().time());
             if (opened.currentAtMs() == 0 && !isStaleAllowed) {
                 throw new EngineException(dir + ": belongs to a cluster member, whose files do not tell what is committed; restore a backup of " +

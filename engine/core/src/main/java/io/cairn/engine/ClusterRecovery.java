@@ -141,8 +141,8 @@ public final class ClusterRecovery {
         return owner + " of cluster " + Long.toHexString(
             oldConfiguration.clusterId()) + " (" + oldConfiguration.membership() + ") has entries up to " + lastIndex +
             " of term " + lastTerm + ", the newest snapshot at " + appliedIndex + ". It becomes the only member of a new cluster" + renamed +
-            " with exactly these. Everything that other members acknowledged after entry " + lastIndex + " is lost. Their directories must not be "
-                + "used again: delete them, start the members with empty directories and add them.";
+            " with exactly these. Everything that other members acknowledged after entry " + lastIndex + " is lost. Their directories cannot join "
+                + "the new cluster: add members with empty directories.";
     }
 
     /** Returns the member's id in the new cluster. */

@@ -7,6 +7,7 @@ import io.cairn.engine.cli.command.CopyProgress;
 import io.cairn.engine.cli.command.DirectoryArgument;
 import io.cairn.engine.cli.command.DirectoryCommand;
 import io.cairn.engine.cli.command.Json;
+import io.cairn.engine.cli.options.ConfigurationOptions;
 import io.cairn.engine.cli.options.ConnectionOptions;
 import io.cairn.engine.cli.store.KvNode;
 import io.cairn.engine.config.ConfigKeys;
@@ -95,14 +96,24 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
     @Option(names = "--allow-stale", description = "Accept a source that may lack acknowledged writes, such as a member without a quorum.")
     private boolean isStaleAllowed;
 
-    @Option(names = "--snapshot-dir", paramLabel = "DIR", description = "The node's snapshot.dir, if it is set.")
+    @Option(names = "--snapshot-dir", paramLabel = "DIR", description = "Same as --set snapshot.dir=DIR.")
     private Path snapshotDir;
+
+    @Mixin
+    private ConfigurationOptions configuration;
 
     @Override
     public void run() {
         final boolean hasDirectory = dataDir != null || positionals != null || snapshotDir != null;
         if (cluster != null && hasDirectory) {
             throw usageError("name a data directory or a cluster, not both");
+        }
+        if (!hasDirectory && configuration.firstGivenOption() != null) {
+            throw usageError(configuration.firstGivenOption() + " is for the backup of a data directory; name one, or leave it out");
+        }
+        final Path wal = KvNode.conclude(() -> configuration.directory(ConfigKeys.WAL_DIR, null));
+        if (snapshotDir == null) {
+            snapshotDir = configuration.directory(ConfigKeys.SNAPSHOT_DIR, null);
         }
         if (cluster == null) {
             connection.rejectIfGiven(command());
@@ -111,7 +122,7 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
             throw usageError("--follow copies only committed entries; leave out --allow-stale");
         }
         final Backup backup = new Backup(target).rateBytesPerSecond(bytesPerSecond()).progress(new CopyProgress(root.console()))
-            .includeLog(includesLog).allowStale(isStaleAllowed).onWarning(root.console()::warn);
+            .sourceLog(wal).includeLog(includesLog).allowStale(isStaleAllowed).onWarning(root.console()::warn);
         try {
             backup.retain(keep);
         } catch (final IllegalArgumentException ex) {
@@ -217,8 +228,8 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
     }
 
     /** Refuses to back up a running member whose counters show no leader, because it may be partitioned or removed and therefore stale. */
-    private static void checkFollowsLeader(final Path dir) {
-        final Path file = dir.resolve(ConfigKeys.COUNTERS_FILE.defaultValue());
+    private void checkFollowsLeader(final Path dir) {
+        final Path file = configuration.countersFile(dir);
         if (Files.exists(dir.resolve(BootstrapFile.FILE_NAME)) && Files.exists(file) && new MappedStorageIo().lockHolder(dir) != null) {
             try (CountersView counters = CountersView.open(file)) {
                 if (counters.samples().stream().anyMatch(sample -> sample.counter() == EngineCounter.LEADER && sample.value() < 0)) {

@@ -1,12 +1,12 @@
 package io.cairn.engine.cli.cluster;
 
 import io.cairn.engine.ClusterRecovery;
-import io.cairn.engine.EngineContext;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Json;
 import io.cairn.engine.cli.command.Subcommand;
+import io.cairn.engine.cli.options.ConfigurationOptions;
 import io.cairn.engine.cli.options.ConnectionOptions;
 import io.cairn.engine.cli.options.DurationNs;
 import io.cairn.engine.cli.options.MemberList;
@@ -241,22 +241,20 @@ public final class ClusterGroup extends Subcommand {
         footer = {
             "",
             "Works on the data directory of a stopped member. Shows what will be lost and asks for confirmation. Use the member with the longest",
-            "log. The other directories must not be used again: delete them, start their members with empty directories and add them."
+            "log. The other directories cannot join the new cluster: add members with empty directories."
         })
     void recover(
         @Option(names = "--accept-loss", required = true,
             description = "Accept the loss of entries that only the lost members had.") final boolean accepts,
         @Option(names = "--data-dir", paramLabel = "DIR", required = true, description = "Data directory of the member.") final Path dataDir,
         @Option(names = "--id", paramLabel = "N", description = "New member id (default: unchanged).") final String member,
-        @Option(names = "--profile", paramLabel = "NAME", description = "Profile that the member runs with.") final String profile,
-        @Option(names = "--config", paramLabel = "FILE", description = "Configuration that the member runs with.") final Path config,
+        @Mixin final ConfigurationOptions configuration,
         @Option(names = "--yes", description = "Do not ask.") final boolean yes) {
         if (!Files.isDirectory(dataDir)) {
             throw new CliFailure(dataDir + ": no such directory; name the data directory of a stopped member");
         }
         final int id = id(member);
-        final ClusterRecovery recovery = ClusterRecovery.examine(
-            new EngineContext().dataDirectory(dataDir).profile(profile).configurationFile(config), id);
+        final ClusterRecovery recovery = ClusterRecovery.examine(configuration.context(dataDir), id);
         root.console().err().println(recovery.loss());
         if (!yes && !isConfirmedByUser()) {
             throw new CliFailure("nothing was changed");

@@ -9,6 +9,7 @@ import io.cairn.engine.cli.options.ConfigurationOptions;
 import io.cairn.engine.cli.options.MachineOptions;
 import io.cairn.engine.cli.store.KvNode;
 import io.cairn.engine.cli.store.KvTarget;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotException;
@@ -46,10 +47,13 @@ public final class SnapshotGroup extends DirectoryCommand {
     private static final String PART = "only a part of newer snapshots, and cannot be restored on its own";
     private static final String DIR = "Data directory or snapshot directory.";
 
+    @Mixin
+    private ConfigurationOptions configuration;
+
     @Command(name = "list", description = "Lists the snapshots, the oldest first. A part only holds pages of newer ones, and cannot be restored.")
     void list(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
-        final Path dir = argument(words).subdirectoryOrSelf(SUBDIRECTORY);
+        final Path dir = snapshotDirectory(argument(words));
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
         final Survey survey = verifier.survey(dir);
         if (!root.isJson()) {
@@ -80,7 +84,7 @@ public final class SnapshotGroup extends DirectoryCommand {
         description = "Data directory or snapshot directory, then the name of a snapshot (default: the newest).") final List<String> words) {
         final SnapshotVerifier verifier = new SnapshotVerifier(new MappedStorageIo());
         final DirectoryArgument argument = argument(words);
-        final Path dir = argument.subdirectoryOrSelf(SUBDIRECTORY);
+        final Path dir = snapshotDirectory(argument);
         final Survey survey = verifier.survey(dir);
         final String name = argument.positionals().isEmpty() ? newest(requireSnapshots(verifier, dir), survey) : selectedNames(
             verifier, dir, argument).get(0);
@@ -133,7 +137,7 @@ public final class SnapshotGroup extends DirectoryCommand {
         final StorageIo io = new MappedStorageIo();
         final SnapshotVerifier verifier = new SnapshotVerifier(io);
         final DirectoryArgument argument = argument(words);
-        final Path dir = argument.subdirectoryOrSelf(SUBDIRECTORY);
+        final Path dir = snapshotDirectory(argument);
         final List<String> names = argument.positionals().isEmpty() ? requireSnapshots(verifier, dir) : selectedNames(verifier, dir, argument);
         final Json json = new Json().object().put("directory", dir.toString()).array("snapshots");
         final List<SnapshotFinding> findings = new ArrayList<>();
@@ -182,6 +186,11 @@ public final class SnapshotGroup extends DirectoryCommand {
         }
     }
 
+    private Path snapshotDirectory(final DirectoryArgument argument) {
+        final Path named = argument.subdirectoryOrSelf(SUBDIRECTORY);
+        return BackupCatalog.isBackup(new MappedStorageIo(), named) ? named : configuration.directory(ConfigKeys.SNAPSHOT_DIR, named);
+    }
+
     private void printRemedy(final String name, final boolean isRepairable, final boolean lacksParity) {
         if (isRepairable) {
             root.console().out().println(name + " has lost no data; a node replaces a damaged file when it reads or scrubs it, or run cairn compact");
@@ -206,7 +215,6 @@ public final class SnapshotGroup extends DirectoryCommand {
             "The next start restores it and applies only the log after it."})
     void take(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory.") final List<String> words,
-        @Mixin final ConfigurationOptions configuration,
         @Mixin final MachineOptions machine) {
         machine.check(command());
         final Path dir = argument(words).directory();

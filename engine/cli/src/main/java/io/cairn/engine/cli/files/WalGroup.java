@@ -4,6 +4,8 @@ import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.DirectoryArgument;
 import io.cairn.engine.cli.command.DirectoryCommand;
 import io.cairn.engine.cli.command.Json;
+import io.cairn.engine.cli.options.ConfigurationOptions;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.node.backup.BackupLock;
 import io.cairn.engine.node.backup.BackupLogInspector;
@@ -32,9 +34,10 @@ public final class WalGroup extends DirectoryCommand {
     @Command(name = "dump", description = "Shows segments and records, damaged ones included.")
     void dump(
         @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory, log directory or backup.") final List<String> words,
-        @Mixin final WalDump.Selection selection) {
+        @Mixin final WalDump.Selection selection,
+        @Mixin final ConfigurationOptions configuration) {
         final StorageIo io = new MappedStorageIo();
-        final Path dir = argument(words).subdirectoryOrSelf(SUBDIRECTORY);
+        final Path dir = logDirectory(io, words, configuration);
         if (!BackupDirectory.isBackup(io, dir)) {
             new WalDump(log(io, dir), selection, root).run(dir);
             return;
@@ -53,9 +56,11 @@ public final class WalGroup extends DirectoryCommand {
         "Checks every byte of the log, unused ones included. Exit code 1 if anything is wrong, or if there is no log.",
         "Leftovers of a crash that the next start recovers without loss are reported, but are not errors.",
         "Stop the node first: writes in progress are reported as damage."})
-    void verify(@Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words) {
+    void verify(
+        @Parameters(arity = "0..1", paramLabel = "DIR", description = DIR) final List<String> words,
+        @Mixin final ConfigurationOptions configuration) {
         final StorageIo io = new MappedStorageIo();
-        final Path dir = argument(words).subdirectoryOrSelf(SUBDIRECTORY);
+        final Path dir = logDirectory(io, words, configuration);
         log(io, dir);
         final WalVerification verification = WalRehearsal.verify(io, dir);
         final List<WalFinding> findings = verification.findings();
@@ -98,6 +103,11 @@ public final class WalGroup extends DirectoryCommand {
         final DirectoryArgument argument = argument(words);
         argument.subdirectoryOrSelf(SUBDIRECTORY);
         new WalReplay(new MappedStorageIo(), options, root).run(argument.directory(), command().getCommandSpec());
+    }
+
+    private Path logDirectory(final StorageIo io, final List<String> words, final ConfigurationOptions configuration) {
+        final Path named = argument(words).subdirectoryOrSelf(SUBDIRECTORY);
+        return BackupDirectory.isBackup(io, named) ? named : configuration.directory(ConfigKeys.WAL_DIR, named);
     }
 
     private static WalInspector log(final StorageIo io, final Path dir) {

@@ -3,6 +3,8 @@ package io.cairn.engine.cli.options;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.ErrorMessages;
+import io.cairn.engine.config.ConfigKey;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ConfigurationBuilder;
 import io.cairn.engine.config.EffectiveConfiguration;
 import picocli.CommandLine;
@@ -14,7 +16,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The options {@code --profile}, {@code --config} and {@code --set}, shared by all commands that open a data directory. */
+/** The options {@code --profile}, {@code --config} and {@code --set}, shared by all commands that take a data directory. */
 public final class ConfigurationOptions {
     @Option(names = "--profile", scope = ScopeType.INHERIT, paramLabel = "NAME", description = "Configuration profile (see cairn profile list).")
     public String profile;
@@ -51,5 +53,16 @@ public final class ConfigurationOptions {
         final ConfigurationBuilder builder = EffectiveConfiguration.builder().profile(profile).file(file);
         values.forEach(builder::set);
         return builder.conclude();
+    }
+
+    /** Returns the directory that these options give for a key such as {@code wal.dir}, or {@code otherwise}. */
+    public Path directory(final ConfigKey key, final Path otherwise) {
+        return firstGivenOption() == null ? otherwise : conclude().directory(key, otherwise);
+    }
+
+    /** Returns the counters file of a node that runs with these options. */
+    public Path countersFile(final Path dataDirectory) {
+        final String name = firstGivenOption() == null ? ConfigKeys.COUNTERS_FILE.defaultValue() : conclude().text(ConfigKeys.COUNTERS_FILE);
+        return directory(ConfigKeys.COUNTERS_DIR, dataDirectory).resolve(name);
     }
 }

@@ -2,11 +2,12 @@ package io.cairn.engine.cli.stat;
 
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.DirectoryCommand;
-import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.cli.options.ConfigurationOptions;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -31,6 +32,9 @@ public final class StatCommand extends DirectoryCommand implements Runnable {
     @Option(names = "--traces", description = "Show the stack traces in the log of distinct errors.")
     private boolean traces;
 
+    @Mixin
+    private ConfigurationOptions configuration;
+
     @Override
     public void run() {
         if ((place == null) == (dataDir == null)) {
@@ -40,7 +44,7 @@ public final class StatCommand extends DirectoryCommand implements Runnable {
             throw usageError("--watch=" + watchSeconds + " is out of bounds; it takes seconds above 0 to 86400");
         }
         final Path named = place == null ? dataDir : place;
-        final Path file = Files.isDirectory(named) ? named.resolve(ConfigKeys.COUNTERS_FILE.defaultValue()) : named;
+        final Path file = Files.isDirectory(named) ? configuration.countersFile(named) : named;
         final StatReport report = new StatReport(traces);
         final long times = watchSeconds == null ? 1 : count == null ? Long.MAX_VALUE : count;
         for (long i = 0; i < times && !root.console().hasOutputFailed(); i++) {

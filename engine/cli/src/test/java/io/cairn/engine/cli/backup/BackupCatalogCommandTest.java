@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -122,5 +123,30 @@ final class BackupCatalogCommandTest {
         for (final String copy : List.of("followed", "checkpoint", "backup", "restored", "log")) {
             assertTrue(PosixFilePermissions.fromString(allowed).containsAll(Files.getPosixFilePermissions(dir.resolve(copy))), copy);
         }
+    }
+
+    @Test
+    void shouldTakeTheSettingsOfTheNodeInEveryCommandThatTakesItsDirectory() throws IOException {
+        final EngineContext context = new EngineContext().dataDirectory(dir.resolve("data")).profile("small").set("wal.dir", path("former"))
+            .set("snapshot.dir", path("pages")).set("counters.dir", path("counters"));
+        try (Cairn cairn = Cairn.open(context)) {
+            cairn.engine().takeSnapshot().join();
+            cairn.put(bytes("city"), bytes("Turin"));
+            CliRun.success("stat", path("data"), "--set", "counters.dir=" + path("counters"));
+        }
+        Files.move(dir.resolve("former"), dir.resolve("moved"));
+        assertTrue(CliRun.refusal(1, "backup", path("data"), "--to", path("backup"), "--snapshot-dir", path("pages")).contains("set wal.dir"));
+        final Function<List<String>, String[]> withSettings = command -> Stream.concat(command.stream(), Stream.of("--data-dir", path("data"),
+            "--profile", "small", "--set", "wal.dir=" + path("moved"), "--set", "snapshot.dir=" + path("pages"))).toArray(String[]::new);
+        for (final String copy : List.of("backup", "checkpoint")) {
+            CliRun.success(withSettings.apply(List.of(copy, "--to", path(copy))));
+            assertEquals("Turin\n", CliRun.success("kv", "get", "city", "--data-dir", path(copy)).out);
+        }
+        new Backup(dir.resolve("followed")).sourceLog(dir.resolve("moved")).follow(dir.resolve("data"), dir.resolve("pages")).close();
+        for (final String command : List.of("wal dump", "wal verify", "snapshot list", "snapshot show", "snapshot verify", "snapshot take")) {
+            CliRun.success(withSettings.apply(List.of(command.split(" "))));
+        }
+        final String refusal = CliRun.refusal(1, withSettings.apply(List.of("cluster", "recover", "--accept-loss", "--yes")));
+        assertTrue(refusal.contains("no cluster"), refusal);
     }
 }

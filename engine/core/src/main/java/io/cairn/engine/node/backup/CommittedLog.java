@@ -114,6 +114,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
 
     /** Returns the log in the data directory of a single node, which commits every entry that its files have. */
     public static CommittedLog ofDirectory(final StorageIo io, final Path dir) {
+        return ofDirectory(io, dir, null);
+    }
+
+    /** @param wal the node's {@code wal.dir}, or null. */
+    public static CommittedLog ofDirectory(final StorageIo io, final Path dir, final Path wal) {
         checkSingleNode(io, dir);
         return new CommittedLog() {
             private DirectorySource files;
@@ -122,7 +127,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
             @Override
             long confirm(final LogPoint position) {
                 checkSingleNode(io, dir);
-                final DirectorySource present = new DirectorySource(io, dir);
+                final DirectorySource present = new DirectorySource(io, dir, wal);
                 if (files != null && files.logDirectory().equals(present.logDirectory())) {
                     files.log().close();
                     final long appendedIndex = files.log().appendedIndex();

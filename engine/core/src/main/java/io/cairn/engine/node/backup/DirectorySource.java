@@ -31,18 +31,28 @@ public final class DirectorySource implements AutoCloseable {
     private final StorageIo io;
     private final Path dir;
     private final Path logDirectory;
+    private final boolean isLogNamed;
     private final SegmentLogSource log;
     /** The snapshots as they were last listed, or null before {@link #open}. */
     private SnapshotArchive archive;
     private SnapshotContext snapshotContext;
 
-    /** @throws EngineException if the directory holds an unfinished restore, or is marked as diverged. */
-    public DirectorySource(final StorageIo io, final Path dir) {
+    DirectorySource(final StorageIo io, final Path dir) {
+        this(io, dir, null);
+    }
+
+    /**
+     * @param wal the node's {@code wal.dir}, or null. If it has no log, as when it is relative to another working directory, the log is read where
+     *     the node last opened it.
+     * @throws EngineException if the directory holds an unfinished restore, or is marked as diverged.
+     */
+    public DirectorySource(final StorageIo io, final Path dir, final Path wal) {
         RestoreMarker.check(io, dir);
         new DivergedMarker(io, dir).check();
         this.io = io;
         this.dir = dir;
-        logDirectory = LogLocation.find(io, dir);
+        isLogNamed = wal != null && WriteAheadLog.isFormatted(io, wal);
+        logDirectory = isLogNamed ? wal : LogLocation.find(io, dir);
         log = new SegmentLogSource(io, logDirectory);
     }
 
@@ -58,6 +68,9 @@ public final class DirectorySource implements AutoCloseable {
      */
     public BackupSource open(final Path snapshots, final boolean isStaleAllowed, final long nowMs) {
         new StoreDirectories(io, dir, logDirectory, snapshots).check();
+        if (isLogNamed) {
+            LogLocation.check(io, dir, logDirectory, snapshots);
+        }
         snapshotContext = new SnapshotContext().dir(snapshots).storageIo(io).conclude();
         archive = new SnapshotArchive(snapshotContext);
         final long offsetMs = new ClockFile(io, dir).read();
@@ -65,8 +78,8 @@ public final class DirectorySource implements AutoCloseable {
             return new BackupSource(io, snapshots, log, this, 0, isMember() ? 0 : nowMs, offsetMs, Holds.NONE, dir);
         }
         if (!isStaleAllowed) {
-            throw new EngineException(logDirectory + ": the log of " + dir + " is not here; mount its disk, or copy only the newest snapshot " +
-                "with --allow-stale");
+            throw new EngineException(logDirectory + ": the log of " + dir + " is not here; mount its disk, set wal.dir to where it is, " +
+                "or copy only the newest snapshot with --allow-stale");
         }
         return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs, Holds.NONE, dir);
     }
