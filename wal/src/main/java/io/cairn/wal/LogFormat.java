@@ -100,6 +100,16 @@ public final class LogFormat {
         }
     }
 
+    /** Returns a log's serial number, which no release ever lowers: the limit of its segment ids. Throws if it cannot be read. */
+    public static long serial(final StorageIo storageIo, final Path dir) {
+        return LogMetadata.read(storageIo, dir).segmentIdLimit();
+    }
+
+    /** Durably raises the {@link #serial} of an open log above that of its earlier copies, and returns it. */
+    public static long raiseSerial(final WriteAheadLog log) {
+        return log.metadata().reserveSegmentIds();
+    }
+
     private static boolean isLeftByFormatting(final String name) {
         return SegmentNames.isSpare(name) || name.equals(StableFile.FILE_NAME) || name.equals(LogIdentity.TEMPORARY_NAME);
     }
@@ -113,7 +123,7 @@ public final class LogFormat {
             throw new WalException(
                 WalException.Kind.LOST,
                 dir.resolve(LogIdentity.FILE_NAME) + ": the identity file is missing beside " + name,
-                "restore it from a copy, or delete the whole directory if you can afford to lose its data");
+                "restore it from a copy, or move the whole directory aside if you can afford to lose its data");
         }
         if (!isLeftByFormatting(name) && !name.equals(MappedStorageIo.LOCK_FILE_NAME) && !name.startsWith(".") && !name.equals("lost+found")) {
             throw new WalException(

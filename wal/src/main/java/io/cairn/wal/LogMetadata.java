@@ -311,10 +311,20 @@ final class LogMetadata {
     /** Returns a segment id that this directory has never used. Ids are reserved durably, in blocks, before they are used. */
     synchronized long takeSegmentId() {
         if (nextSegmentId >= record.getLong(SEGMENT_ID_LIMIT_OFFSET)) {
-            record.putLong(SEGMENT_ID_LIMIT_OFFSET, nextSegmentId + SEGMENT_ID_BLOCK);
-            file.store(RECORD, record);
+            reserveSegmentIds();
         }
         return nextSegmentId++;
+    }
+
+    /** Durably reserves another block of segment ids, and returns the new limit. */
+    synchronized long reserveSegmentIds() {
+        record.putLong(SEGMENT_ID_LIMIT_OFFSET, segmentIdLimit() + SEGMENT_ID_BLOCK);
+        file.store(RECORD, record);
+        return segmentIdLimit();
+    }
+
+    synchronized long segmentIdLimit() {
+        return record.getLong(SEGMENT_ID_LIMIT_OFFSET);
     }
 
     /** Makes the most recently taken id available again. No file may ever have carried it. */

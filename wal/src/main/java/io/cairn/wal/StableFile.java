@@ -96,7 +96,7 @@ final class StableFile implements AutoCloseable {
                 WalException.Kind.LOST,
                 path + ": the stable store is missing beside an identity file: term, vote and log metadata are lost. This is a lost disk, not a" +
                     " new one",
-                "restore the file, or delete the whole directory if you can afford to lose its data");
+                "restore the file, or move the whole directory aside if you can afford to lose its data");
         }
         refuseNewer(storageIo, path);
         final StorageFile file = storageIo.open(path, health == null ? OpenMode.READ : OpenMode.READ_WRITE);

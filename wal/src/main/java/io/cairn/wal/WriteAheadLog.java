@@ -195,6 +195,10 @@ public final class WriteAheadLog implements AutoCloseable {
         syncer.activate(tail);
     }
 
+    LogMetadata metadata() {
+        return metadata;
+    }
+
     /** Returns true if the directory holds a formatted log, which is the case if its identity file exists. */
     public static boolean isFormatted(final StorageIo storageIo, final Path dir) {
         return storageIo.exists(dir.resolve(LogIdentity.FILE_NAME));

@@ -170,7 +170,7 @@ final class BadInputTest {
         try (RandomAccessFile stable = new RandomAccessFile(before.resolve("wal").resolve("stable").toFile(), "rw")) {
             stable.write(new byte[4 * 4096]);
         }
-        node(1, "this member's term and vote are lost, .* delete \\S+ and start the member again", "--id", "2", "--members", list, "--data-dir",
+        node(1, "this member's term and vote are lost, .* move aside \\S+ and start the member again", "--id", "2", "--members", list, "--data-dir",
             before.toString());
     }
 

@@ -131,6 +131,22 @@ class ContainerTest {
     }
 
     @Test
+    void shouldTellAMoveFromACopyOfAPathThatTheLocaleCannotSpell() throws IOException, InterruptedException {
+        final Outcome outcome = run(List.of(), """
+            accented=$(printf 'donn\\303\\251es')
+            mkdir tmp "$accented" && ln -s "$accented" link
+            kv() { $CAIRN kv --profile small --set wal.dir=$PWD/fast --data-dir "$@" 2>&1; }
+            kv link put key value | grep -o '^OK'
+            cp -a "$accented" plain
+            kv plain get key | grep -o 'belongs to another store'
+            mv "$accented" aside
+            kv plain put other value | grep -o '^OK'
+            """);
+
+        assertEquals(List.of("OK", "belongs to another store", "OK"), outcome.lines());
+    }
+
+    @Test
     void shouldFollowTheMemoryLimitOfAControlGroup() throws IOException, InterruptedException {
         final Outcome outcome = run(List.of("systemd-run", "--user", "--scope", "-q", "-p", "MemoryMax=600M"), """
             grep -x 629145600 /sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/memory.max || exit 1

@@ -53,7 +53,7 @@ public final class LogLocation {
     public static Path find(final StorageIo storageIo, final Path dataDirectory) {
         final Path below = dataDirectory.resolve(NodeStorage.WAL_DIRECTORY);
         final LogLocation location = new LogLocation(storageIo, dataDirectory, below);
-        final Path last = location.recordedLocation == null ? below : Path.of(
+        final Path last = location.recordedLocation == null ? below : RecordedPath.parse(
             location.recordedLocation.substring(location.recordedLocation.indexOf(' ') + 1));
         // If the data directory was copied, the recorded path may still point into the original. Use the copy's own log in that case.
         return storageIo.exists(last.resolveSibling(MachineIdentity.FILE_NAME)) ? dataDirectory.resolve(last.getFileName()) : last;
@@ -77,8 +77,8 @@ public final class LogLocation {
             !new SnapshotVerifier(storageIo).names(snapshotDirectory).isEmpty()) {
             throw new EngineException(logDirectory + ": there is no log here, and " + dataDirectory + " was used with one" + describeLastLocation() +
                 ": mount its disk, or set wal.dir to where it is; if it is permanently lost, " +
-                (isMember ? "delete " + dataDirectory + " and start the member again, and the others send it everything" :
-                    "restore both from a copy, or delete " + dataDirectory + " to begin with nothing"));
+                (isMember ? "move aside " + dataDirectory + " and start the member again, and the others send it everything" :
+                    "restore both from a copy, or move aside " + dataDirectory + " to begin with nothing"));
         }
     }
 
@@ -92,7 +92,7 @@ public final class LogLocation {
         }
         if (recordedLocation != null && !recordedLocation.startsWith(Long.toHexString(identity) + " ")) {
             throw new EngineException(logDirectory + ": this log is not the one that " + dataDirectory + " was used with" + describeLastLocation() +
-                ": mount its disk, or set wal.dir to where it is; if this is the right one, delete " + dataDirectory.resolve(FILE_NAME));
+                ": mount its disk, or set wal.dir to where it is; if this is the right one, move aside " + dataDirectory.resolve(FILE_NAME));
         }
     }
 
@@ -111,7 +111,7 @@ public final class LogLocation {
      * @return the feature level that is recorded now.
      */
     int recordLocation(final long identity, final int level) {
-        final String text = Long.toHexString(identity) + " " + logDirectory.toAbsolutePath().normalize();
+        final String text = Long.toHexString(identity) + " " + RecordedPath.textOf(logDirectory.toAbsolutePath().normalize());
         final boolean isDefault = recordedLocation == null && logDirectory.equals(dataDirectory.resolve(NodeStorage.WAL_DIRECTORY));
         final int recorded = Math.max(FeatureLevel.BASE, line.version() - 1);
         final int wanted = Math.max(recorded, level);

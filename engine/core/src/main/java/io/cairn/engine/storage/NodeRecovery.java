@@ -107,7 +107,11 @@ final class NodeRecovery {
             openSnapshots(log.clusterId());
         }
         // Reinstate only snapshots that match the log, because a member may have set aside a received snapshot that it never installed.
-        return mayTakeBack ? snapshots.damage().takeBack(manifest -> logContains(manifest.index(), manifest.term())) : List.of();
+        return mayTakeBack ? snapshots.damage().takeBack(this::matchesLog) : List.of();
+    }
+
+    private boolean matchesLog(final SnapshotManifest manifest) {
+        return logContains(manifest.index(), manifest.term()) && !LogContinuity.contradicts(log, manifest);
     }
 
     /** Restores the state, unless that was already needed to open the log, and checks that the log continues it. */
@@ -198,7 +202,7 @@ final class NodeRecovery {
 
     private String hardStateLostText() {
         final Path dir = settings.dataDirectory();
-        return ": this member's term and vote are lost, and must not be replaced with an older copy: delete " + dir +
+        return ": this member's term and vote are lost, and must not be replaced with an older copy: move aside " + dir +
             (walDirectory.startsWith(dir) ? "" : " and " + walDirectory) + " and start the member again, and the other members readmit it and "
                 + "send it all data (if there are no others, restore the whole directory from a copy)";
     }
@@ -328,11 +332,10 @@ final class NodeRecovery {
                 "the log ends at entry " + log.lastIndex() + " before the snapshot at entry " + appliedIndex +
                     ": bring back the log directory, acknowledged entries may be missing");
         }
-        final long term = log.termAt(appliedIndex);
-        if (appliedIndex > 0 && term >= 0 && term != appliedTerm) {
-            throw new EngineException(
-                "entry " + appliedIndex + " has term " + term + " in the log and " + appliedTerm + " in the snapshot: " +
-                    "they are not of the same history; do not mix directories");
+        final SnapshotManifest restored = state.get().manifest();
+        if (appliedIndex > 0 && LogContinuity.contradicts(log, restored)) {
+            throw new EngineException(walDirectory + ": the log does not continue the snapshot " + snapshotDirectory.resolve(restored.name()) +
+                ": they are not of the same history; set wal.dir and snapshot.dir to this store's own directories");
         }
     }
 

@@ -27,6 +27,7 @@ import org.agrona.CloseHelper;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -133,7 +134,7 @@ public final class NodeStorage implements AutoCloseable {
         openMachine();
         positionCursor();
         MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
-        StoreDirectories.of(settings).bind();
+        StoreDirectories.of(settings).bind(log);
         singleFeatureLevel = logLocation.recordLocation(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
         if (singleHistoryId == 0) {
             singleHistoryId = state().manifest() == null ? log.clusterId() : History.of(state().manifest());
@@ -263,7 +264,9 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     private SnapshotManifest newestAtMost(final long indexMax) {
-        return snapshots.list().stream().filter(manifest -> manifest.index() <= indexMax).reduce((older, newer) -> newer).orElse(null);
+        return snapshots.list().stream().filter(manifest -> manifest.index() <= indexMax)
+            .sorted(Comparator.comparing(SnapshotManifest::name).reversed())
+            .filter(manifest -> !LogContinuity.nextEntryContradicts(log, manifest)).findFirst().orElse(null);
     }
 
     private NodeState tryRestore(final SnapshotManifest manifest) {

@@ -49,10 +49,43 @@ public final class StoreDirectories {
             settings.storageIo(), settings.dataDirectory(), NodeStorage.walDirectory(settings), NodeStorage.snapshotDirectory(settings));
     }
 
-    /** Throws if the log or the snapshots belong to another store. It changes nothing, and needs no lock. */
+    /** Throws if the log or the snapshots belong to another store, or the log is an older copy. It changes nothing, and needs no lock. */
     public void check() {
         check(wal, NodeStorage.WAL_DIRECTORY, "wal.dir");
         check(snapshots, NodeStorage.SNAPSHOT_DIRECTORY, "snapshot.dir");
+        checkLogIsCurrent();
+    }
+
+    /** Throws if the store has gone on with another copy of this log. A log that cannot be read passes, because opening it says why. */
+    public void checkLogIsCurrent() {
+        final LogSerial recorded = LogSerial.read(io, dir);
+        final Path last = LogLocation.find(io, dir);
+        final boolean isLeftover;
+        try {
+            isLeftover = recorded == null ? isBehind(last) : isLogOf(recorded) && LogFormat.serial(io, wal) < recorded.serial();
+        } catch (final WalException damaged) {
+            return;
+        }
+        if (isLeftover) {
+            throw new EngineException(wal + ": this is an older copy of the log that " + dir + " last used at " + last +
+                ": mount its disk, or set wal.dir to where it is; to give up the writes since the copy instead, move aside " +
+                (recorded == null ? last : dir.resolve(LogSerial.NAME)));
+        }
+    }
+
+    private boolean isLogOf(final LogSerial recorded) {
+        return recorded != null && fingerprint(wal).equals(OptionalLong.of(recorded.fingerprint()));
+    }
+
+    /** Where an earlier release has recorded no serial number, the log that it last used tells, if that is still there. */
+    private boolean isBehind(final Path last) {
+        try {
+            final OwnerFile owner = isSame(last, wal) ? null : OwnerFile.read(io, last);
+            return owner != null && isSame(RecordedPath.parse(owner.dataDirectory()), dir) && fingerprint(last).equals(fingerprint(wal)) &&
+                LogFormat.storedTerm(io, last) > LogFormat.storedTerm(io, wal);
+        } catch (final StorageException inaccessible) {
+            return false;
+        }
     }
 
     private void check(final Path place, final String defaultName, final String setting) {
@@ -67,7 +100,7 @@ public final class StoreDirectories {
             if (!isOwner(owner, place)) {
                 final boolean isTwin = isStore(dir) && storeId(dir).orElse(0) == owner.storeId();
                 throw new EngineException(place + ": belongs to another store, which was last opened as " + owner.dataDirectory() + remedy +
-                    (isTwin ? "; if you have moved that store by copying it, rename or delete its old data directory" : ""));
+                    (isTwin ? "; if you have moved that store by copying it, rename its old data directory" : ""));
             }
         } else if (realPath(place).endsWith(defaultName) && !isSame(parent, dir) && isStore(parent)) {
             throw new EngineException(place + ": belongs to another store, " + parent + remedy);
@@ -78,14 +111,14 @@ public final class StoreDirectories {
 
     /** A data directory that was copied by hand has the id of its original, which keeps the other directories for as long as it exists. */
     private boolean isOwner(final OwnerFile owner, final Path place) {
-        final Path lastDir = Path.of(owner.dataDirectory());
+        final Path lastDir = RecordedPath.parse(owner.dataDirectory());
         if (storeId(dir).orElse(owner.storeId()) != owner.storeId()) {
             return false;
         }
         if (isSame(lastDir, dir)) {
             return true;
         }
-        final boolean hasPlaceMoved = !isSame(Path.of(owner.directory()), place);
+        final boolean hasPlaceMoved = !isSame(RecordedPath.parse(owner.directory()), place);
         return isStore(dir) && (hasPlaceMoved || !holdsStore(lastDir, owner.storeId()));
     }
 
@@ -99,15 +132,20 @@ public final class StoreDirectories {
 
     /** Judges a directory elsewhere that names no owner: one that an earlier release has used, or that has just been moved there. */
     private void checkUnmarked(final Path place, final Path home, final String remedy) {
-        if (OwnerFile.read(io, dir) != null) {
+        final OwnerFile mark = OwnerFile.read(io, dir);
+        if (mark != null) {
+            final boolean isProvenLog = place.equals(wal) && isLogOf(LogSerial.read(io, dir));
+            if (isProvenLog && isSame(RecordedPath.parse(mark.dataDirectory()), dir)) {
+                return;
+            }
             throw new EngineException(place + ": has no intact " + OwnerFile.NAME + ", so it may belong to another store" + remedy +
-                "; if this is the right one, delete " + dir.resolve(OwnerFile.NAME));
+                "; if this is the right one, move aside " + dir.resolve(OwnerFile.NAME));
         }
         final Path own = place.equals(wal) ? LogLocation.find(io, dir) : home;
         final boolean isCopyWithOwnFiles = io.exists(dir.resolve(History.FILE_NAME)) && io.exists(own);
         if (isCopyWithOwnFiles && !wasMovedFrom(place, own)) {
             throw new EngineException(place + ": belongs to another store, because " + dir + " is a checkpoint or a restore with files of its own" +
-                remedy + "; if you have moved them, remove " + own);
+                remedy + "; if you have moved them, rename " + own);
         }
         if (place.equals(wal) && !wasEverOpened() && hasNodeUsedLog()) {
             throw new EngineException(place + ": belongs to another store, because it has been used and " + dir + " has not" + remedy +
@@ -164,11 +202,14 @@ public final class StoreDirectories {
         }
     }
 
-    /** Records the owner and the present paths, once the store has been checked and opened. */
-    void bind() {
+    /** Records the owner, the present paths and the log's {@link LogSerial}, once the store has been checked and opened. */
+    void bind(final WriteAheadLog log) {
         final boolean isMarked = io.exists(dir.resolve(OwnerFile.NAME)) || io.exists(dir.resolve(History.FILE_NAME));
         if (isMarked || isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || isElsewhere(snapshots, NodeStorage.SNAPSHOT_DIRECTORY)) {
             try {
+                if (hasLogEverMoved()) {
+                    new LogSerial(LogFormat.fingerprint(io, wal), LogFormat.raiseSerial(log)).write(io, dir);
+                }
                 storeId(dir).ifPresent(this::bind);
             } catch (final StorageException failure) {
                 // A full disk must not prevent the node from starting. The next start writes the files.
@@ -179,10 +220,14 @@ public final class StoreDirectories {
         }
     }
 
+    private boolean hasLogEverMoved() {
+        return isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || io.exists(dir.resolve(LogSerial.NAME)) || !isSame(LogLocation.find(io, dir), wal);
+    }
+
     /** Durably gives all three directories to the store with this id. */
     public void bind(final long storeId) {
         for (final Path place : List.of(wal, snapshots, dir)) {
-            new OwnerFile(storeId, realPath(dir).toString(), realPath(place).toString()).write(io, place);
+            new OwnerFile(storeId, RecordedPath.textOf(realPath(dir)), RecordedPath.textOf(realPath(place))).write(io, place);
         }
     }
 

@@ -437,7 +437,7 @@ final class MemberDamageTest {
             stop(false);
             damage.run();
             final Throwable refusal = assertThrows(RuntimeException.class, () -> cluster.launch(VICTIM));
-            assertTrue(refusal.getMessage().matches("\\Q" + log() + "\\E[^\\n]*: delete \\Q" + cluster.directory(VICTIM) +
+            assertTrue(refusal.getMessage().matches("\\Q" + log() + "\\E[^\\n]*: move aside \\Q" + cluster.directory(VICTIM) +
                 "\\E and start the member again[^\\n]*"), refusal.getMessage());
             final long incarnation = cluster.status(0).configuration().membership().incarnation(VICTIM);
             delete(cluster.directory(VICTIM));

@@ -1,0 +1,39 @@
+package io.cairn.engine.storage;
+
+import io.cairn.wal.io.StorageIo;
+
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The file {@code cairn.serial} in the data directory of a store whose log is or was elsewhere. It tells the log from an older copy of itself, which
+ * continues the same snapshots but lacks acknowledged entries. It is a {@link CheckedLine}:
+ *
+ * <pre>
+ * cairn-serial 1 FINGERPRINT SERIAL crc=xxxxxxxx
+ * </pre>
+ *
+ * <p>Crash safety: each start durably raises the log's serial number, then writes this file, and only then appends. So the file is never ahead of the
+ * log, also after a release that ignores it has run, and it is ahead of every copy from before that start.
+ */
+record LogSerial(long fingerprint, long serial) {
+    static final String NAME = "cairn.serial";
+
+    private static final Pattern TEXT = Pattern.compile("(\\p{XDigit}{1,16}) (\\d{1,18})");
+
+    /** Returns the file in a data directory, or null if it is missing or damaged. */
+    static LogSerial read(final StorageIo io, final Path dir) {
+        final String text = line(io, dir).read();
+        final Matcher fields = TEXT.matcher(text == null ? "" : text);
+        return fields.matches() ? new LogSerial(Long.parseUnsignedLong(fields.group(1), 16), Long.parseLong(fields.group(2))) : null;
+    }
+
+    void write(final StorageIo io, final Path dir) {
+        line(io, dir).write(Long.toHexString(fingerprint) + ' ' + serial);
+    }
+
+    private static CheckedLine line(final StorageIo io, final Path dir) {
+        return new CheckedLine(io, dir, NAME, "cairn-serial ");
+    }
+}
