@@ -52,6 +52,15 @@ public final class SnapshotArchive {
         return context.repairs.pending().stream().map(Repairs::describe).toList();
     }
 
+    /** Returns true if a further file has been repaired since the last call. Thread-safe, and cheap enough for every read. */
+    public boolean takeNewRepairs() {
+        boolean isAny = false;
+        while (context.repairs.takeUnreported() != null) {
+            isAny = true;
+        }
+        return isAny;
+    }
+
     /** Returns the damage found so far, in manifests and by {@link #restore}. */
     public List<SnapshotFinding> findings() {
         return List.copyOf(choice.findings);

@@ -137,7 +137,7 @@ public final class SnapshotCopy {
                 files.open(chain);
                 throttle.suspendWhile(files::onRead);
                 final Result result = copy(chain, files);
-                sourceContext.repairs.pending().forEach(repair -> owner.onRepaired(source + ": " + Repairs.describe(repair)));
+                reportRepairs();
                 return result;
             } catch (final OpenChain.VanishedException e) {
                 if (i == ATTEMPTS) {
@@ -159,7 +159,15 @@ public final class SnapshotCopy {
      */
     public long link(final String name) {
         final List<SnapshotManifest> chain = chain(name);
-        return SnapshotLinks.link(io, source, chain, target) ? chain.stream().mapToLong(SnapshotManifest::lengthBytes).sum() : 0;
+        if (!SnapshotLinks.link(io, source, chain, target)) {
+            return 0;
+        }
+        reportRepairs();
+        return chain.stream().mapToLong(SnapshotManifest::lengthBytes).sum();
+    }
+
+    private void reportRepairs() {
+        sourceContext.repairs.pending().forEach(repair -> owner.onRepaired(source + ": " + Repairs.describe(repair)));
     }
 
     /**

@@ -95,10 +95,21 @@ public final class SnapshotVerifier {
      * @throws SnapshotException if the manifest is damaged; the message gives the file and offset.
      */
     public SnapshotManifest manifest(final Path dir, final String name) {
-        final Findings findings = new Findings(name, UNREPORTED);
+        return manifest(dir, name, repaired -> { });
+    }
+
+    /**
+     * Like {@link #manifest(Path, String)}, and tells a listener if the manifest was read with the help of its parity.
+     *
+     * @hidden
+     */
+    public SnapshotManifest manifest(final Path dir, final String name, final Consumer<SnapshotFinding> onRepair) {
+        final Repairs repairs = new Repairs();
+        final Findings findings = new Findings(name, repairs);
         try {
             final SnapshotManifest manifest = readManifest(io, dir.resolve(name), findings);
             if (manifest != null) {
+                repairs.pending().stream().map(Repairs::describe).forEach(onRepair);
                 return manifest;
             }
         } catch (final StorageException e) {

@@ -146,7 +146,7 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         reportWarnings();
     }
 
-    private void reportWarnings() {
+    private synchronized void reportWarnings() {
         reportedStart = replay.start();
         replay.warnings().stream().filter(reported::add).forEach(onWarning);
     }
@@ -163,7 +163,7 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
             throw new KeyValueException(ReplyStatus.CLOSED, "the store is closed");
         }
         final Version version = ViewVersion.local(replay.readView(timeMs));
-        if (replay.start() != reportedStart) {
+        if (replay.takeNewRepairs() || replay.start() != reportedStart) {
             reportWarnings();
         }
         return version;
@@ -211,6 +211,10 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
                     final Version damaged = pinned;
                     pinned = pin(timeMs);
                     damaged.close();
+                } finally {
+                    if (replay.takeNewRepairs()) {
+                        reportWarnings();
+                    }
                 }
             }
         }

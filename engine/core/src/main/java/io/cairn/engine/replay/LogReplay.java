@@ -392,6 +392,15 @@ public final class LogReplay implements AutoCloseable {
         return warnings;
     }
 
+    /**
+     * Returns true if a repair has added to the {@link #warnings()} since the last call. Any thread may call this.
+     *
+     * @hidden
+     */
+    public boolean takeNewRepairs() {
+        return archive.takeNewRepairs();
+    }
+
     private boolean endsBeforeSnapshot() {
         return start != null && reader.index() < start.index();
     }

@@ -88,7 +88,7 @@ public final class SnapshotGroup extends DirectoryCommand {
         final Survey survey = verifier.survey(dir);
         final String name = argument.positionals().isEmpty() ? newest(requireSnapshots(verifier, dir), survey) : selectedNames(
             verifier, dir, argument).get(0);
-        final SnapshotManifest manifest = verifier.manifest(dir, name);
+        final SnapshotManifest manifest = verifier.manifest(dir, name, this::warnOfRepair);
         final SnapshotManifest.PageImage pages = manifest.pages();
         if (root.isJson()) {
             final Json json = new Json().object().put("name", manifest.name());
@@ -271,9 +271,13 @@ public final class SnapshotGroup extends DirectoryCommand {
         return argument.positionals();
     }
 
-    private static SnapshotManifest manifestOrNull(final SnapshotVerifier verifier, final Path dir, final String name) {
+    private void warnOfRepair(final SnapshotFinding finding) {
+        root.console().warn(finding + "; check the disk, and run cairn compact or back up again");
+    }
+
+    private SnapshotManifest manifestOrNull(final SnapshotVerifier verifier, final Path dir, final String name) {
         try {
-            return verifier.manifest(dir, name);
+            return verifier.manifest(dir, name, this::warnOfRepair);
         } catch (final SnapshotException ex) {
             return null;
         }

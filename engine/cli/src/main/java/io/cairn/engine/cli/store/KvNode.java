@@ -5,7 +5,6 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Console;
 import io.cairn.engine.cli.command.ErrorMessages;
-import io.cairn.engine.cli.command.Interruption;
 import io.cairn.engine.cli.options.ConfigurationOptions;
 import io.cairn.engine.cli.options.MachineOptions;
 import io.cairn.engine.client.AsyncKeyValue;
@@ -13,6 +12,8 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.status.CounterSample;
+import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeStorage;
@@ -29,7 +30,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /** A local data directory that this process has opened, for the {@code cairn kv}, snapshot and compact commands. Not thread-safe. */
-public record KvNode(StorageEngine engine, long timeoutNs, Interruption interruption) implements KvTarget {
+public record KvNode(StorageEngine engine, long timeoutNs, Console console) implements KvTarget {
     private static final String CODE_ORIGIN_PREFIX = "code: ";
     private static final List<String> CAIRN_FILE_NAMES = List.of(
         NodeStorage.WAL_DIRECTORY, NodeStorage.SNAPSHOT_DIRECTORY, NodeStorage.STATE_DIRECTORY, ConfigKeys.COUNTERS_FILE.defaultValue());
@@ -40,7 +41,7 @@ public record KvNode(StorageEngine engine, long timeoutNs, Interruption interrup
     }
 
     public KvNode {
-        interruption.deferExit(true);
+        console.interruption().deferExit(true);
     }
 
     /**
@@ -67,7 +68,7 @@ public record KvNode(StorageEngine engine, long timeoutNs, Interruption interrup
         checkDirectory(dir, conclude(configuration::conclude).directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY)), purpose);
         final StorageEngine engine = conclude(() -> StorageEngine.launch(context.get()));
         warn(engine.warnings(), console);
-        return new KvNode(engine, timeoutNs, console.interruption());
+        return new KvNode(engine, timeoutNs, console);
     }
 
     public static void warn(final List<String> warnings, final Console console) {
@@ -186,8 +187,15 @@ public record KvNode(StorageEngine engine, long timeoutNs, Interruption interrup
     public void close() {
         try {
             engine.close();
+            // These commands do not show the node's events.
+            final long repairs = engine.status().counters().stream().filter(sample -> sample.counter() == EngineCounter.SNAPSHOT_REPAIRS)
+                .mapToLong(CounterSample::value).sum();
+            if (repairs > 0) {
+                console.warn("damaged snapshot files were read with the help of their parity (" + repairs +
+                    "); check the disk, and run cairn snapshot verify");
+            }
         } finally {
-            interruption.deferExit(false);
+            console.interruption().deferExit(false);
         }
     }
 }

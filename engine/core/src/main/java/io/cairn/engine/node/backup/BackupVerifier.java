@@ -28,9 +28,7 @@ public final class BackupVerifier {
         try (lock) {
             final BackupCatalog catalog = options.catalog();
             final List<String> lines = new ArrayList<>();
-            final Consumer<SnapshotFinding> onRepairable =
-                finding -> lines.add(options.directory() + ": " + finding + "; it can be restored, but check the disk and back up again");
-            final List<SnapshotFinding> lost = check(catalog, catalog.archive().list(), (manifest, pace) -> findDamage(manifest, pace, onRepairable));
+            final List<SnapshotFinding> lost = check(catalog, catalog.archive().list(), (manifest, pace) -> findDamage(manifest, pace, lines::add));
             Stream.concat(catalog.archive().findings().stream(), lost.stream()).forEach(finding -> lines.add(options.directory() + ": " + finding));
             lines.addAll(catalog.verifyLog());
             return lines;
@@ -51,12 +49,13 @@ public final class BackupVerifier {
         }
         final SnapshotManifest newest = catalog.snapshots().lastEntry().getValue();
         catalog.log().verify(newest.index());
-        return check(catalog, List.of(newest), (manifest, pace) -> findDamage(manifest, pace, repairable -> { })).stream()
+        return check(catalog, List.of(newest), (manifest, pace) -> findDamage(manifest, pace, options.onWarning())).stream()
             .map(String::valueOf).findFirst().orElseGet(catalog::incompleteReason);
     }
 
-    private List<SnapshotFinding> findDamage(final SnapshotManifest manifest, final ReadPace pace, final Consumer<SnapshotFinding> onRepairable) {
-        return new SnapshotVerifier(options.io(), pace).findDamage(options.directory(), manifest.name(), onRepairable);
+    private List<SnapshotFinding> findDamage(final SnapshotManifest manifest, final ReadPace pace, final Consumer<String> onRepairable) {
+        return new SnapshotVerifier(options.io(), pace).findDamage(options.directory(), manifest.name(),
+            finding -> onRepairable.accept(options.directory() + ": " + finding + "; it can be restored, but check the disk and back up again"));
     }
 
     private interface Check {
