@@ -37,7 +37,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class ApiTest {
     private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench");
-    private static final String LAST_RELEASE = "api-0.2.0.txt";
+    private static final String LAST_RELEASE = "api-0.2.1.txt";
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|[^|]*\\| ([^|]*) \\|");
     private static final String FACT = "#";
     private static final String ABSTRACT = "abstract ";
