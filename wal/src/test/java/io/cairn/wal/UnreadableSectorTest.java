@@ -170,6 +170,62 @@ class UnreadableSectorTest {
     }
 
     @Test
+    void shouldNameToAReaderWhatHasBecomeUnreadableInTheLastSegment() {
+        final RecordSummary last = write().get(ENTRIES - 1);
+        try (WriteAheadLog log = fixture.open(); LogCursor cursor = log.newCursor()) {
+            fixture.appendAll(ENTRIES + 1, ENTRIES + 1, 1);
+            log.force();
+            disk.damageUnreadable(last.file(), (int)last.offset(), 1);
+            for (final long from : new long[] {1, ENTRIES}) {
+                assertTrue(cursor.seek(from));
+                final WalException damage = assertThrows(WalException.class, () -> {
+                    while (cursor.nextRun(ENTRIES, Integer.MAX_VALUE)) {
+                        assertTrue(cursor.verifyRun());
+                    }
+                });
+                assertTrue(damage.getMessage().contains("cannot be read from the disk"), damage::getMessage);
+            }
+        }
+    }
+
+    @Test
+    void shouldOverwriteWhatHasBecomeUnreadableInASegmentOfThisRunWhenItIsRecycled() {
+        try (WriteAheadLog log = fixture.open()) {
+            fixture.appendAll(1, ENTRIES, 1);
+            log.force();
+            records().stream().map(RecordSummary::file).distinct().limit(2)
+                .forEach(file -> disk.damageUnreadable(file, SegmentDescriptor.RECORDS_OFFSET, 1));
+            log.releasePrefix(ENTRIES);
+            for (long index = ENTRIES + 1; index <= 2 * ENTRIES; index++) {
+                fixture.appendAll(index, index, 1);
+                log.force();
+                assertAlive();
+            }
+            fixture.checkAll(ENTRIES + 1, 2 * ENTRIES, 1);
+        }
+    }
+
+    @Test
+    void shouldFailTheLogAndOpenAgainWhenTheHeaderOfASpareHasBecomeUnreadable() {
+        fixture.open();
+        fixture.appendAll(1, 1, 1);
+        fixture.log.force();
+        fixture.log.allocator().prepareForRoll();
+        disk.files().stream().filter(file -> SegmentNames.isSpare(file.getFileName().toString())).forEach(file -> disk.damageUnreadable(file, 0, 1));
+        assertEquals(WalException.Kind.IO, assertThrows(WalException.class, () -> fixture.appendAll(2, ENTRIES, 1)).kind());
+        fixture.log.close();
+        assertEquals(0, disk.openHandles());
+
+        // Each attempt deletes one of the damaged spares.
+        fixture.open();
+        disk.files().forEach(file -> fixture.log.allocator().prepareForRoll());
+        fixture.appendAll(fixture.log.lastIndex() + 1, ENTRIES, 1);
+        fixture.checkAll(1, ENTRIES, 1);
+        fixture.log.close();
+        assertAlive();
+    }
+
+    @Test
     void shouldGiveNoNewLifeToASegmentWithASectorThatCannotBeRead() {
         final List<RecordSummary> records = write();
         final Path file = records.get(0).file();
