@@ -33,6 +33,11 @@ public final class MappedStorageIo extends ForwardingStorageIo {
     }
 
     @Override
+    public void copyOnWrite(final List<Path> dirs) {
+        FILES.copyOnWrite(dirs);
+    }
+
+    @Override
     public List<String> list(final Path dir) {
         return PendingRename.visibleNames(dir, FILES.list(dir));
     }

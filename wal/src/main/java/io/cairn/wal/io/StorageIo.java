@@ -16,9 +16,18 @@ public interface StorageIo {
     /** Durably creates a directory and any missing parents. Does nothing if the directory exists. */
     void createDirectories(Path dir);
 
-    /** Disables copy-on-write for files created in an existing directory from now on, so that overwriting them needs no new disk space. */
+    /** Disables copy-on-write for an empty file, or for the files created in a directory from now on, so that overwriting needs no new disk space. */
     default void overwriteInPlace(final Path dir) {
         // Most file systems already overwrite in place.
+    }
+
+    /**
+     * Undoes {@link #overwriteInPlace} for those of the directories that exist, so that the file system keeps checksums of their new files.
+     *
+     * @hidden
+     */
+    default void copyOnWrite(final List<Path> dirs) {
+        // Most file systems offer no choice.
     }
 
     /** Returns true if a file or directory exists at the path. */

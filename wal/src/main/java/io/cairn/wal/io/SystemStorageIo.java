@@ -13,6 +13,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -63,16 +64,31 @@ final class SystemStorageIo implements StorageIo {
      */
     @Override
     public void overwriteInPlace(final Path dir) {
+        changeBtrfsAttribute("+C", List.of(dir));
+    }
+
+    @Override
+    public void copyOnWrite(final List<Path> dirs) {
+        changeBtrfsAttribute("-C", dirs.stream().filter(Files::isDirectory).toList());
+    }
+
+    /** Does nothing unless the first path is on Btrfs. */
+    private static void changeBtrfsAttribute(final String change, final List<Path> paths) {
         try {
-            if ("btrfs".equals(Files.getFileStore(dir).type())) {
-                final Process process = new ProcessBuilder("chattr", "+C", dir.toAbsolutePath().toString())
+            if (!paths.isEmpty() && "btrfs".equals(Files.getFileStore(paths.get(0)).type())) {
+                final List<String> command = new ArrayList<>(List.of("chattr", change));
+                for (final Path path : paths) {
+                    // The command refuses a symbolic link.
+                    command.add(path.toRealPath().toString());
+                }
+                final Process process = new ProcessBuilder(command)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD).redirectError(ProcessBuilder.Redirect.DISCARD).start();
                 if (!process.waitFor(ATTRIBUTE_SECONDS, TimeUnit.SECONDS)) {
                     process.destroyForcibly();
                 }
             }
         } catch (final IOException missing) {
-            // This is best effort: the directory simply stays copy-on-write.
+            // This is best effort: the attribute simply stays as it is.
         } catch (final InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }

@@ -1,6 +1,7 @@
 package io.cairn.engine.status;
 
 import io.cairn.wal.io.FileRefusal;
+import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.EpochClock;
@@ -106,6 +107,7 @@ public final class EngineCounters implements AutoCloseable {
     private static MappedByteBuffer newMapping(final Path file, final int length) throws IOException {
         boolean isWritten = false;
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            new MappedStorageIo().overwriteInPlace(file);
             final ByteBuffer zeros = ByteBuffer.allocate(length);
             while (zeros.hasRemaining()) {
                 channel.write(zeros);

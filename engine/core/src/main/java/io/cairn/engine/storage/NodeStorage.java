@@ -111,9 +111,10 @@ public final class NodeStorage implements AutoCloseable {
     private List<String> openFiles(final boolean mayTakeBack) {
         final Path dir = settings.dataDirectory();
         storageIo.createDirectories(dir);
-        storageIo.overwriteInPlace(dir);
         final DirectoryLock lock = storageIo.lock(dir);
         resources.push(lock);
+        // Releases up to 0.2.1 disabled copy-on-write for the whole data directory, and with it the checksums of Btrfs.
+        storageIo.copyOnWrite(snapshotDirectory().startsWith(dir) ? List.of(dir, snapshotDirectory()) : List.of(dir));
         RestoreMarker.check(storageIo, dir);
         new DivergedMarker(storageIo, dir).check();
         MachineIdentity.check(storageIo, dir, settings.stateMachineName());

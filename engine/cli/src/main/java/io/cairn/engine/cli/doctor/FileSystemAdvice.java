@@ -1,7 +1,10 @@
 package io.cairn.engine.cli.doctor;
 
+import io.cairn.engine.storage.NodeStorage;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -20,9 +23,7 @@ final class FileSystemAdvice {
             case "tmpfs", "ramfs", "devtmpfs" -> "a directory on a disk: this one is memory, and gone after a restart whatever the durability";
             case "overlay", "overlayfs", "aufs" ->
                 "a volume (docker run -v, volumeMounts): this is the container's own layer, slower, and gone with the container";
-            case "btrfs" -> isOverwrittenInPlace(directory) ? null :
-                "chattr +C " + directory + " (done at startup if chattr is installed): btrfs is copy-on-write, so the node fails if other programs "
-                    + "fill the disk";
+            case "btrfs" -> forBtrfs(directory);
             case "zfs", "bcachefs", "nilfs2" ->
                 LOCAL_DISK + "this one is copy-on-write, so the node fails if other programs fill the disk";
             case "nfs", "nfs4", "cifs", "smb3", "smbfs", "9p", "virtiofs", "ceph", "glusterfs", "lustre", "afs" ->
@@ -31,6 +32,13 @@ final class FileSystemAdvice {
                 LOCAL_DISK + "fsync, mmap and rename are not dependable here";
             default -> null;
         };
+    }
+
+    private static String forBtrfs(final Path directory) {
+        final Path log = directory.resolve(NodeStorage.WAL_DIRECTORY);
+        final boolean hasLog = Files.isDirectory(log);
+        return isOverwrittenInPlace(hasLog ? log : directory) ? null : "chattr +C " + (hasLog ? log : "on the log's directory") +
+            " (done at startup if chattr is installed): btrfs is copy-on-write, so the node fails if other programs fill the disk";
     }
 
     /** Returns true if the directory has the btrfs no-copy-on-write attribute, which new files inherit. Returns false if {@code lsattr} fails. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.cli.doctor;
 
 import io.cairn.engine.cli.CairnProcess;
+import io.cairn.engine.cli.CliRun;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +60,22 @@ class ForeignFileSystemTest {
     }
 
     @Test
+    void shouldDisableCopyOnWriteOnlyForTheFilesThatAreOverwritten() throws IOException, InterruptedException {
+        mount("truncate -s 512m image && mkfs.btrfs -q image && mount -o loop image mounted");
+        final String data = dir.resolve("mounted/data").toString();
+        final String withAttribute = "cd mounted/data; lsattr -d . * snapshots/*/* | awk '$1 ~ /C/ { print $2 }' | xargs";
+        CliRun.success("kv", "put", "a", "b", "--data-dir", data, "--profile", "small");
+        CliRun.success("compact", data, "--profile", "small");
+        assertEquals("counters.dat wal\n", shell(withAttribute));
+
+        // As release 0.2.1 left a store.
+        assertEquals("", shell("cd mounted/data && chattr +C . && mv snapshots .. && cp -r --reflink=never ../snapshots ."));
+        assertTrue(shell(withAttribute).contains("pages.dat"));
+        CliRun.success("compact", data, "--profile", "small");
+        assertEquals("counters.dat wal\n", shell(withAttribute));
+    }
+
+    @Test
     void shouldRemoveTheSnapshotsOfAContainersImage() throws IOException, InterruptedException {
         mount("mkdir layers && mount -t tmpfs tmpfs layers && mkdir layers/lower layers/upper layers/work");
         final String take = "cairn kv put a $i --data-dir DIR --profile small; " +
@@ -78,7 +95,7 @@ class ForeignFileSystemTest {
         assertNull(FileSystemAdvice.forDirectory(dir, "xfs"));
         assertTrue(FileSystemAdvice.forDirectory(dir, "tmpfs").contains("gone after a restart"));
         assertTrue(FileSystemAdvice.forDirectory(dir, "overlay").contains("gone with the container"));
-        assertTrue(FileSystemAdvice.forDirectory(dir, "btrfs").startsWith("chattr +C " + dir));
+        assertTrue(FileSystemAdvice.forDirectory(dir, "btrfs").startsWith("chattr +C on the log's directory"));
         assertTrue(FileSystemAdvice.forDirectory(dir, "nfs4").contains("local disk"));
         assertEquals(FileSystemAdvice.forDirectory(dir, "NTFS"), FileSystemAdvice.forDirectory(dir, "fuseblk"));
     }

@@ -2,6 +2,7 @@ package io.cairn.engine.net.driver;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.wal.io.Fallbacks;
+import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.CloseHelper;
 
@@ -94,6 +95,8 @@ public final class DriverDirectory implements Supplier<Path>, AutoCloseable {
                 " MiB are needed, so messages may go through files on disk and be slow; enlarge it (docker run --shm-size=1g)");
         }
         if (!isShared) {
+            // The driver creates its directory anew and maps files at once, so they can only inherit this. The snapshots' directory exists already.
+            new MappedStorageIo().overwriteInPlace(disk.toAbsolutePath().getParent());
             return disk;
         }
         final Path roomier = usableBytes(disk) >= usableBytes(memory) ? disk : memory;

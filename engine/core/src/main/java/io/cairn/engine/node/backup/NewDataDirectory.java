@@ -45,7 +45,6 @@ record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal, String
         if (io.lockHolder(dir) == null) {
             checkEmpty();
         }
-        io.overwriteInPlace(dir);
         final DirectoryLock lock = io.lock(dir);
         try (lock) {
             checkEmpty();
