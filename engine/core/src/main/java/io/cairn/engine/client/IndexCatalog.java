@@ -133,7 +133,7 @@ final class IndexCatalog<V> {
     IndexRecord parse(final byte[] stored) {
         final IndexRecord record = IndexRecord.parse(table().id(), table().name(), stored);
         // An export of an older release includes the indexes. After its import, their table ids may be those of other tables.
-        return record.tableName().equals(table().name()) ? record : new IndexRecord(table().id(), table().name(), record.nextNumber(), List.of());
+        return record.tableName().equals(table().name()) ? record : new IndexRecord(table().id(), table().name(), record.nextNumber());
     }
 
     boolean isDeclared(final Recorded recorded) {
@@ -215,7 +215,7 @@ final class IndexCatalog<V> {
                 continue;
             }
             if (!added.isEmpty() && setting == null) {
-                notes().request(stored);
+                notes().request(stored, before);
                 continue;
             }
             final WriteBatch batch = new WriteBatch().ifEqual(entries.id(), key, stored).ifEqual(entries.id(), notes().tableHeader(), setting)
@@ -229,7 +229,7 @@ final class IndexCatalog<V> {
                 if (now == null || now.number() != old.number()) {
                     batch.deleteRange(entries.id(), old.progressKey(), RangeBounds.prefixEnd(old.progressKey()));
                     batch.deleteRange(entries.id(), old.notesHeader(), RangeBounds.prefixEnd(old.notesHeader()));
-                } else if (now.isComplete() && !old.isComplete()) {
+                } else if (now.isComplete() && !after.isSuspended(now)) {
                     batch.delete(entries.id(), old.progressKey());
                 }
             }
@@ -238,6 +238,22 @@ final class IndexCatalog<V> {
             }
         }
         throw keepsChanging();
+    }
+
+    /**
+     * Keeps lookups from missing imported rows. With notes, only clients that read none have to wait for a build. A build that has begun may be
+     * theirs, and past some of the rows, so it must start again.
+     */
+    void onImport() {
+        if (!NoteLists.isConfirmed(notes().setting())) {
+            invalidate();
+        } else if (read().isSuspendedByImports()) {
+            change(record -> record.suspending(index -> index.isComplete() && entries.get(index.progressKey()) == null));
+        }
+    }
+
+    void invalidate() {
+        change(record -> record.suspending(index -> false));
     }
 
     KeyValueException keepsChanging() {

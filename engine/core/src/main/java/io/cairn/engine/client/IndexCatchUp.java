@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Replaces the notes that concern one index with entries. Afterwards each row that was noted at the start, and not written since, has its entry or is
@@ -39,6 +40,10 @@ final class IndexCatchUp<V> {
     /** Returns the keys of the rows that may belong under an entry's key, but could not be given the entry. */
     Set<byte[]> leftovers(final byte[] entry) {
         return leftovers.getOrDefault(entry, Set.of());
+    }
+
+    boolean hasLeftovers() {
+        return !leftovers.isEmpty();
     }
 
     private KeyPass pass(final byte[] header) {
@@ -101,8 +106,23 @@ final class IndexCatchUp<V> {
     private void onSkipped(final byte[] note, final KeyValueException reason) {
         catalog.store().runTransaction(transaction -> {
             final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
-            state.rowKeysOf(note).forEach(key -> addLeftover(key, state.rows().get(key)));
+            for (final byte[] key : state.rowKeysOf(note)) {
+                if (throwsIfUnfit && index.isUnique()) {
+                    requireNoDuplicate(state, key);
+                }
+                addLeftover(key, state.rows().get(key));
+            }
         });
+    }
+
+    private void requireNoDuplicate(final IndexEntries<V> state, final byte[] key) {
+        final byte[] entry = catalog.entryKeyIfAny(index, key, state.rows().get(key));
+        if (entry != null) {
+            Stream.concat(Stream.ofNullable(state.otherOwner(index, entry, key)), leftovers(entry).stream())
+                .filter(other -> !Arrays.equals(other, key) && state.matches(index, entry, other)).findFirst().ifPresent(other -> {
+                    throw catalog.duplicate(index, other, key, index.isComplete() ? "have" : "would have");
+                });
+        }
     }
 
     private void addLeftover(final byte[] key, final byte[] stored) {

@@ -17,11 +17,13 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
     /**
      * Returns once the index is complete. Starts over if another client replaces it meanwhile.
      *
-     * @param throwsIfUnfit true to throw for a duplicate, or another row that cannot have an entry. Otherwise such a row gets a note.
+     * @param isAlwaysStrict false to give a duplicate, or another row that cannot have an entry, a note if the index has been complete before. In an
+     *     index that never was, such a row throws.
      */
-    void build(final boolean throwsIfUnfit) {
-        for (Recorded index = recorded(); !index.isComplete(); index = recorded()) {
-            final Recorded building = index;
+    void build(final boolean isAlwaysStrict) {
+        for (IndexRecord now = catalog.read(); !catalog.require(now, name).isComplete(); now = catalog.read()) {
+            final Recorded building = now.find(name);
+            final boolean throwsIfUnfit = isAlwaysStrict || !now.isSuspended(building);
             catalog.findings().adopt(building);
             if (addRows(building, throwsIfUnfit)) {
                 new IndexCatchUp<>(catalog, building, throwsIfUnfit).run();
@@ -32,8 +34,8 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
 
     /** Repairs the index in place. The entries of another function are of no use, so in that case it starts from an empty index. */
     void rebuild() {
-        final Recorded index = sampled();
-        if (!catalog.hasFunction(index)) {
+        final Recorded index = catalog.store().transaction(catalog::read).find(name);
+        if (index == null || !catalog.hasFunction(index)) {
             catalog.change(record -> record.without(name).with(catalog.declared().get(name)));
         } else if (addRows(index, false)) {
             new KeyPass(catalog.store(), catalog.entries(), index.entries(KeyRange.all())).run((transaction, keys) -> {
@@ -43,7 +45,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             catalog.change(IndexRecord::touched);
         }
         build(true);
-        catchUp(true);
+        resume(true);
     }
 
     Recorded recorded() {
@@ -62,6 +64,19 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             verify(index);
         }
         return new IndexCatchUp<>(catalog, index, throwsIfUnfit).run();
+    }
+
+    /** Catches up as far as the store takes writes. After an import, it then lets clients that read no notes use the index again. */
+    void resume(final boolean throwsIfUnfit) {
+        CodecRecord.tryWrite(() -> {
+            final IndexRecord before = catalog.read();
+            final Recorded index = catalog.require(before, name);
+            final boolean hasAllEntries = !catchUp(throwsIfUnfit).hasLeftovers() && index.isComplete() && catalog.hasFunction(index);
+            if (hasAllEntries && before.isSuspended(index)) {
+                // An import that has begun or ended meanwhile has skipped a number.
+                catalog.change(record -> record.nextNumber() == before.nextNumber() ? record.completing(index) : record);
+            }
+        });
     }
 
     /** Catches up as far as the store takes writes. */
@@ -85,7 +100,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             }
             catalog.findings().compareOnce(index, setting, () -> addRows(index, false));
             if (setting == null) {
-                notes.request(stored);
+                notes.request(stored, record);
             } else {
                 final int entriesId = catalog.entries().id();
                 catalog.store().write(
@@ -103,7 +118,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             return setting;
         }
         if (setting == null || !catalog.entries().page(NoteLists.notesOf(notes.tableHeader()).atMost(1)).rows().isEmpty()) {
-            CodecRecord.tryWrite(() -> notes.request(storedRecord));
+            CodecRecord.tryWrite(() -> notes.request(storedRecord, catalog.parse(storedRecord)));
         }
         return notes.setting();
     }

@@ -5,8 +5,12 @@ import io.cairn.fsm.key.RangeBounds;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -16,12 +20,20 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
  * The recorded indexes of one table, and the layout of their entries (docs/formats/indexes.md).
  *
  * @param nextNumber the number of the next index to add. No number is used twice, so that no build can be taken for a later one.
+ * @param suspended the numbers of the indexes that have been complete, and now await a build. One that is still complete has had an import, and only
+ *     releases that read no notes need that build. The others were emptied.
  */
-record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded> indexes) {
+record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded> indexes, Set<Integer> suspended) {
     /** The lists of notes of indexes that are not unique start here. */
     static final int FIRST_PLAIN_LIST = Integer.MIN_VALUE;
 
     private static final String VERSION = "1";
+    /** Every release preserves the next number, so its size can say that imports suspend the table's indexes. */
+    private static final int FIRST_SUSPENDABLE_NUMBER = 1_000_000;
+
+    IndexRecord(final int tableId, final String tableName, final int nextNumber) {
+        this(tableId, tableName, nextNumber, List.of(), Set.of());
+    }
 
     /** One index, whose entries have keys that start with the table's id and the index's number. */
     record Recorded(int tableId, int number, String name, boolean isUnique, String codecName, boolean isComplete) {
@@ -65,8 +77,10 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
             return isUnique == index.isUnique() && codecName.equals(index.keys().name());
         }
 
-        private String line() {
-            return String.join(" ", Integer.toString(number), name, isUnique ? "unique" : "plain", codecName, isComplete ? "complete" : "building");
+        private String line(final boolean isSuspended) {
+            final String ifComplete = isSuspended ? "imported" : "complete";
+            final String ifIncomplete = isSuspended ? "emptied" : "building";
+            return String.join(" ", Integer.toString(number), name, isUnique ? "unique" : "plain", codecName, isComplete ? ifComplete : ifIncomplete);
         }
     }
 
@@ -78,15 +92,23 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
     /** @param stored null if the table has no record. */
     static IndexRecord parse(final int tableId, final String tableName, final byte[] stored) {
         if (stored == null) {
-            return new IndexRecord(tableId, tableName, 1, List.of());
+            return new IndexRecord(tableId, tableName, 1);
         }
         final List<String[]> lines = Stream.of(new String(stored, US_ASCII).split("\n")).map(line -> line.split(" ")).toList();
         if (!isKnownFormat(lines)) {
             throw new IllegalStateException("table '" + tableName + "': its indexes are recorded in an unknown format; use a newer program");
         }
-        return new IndexRecord(tableId, lines.get(0)[1], Integer.parseInt(lines.get(0)[2]), lines.stream().skip(1).map(
-            field -> new Recorded(tableId, Integer.parseInt(field[0]), field[1], "unique".equals(field[2]), field[3], "complete".equals(field[4])))
-            .toList());
+        final List<Recorded> indexes = new ArrayList<>();
+        final Set<Integer> suspended = new HashSet<>();
+        for (final String[] field : lines.subList(1, lines.size())) {
+            final int number = Integer.parseInt(field[0]);
+            final boolean isImported = "imported".equals(field[4]);
+            indexes.add(new Recorded(tableId, number, field[1], "unique".equals(field[2]), field[3], isImported || "complete".equals(field[4])));
+            if (isImported || "emptied".equals(field[4])) {
+                suspended.add(number);
+            }
+        }
+        return new IndexRecord(tableId, lines.get(0)[1], Integer.parseInt(lines.get(0)[2]), List.copyOf(indexes), Set.copyOf(suspended));
     }
 
     private static boolean isKnownFormat(final List<String[]> lines) {
@@ -95,7 +117,7 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
     }
 
     byte[] encode() {
-        return Stream.concat(Stream.of(VERSION + " " + tableName + " " + nextNumber), indexes.stream().map(Recorded::line))
+        return Stream.concat(Stream.of(VERSION + " " + tableName + " " + nextNumber), indexes.stream().map(index -> index.line(isSuspended(index))))
             .collect(Collectors.joining("\n")).getBytes(US_ASCII);
     }
 
@@ -111,30 +133,48 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
 
     private IndexRecord with(final String name, final boolean isUnique, final String codecName) {
         final Recorded added = new Recorded(tableId, nextNumber, name, isUnique, codecName, false);
-        return new IndexRecord(tableId, tableName, nextNumber + 1, Stream.concat(indexes.stream(), Stream.of(added)).toList());
+        return new IndexRecord(tableId, tableName, nextNumber + 1, Stream.concat(indexes.stream(), Stream.of(added)).toList(), suspended);
     }
 
-    /** Returns a copy in which every index is replaced by an empty, incomplete one. */
-    IndexRecord emptied() {
-        IndexRecord emptied = this;
+    boolean isSuspended(final Recorded index) {
+        return suspended.contains(index.number());
+    }
+
+    /** Returns false if release 0.2.1 began the table's notes. Its clients expect lookups to work after an import, and cannot use such an index. */
+    boolean isSuspendedByImports() {
+        return nextNumber >= FIRST_SUSPENDABLE_NUMBER;
+    }
+
+    IndexRecord suspendedByImports() {
+        return new IndexRecord(tableId, tableName, Math.max(nextNumber, FIRST_SUSPENDABLE_NUMBER), indexes, suspended);
+    }
+
+    /** Returns a copy in which every index awaits a build. Those that do not keep their entries are replaced by empty, incomplete ones. */
+    IndexRecord suspending(final Predicate<Recorded> keepsEntries) {
+        IndexRecord after = this;
+        final Set<Integer> numbers = new HashSet<>();
         for (final Recorded index : indexes) {
-            emptied = emptied.without(index.name()).with(index.name(), index.isUnique(), index.codecName());
+            after = keepsEntries.test(index) ? after.touched() : after.without(index.name()).with(index.name(), index.isUnique(), index.codecName());
+            if (index.isComplete() || isSuspended(index)) {
+                numbers.add(after.find(index.name()).number());
+            }
         }
-        return emptied;
+        return new IndexRecord(tableId, tableName, after.nextNumber, after.indexes, Set.copyOf(numbers));
     }
 
     /** Returns a copy that skips a number. Storing it makes every program test its functions again. */
     IndexRecord touched() {
-        return new IndexRecord(tableId, tableName, nextNumber + 1, indexes);
+        return new IndexRecord(tableId, tableName, nextNumber + 1, indexes, suspended);
     }
 
     IndexRecord without(final String name) {
-        return new IndexRecord(tableId, tableName, nextNumber, indexes.stream().filter(index -> !index.name().equals(name)).toList());
+        return new IndexRecord(tableId, tableName, nextNumber, indexes.stream().filter(index -> !index.name().equals(name)).toList(), suspended);
     }
 
     /** Returns a copy in which an index is complete, if it is still there. */
     IndexRecord completing(final Recorded built) {
         return new IndexRecord(tableId, tableName, nextNumber, indexes.stream().map(index -> index.equals(built) ?
-            new Recorded(tableId, index.number(), index.name(), index.isUnique(), index.codecName(), true) : index).toList());
+            new Recorded(tableId, index.number(), index.name(), index.isUnique(), index.codecName(), true) : index).toList(),
+            suspended.stream().filter(number -> number != built.number() || !indexes.contains(built)).collect(Collectors.toUnmodifiableSet()));
     }
 }

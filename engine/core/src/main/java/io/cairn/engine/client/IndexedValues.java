@@ -45,7 +45,7 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
         }
         // Inside the body of a transaction, the sample and the catch-up are left to the first use.
         if (Transactions.tryRun(plain.raw(), catalog::read)) {
-            indexes.stream().filter(index -> !index.isDeferred()).forEach(index -> new IndexMaintenance<>(catalog, index.name()).tryCatchUp());
+            indexes.stream().filter(index -> !index.isDeferred()).forEach(index -> new IndexMaintenance<>(catalog, index.name()).resume(false));
         }
         return new TypedTable<>(plain.raw(), keys, new IndexedValues<>(values, catalog));
     }
@@ -56,10 +56,10 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
         final byte[] setting = notes.setting();
         if (setting != null) {
             final byte[] stored = catalog.entries().get(IndexRecord.key(catalog.table().id()));
-            if (!NoteLists.isConfirmed(setting)) {
-                notes.request(stored);
-            }
             notes.removeUnused(stored, catalog.parse(stored));
+            if (!NoteLists.isConfirmed(setting) && !catalog.parse(stored).indexes().isEmpty()) {
+                notes.request(stored, catalog.parse(stored));
+            }
         }
     }
 
@@ -85,7 +85,7 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
             for (final Index<V, ?> index : catalog.declared().values()) {
                 final Recorded recorded = before.find(index.name());
                 if (!index.isDeferred() && (recorded == null || !recorded.isComplete())) {
-                    new IndexMaintenance<>(catalog, index.name()).build(recorded == null);
+                    new IndexMaintenance<>(catalog, index.name()).build(false);
                 }
             }
         } catch (final RuntimeException ex) {

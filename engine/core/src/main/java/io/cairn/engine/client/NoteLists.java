@@ -43,8 +43,9 @@ record NoteLists(KeyValueTable entries, int tableId) {
     }
 
     /** Asks the state machine for notes, unless the table's record has changed. */
-    void request(final byte[] storedRecord) {
-        entries.store().write(ifRecordIs(storedRecord).put(entries.id(), tableHeader(), new byte[] {IndexKeys.REQUESTED}));
+    void request(final byte[] storedRecord, final IndexRecord record) {
+        entries.store().write(ifRecordIs(storedRecord).put(entries.id(), tableHeader(), new byte[] {IndexKeys.REQUESTED})
+            .put(entries.id(), IndexRecord.key(tableId), record.suspendedByImports().encode()));
     }
 
     WriteBatch ifRecordIs(final byte[] storedRecord) {

@@ -91,8 +91,8 @@ public final class TableIndex<K, V, I> {
      * Reads the rows of a range into memory, from one consistent state.
      *
      * @param range a range of the index's keys, from its {@link KeyCodec}, {@link Index#equalTo} or {@link KeyRange#all}. Its limit counts rows.
-     * @throws IllegalArgumentException if the range has both {@link KeyRange#after} and a limit, and the index is not unique. All methods that take
-     *     a range check this.
+     * @throws IllegalArgumentException if the range has both {@link KeyRange#after} and a limit, and several rows have that key in an index that
+     *     is not unique. All methods that take a range check this.
      */
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
         requireOwnKeys(range);
@@ -192,12 +192,12 @@ public final class TableIndex<K, V, I> {
      */
     public void build() {
         maintenance.build(true);
-        CodecRecord.tryWrite(() -> maintenance.catchUp(true));
+        maintenance.resume(true);
     }
 
     /**
      * Adds missing entries and deletes stale ones, while lookups work and a unique index refuses duplicates. Only an index that was built with
-     * another function is emptied first, and its lookups throw until the end.
+     * another function is emptied first, and its lookups throw until the end. One that was dropped is added again.
      *
      * @throws DuplicateKeyException as {@link #build} does.
      */
@@ -214,8 +214,11 @@ public final class TableIndex<K, V, I> {
         RangeEncoding.requireMatch(range, index.keys(), "index", index.name());
         final boolean pagesByKey = range.after().length > 0 && range.limit() > 0;
         if (pagesByKey && !index.isUnique()) {
-            throw new IllegalArgumentException(catalog.describe(index.name()) +
-                " is not unique, so paging with after(key) would skip the other rows with that key; use page(range, cursor), or set no limit");
+            final KeyRange ofLastKey = range.after(new byte[0]).above(range.after(), true).below(range.after(), true);
+            if (count(ofLastKey.atMost(2)) > 1) {
+                throw new IllegalArgumentException(catalog.describe(index.name()) +
+                    " has several rows with the key of after(key), so paging with it may skip some; use page(range, cursor), or set no limit");
+            }
         }
     }
 

@@ -124,6 +124,9 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
      * Sets a key, without an expiry, if its value has the same encoding as the expected one. A value that is stored in an older format is
      * decoded and encoded again for that. Returns true if the key was set.
      *
+     * <p>A field that the codec ignores is therefore not compared, and is erased, even if a newer program has just added it. To fail in that case,
+     * call {@link KeyValueTable#compareAndSet} on {@link #raw()} with the encoded values, which compares the stored bytes.
+     *
      * @param expected null if the key must be absent.
      */
     public boolean compareAndSet(final K key, final V expected, final V value) {
@@ -302,14 +305,25 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
     }
 
     /**
-     * Protects lookups from writes that bypass the indexes. It does nothing if the engine notes such writes, as it does from feature level 5 on.
-     * Otherwise it empties all recorded indexes, whether or not this table was opened with them. Lookups then throw until {@link TableIndex#build()},
-     * or the next open with the indexes, has built them.
+     * Empties all recorded indexes and marks them incomplete, whether or not this table was opened with them. Lookups then throw, and writes may
+     * miss a duplicate, until {@link TableIndex#build()}, or the next open with the indexes, has built them.
      */
     public void invalidateIndexes() {
         final IndexCatalog<V> recorded = IndexCatalog.find(this);
-        if (recorded != null && !NoteLists.isConfirmed(recorded.notes().setting())) {
-            recorded.change(IndexRecord::emptied);
+        if (recorded != null) {
+            recorded.invalidate();
+        }
+    }
+
+    /**
+     * Internal: an import calls this before its first row and after its last.
+     *
+     * @hidden
+     */
+    public void onImport() {
+        final IndexCatalog<V> recorded = IndexCatalog.find(this);
+        if (recorded != null) {
+            recorded.onImport();
         }
     }
 

@@ -51,7 +51,7 @@ final class UniqueKeys<V> {
 
     /** Catches up if there are notes, and returns the rows without an entry that may belong under this one. */
     private Collection<byte[]> notedRows(final Recorded index, final byte[] entry) {
-        final boolean isEnforced = index.isComplete() || !catalog.declared().get(index.name()).isDeferred();
+        final boolean isEnforced = index.isComplete() || !awaitsExplicitBuild(index);
         if (!isEnforced || isCaughtUp(index)) {
             return List.of();
         }
@@ -65,6 +65,13 @@ final class UniqueKeys<V> {
             Transactions.runBeside(state.rows(), () -> catchUps.put(index.number(), catchUp(index)));
         }
         return catchUps.get(index.number()).leftovers(entry);
+    }
+
+    /** A write must not build an index that was invalidated, because the application may be about to correct its function. */
+    private boolean awaitsExplicitBuild(final Recorded index) {
+        final boolean isInvalidated =
+            catalog.read(state.entries()).isSuspended(index) && NoteLists.isConfirmed(state.entries().get(index.notesHeader()));
+        return isInvalidated || catalog.declared().get(index.name()).isDeferred();
     }
 
     /** An index that an import has emptied is built first. One that a program has begun anew is left to it, because its function may differ. */

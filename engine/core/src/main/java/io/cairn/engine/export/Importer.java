@@ -78,14 +78,13 @@ public final class Importer implements ExportReader.Visitor {
             }
             final long index = opened.finish();
             // Again, because a program may have built an index meanwhile, from a part of the rows.
-            importedTables.forEach(Importer::invalidateIndexes);
+            importedTables.forEach(Importer::suspendIndexes);
             return new ExportSummary(tables, count, index);
         }
     }
 
-    /** Imported rows bypass a table's indexes, so unless the engine notes them, those must be built again before a lookup. */
-    private static void invalidateIndexes(final KeyValueTable table) {
-        new TypedTable<>(table, KeyCodec.BYTES, Codec.BYTES).invalidateIndexes();
+    private static void suspendIndexes(final KeyValueTable table) {
+        new TypedTable<>(table, KeyCodec.BYTES, Codec.BYTES).onImport();
     }
 
     /** Returns true if an existing table has keys that only a merge may replace. */
@@ -109,7 +108,7 @@ public final class Importer implements ExportReader.Visitor {
         if (names != null) {
             store.table(name, KeyCodec.BYTES.named(names.keys()), Codec.BYTES.named(names.values()));
         }
-        invalidateIndexes(table);
+        suspendIndexes(table);
         importedTables.add(table);
         isInCodecs = KeyValueStore.CODECS_TABLE.equals(name);
         tables++;

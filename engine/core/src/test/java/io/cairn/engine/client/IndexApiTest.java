@@ -20,6 +20,7 @@ import static io.cairn.engine.client.IndexModel.EMAIL;
 import static io.cairn.engine.client.IndexModel.USERS;
 import static io.cairn.engine.client.KeyCodec.LONG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -190,14 +191,53 @@ final class IndexApiTest {
     }
 
     @Test
-    void shouldOpenAndFinishADeferredBuildThatMeetsADuplicate() {
+    void shouldNotCompleteAUniqueIndexOverDuplicatesIfAnotherOpenRecordedIt() {
         users.dropIndex("email");
         final TypedTable<Long, User> plain = cairn.table("users", LONG, USERS, List.of(AGE));
         plain.putAll(Map.of(1L, new User("ada", 1), 2L, new User("ada", 2), 3L, new User("bob", 3)));
         cairn.table("users", LONG, USERS, List.of(AGE, EMAIL.deferred()));
 
+        assertThrows(DuplicateKeyException.class, () -> IndexModel.open(cairn));
+        plain.invalidateIndexes();
+        assertThrows(DuplicateKeyException.class, () -> IndexModel.open(cairn));
+        assertFalse(users.by(EMAIL).isComplete());
+        plain.delete(2L);
+        IndexModel.assertMatches(new TreeMap<>(plain.asMap()), IndexModel.open(cairn));
+    }
+
+    @Test
+    void shouldOpenOverDuplicatesIfTheIndexHasBeenComplete() {
+        new TypedTable<>(users.raw(), LONG, USERS).putAll(Map.of(1L, new User("ada", 1), 2L, new User("ada", 2), 3L, new User("bob", 3)));
+        users.invalidateIndexes();
         final TypedTable<Long, User> opened = IndexModel.open(cairn);
         assertEquals(3L, opened.by(EMAIL).get("bob").getKey());
         assertThrows(DuplicateKeyException.class, () -> opened.by(EMAIL).get("ada"));
+    }
+
+    @Test
+    void shouldBuildAnInvalidatedIndexWithACorrectedFunctionAndTakeWritesMeanwhile() {
+        model.put(50L, new User("user50X", 1));
+        users.putAll(model);
+        users.invalidateIndexes();
+        users.put(51L, new User("user51X", 1));
+        assertThrows(IllegalStateException.class, () -> users.by(EMAIL).get("user1"));
+        final Index<User, String> corrected = Index.unique("email", KeyCodec.STRING, user -> user.email().replace('X', 'x'));
+        assertEquals(100, cairn.table("users", LONG, USERS, List.of(corrected)).by(corrected).count(KeyRange.all()));
+    }
+
+    @Test
+    void shouldRebuildADroppedIndex() {
+        users.putAll(model);
+        users.dropIndex("age");
+        users.by(AGE).rebuild();
+        IndexModel.assertMatches(model, users);
+    }
+
+    @Test
+    void shouldPageWithAfterIfOneRowHasThatKey() {
+        users.putAll(Map.of(1L, new User("a", 1), 2L, new User("b", 2), 3L, new User("c", 3)));
+        final KeyRange afterTwo = KeyRange.all().atMost(1).after(KeyCodec.INT.encode(2));
+        assertEquals(List.of(users.last()), users.by(AGE).scan(afterTwo));
+        assertEquals(List.of(users.first()), users.by(AGE).scan(afterTwo.reversed()));
     }
 }

@@ -8,6 +8,7 @@ import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.Limits;
+import io.cairn.fsm.key.IndexKeys;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -136,6 +137,46 @@ final class IndexDeploymentTest {
         }));
         users.delete(1L);
         IndexModel.assertMatches(new TreeMap<>(Map.of(2L, ada)), users);
+    }
+
+    /** Earlier releases look rows up only in an index whose line ends with "complete". */
+    private List<String> recordedStates() {
+        final byte[] record = cairn.table(KeyValueStore.INDEXES_TABLE).get(IndexRecord.key(cairn.table("users").id()));
+        return Codec.STRING.decode(record).lines().skip(1).map(line -> line.split(" ")[4]).toList();
+    }
+
+    @Test
+    void shouldKeepClientsThatReadNoNotesFromAnIndexBetweenAnImportAndABuild() {
+        final TypedTable<Long, User> users = IndexModel.open(cairn);
+        IndexModel.importRows(cairn, IndexTest.users(3));
+        IndexModel.assertMatches(IndexTest.users(3), users);
+        assertEquals(List.of("imported", "imported"), recordedStates());
+        users.by(AGE).build();
+        assertEquals(List.of("imported", "complete"), recordedStates());
+        IndexModel.open(cairn);
+        assertEquals(List.of("complete", "complete"), recordedStates());
+    }
+
+    @Test
+    void shouldRestartTheBuildOfAnOlderClientThatAnImportOverlaps() {
+        final IndexCatalog<User> catalog = IndexCatalog.find(start(List.of(AGE)).users());
+        IndexModel.importRows(cairn, IndexTest.users(3));
+        catalog.entries().put(catalog.read().find("age").progressKey(), LONG.encode(2L));
+        catalog.onImport();
+        assertEquals(List.of("emptied"), recordedStates());
+        IndexModel.assertMatches(IndexTest.users(3), IndexModel.open(cairn));
+    }
+
+    @Test
+    void shouldLeaveAnIndexCompleteInAnImportIfTheFirstReleaseWithNotesRecordedIt() {
+        final byte[] key = IndexRecord.key(rawOf(cairn).raw().id());
+        final KeyValueTable entries = cairn.createTable(KeyValueStore.INDEXES_TABLE);
+        entries.put(key, Codec.STRING.encode("1 users 2\n1 age plain " + KeyCodec.INT.name() + " complete"));
+        entries.put(Arrays.copyOf(key, IndexKeys.HEADER_BYTES), new byte[] {IndexKeys.REQUESTED});
+        final TypedTable<Long, User> users = IndexModel.open(cairn);
+        IndexModel.importRows(cairn, IndexTest.users(3));
+        assertEquals(List.of("complete", "complete"), recordedStates());
+        IndexModel.assertMatches(IndexTest.users(3), users);
     }
 
     @Test

@@ -139,15 +139,30 @@ final class IndexSimulationTest {
         return programs.containsKey(version) ? programs.get(version) : open(version, false);
     }
 
-    /** Duplicates fail only an open that both adds the unique index and builds it. */
-    private void recordUniqueIndex() {
-        if (!raw.indexNames().contains("email")) {
-            store.table("users", LONG, USERS, List.of(index("email").deferred()));
+    /** Duplicates fail the first build of a unique index. */
+    private void prepareUniqueIndex() {
+        final IndexCatalog<User> catalog = IndexCatalog.find(raw);
+        final IndexRecord.Recorded email = catalog == null ? null : catalog.read().find("email");
+        if (email == null || !email.isComplete()) {
+            deleteDuplicates();
+        }
+    }
+
+    private void deleteDuplicates() {
+        final Set<String> emails = new HashSet<>();
+        final WriteBatch batch = new WriteBatch();
+        rows().forEach((key, user) -> {
+            if (user.email() != null && !emails.add(user.email())) {
+                batch.delete(raw.raw().id(), LONG.encode(key));
+            }
+        });
+        if (batch.operations() > 0) {
+            store.write(batch);
         }
     }
 
     private void deploy() {
-        recordUniqueIndex();
+        prepareUniqueIndex();
         open(0, false);
         open(1, false);
         isIndexMissing = false;
@@ -240,7 +255,7 @@ final class IndexSimulationTest {
 
     private void replace(final int version, final String name) {
         drop(name);
-        recordUniqueIndex();
+        prepareUniqueIndex();
         open(version, false);
     }
 
@@ -362,12 +377,7 @@ final class IndexSimulationTest {
     private void assertRecovers() {
         cluster.killLeaderAfter(-1);
         deploy();
-        final Set<String> emails = new HashSet<>();
-        rows().forEach((key, user) -> {
-            if (user.email() != null && !emails.add(user.email())) {
-                program(0).delete(key);
-            }
-        });
+        deleteDuplicates();
         for (int version = 0; version < VERSIONS.size(); version++) {
             for (final String name : VERSIONS.get(version)) {
                 final TableIndex<Long, User, String> index = program(version).by(index(name));

@@ -36,6 +36,18 @@ final class TypedUpdatesTest {
     }
 
     @Test
+    void shouldKeepAFieldThatTheCodecIgnoresInARawCompareAndSet() {
+        final Codec<String> firstField = Codec.STRING.<String>map(text -> text, text -> text.split(",")[0]).named("string");
+        final TypedTable<Long, String> older = cairn.table("users", LONG, firstField);
+        final TypedTable<Long, String> newer = cairn.table("users", LONG, Codec.STRING);
+        older.put(1L, "ada");
+        assertTrue(older.raw().compareAndSet(LONG.encode(1L), firstField.encode(older.get(1L)), firstField.encode("eve")));
+        newer.put(1L, "eve,London");
+        assertFalse(older.raw().compareAndSet(LONG.encode(1L), firstField.encode(older.get(1L)), firstField.encode("bob")));
+        assertEquals("eve,London", newer.get(1L));
+    }
+
+    @Test
     void shouldCompareAndSetAValueOfAnOlderFormat() {
         final Codec<String> withField = Codec.STRING.<String>map(text -> text, text -> text.contains(",") ? text : text + ",0").named("string");
         for (final List<Index<String, String>> indexes : List.of(List.<Index<String, String>>of(),
