@@ -7,9 +7,11 @@ import io.cairn.snapshot.cache.RemovedFiles;
 import io.cairn.snapshot.chain.SnapshotChain;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -128,6 +130,12 @@ final class CachedArenas {
     /** Lets the arenas read the repaired copy that has replaced a snapshot's page file. Arenas of an earlier snapshot of that name keep theirs. */
     void onPageFileReplaced(final String snapshot) {
         arenas.stream().filter(arena -> arena.chain.contains(snapshot)).forEach(arena -> arena.pages.locations().reopen(snapshot));
+    }
+
+    /** Returns a snapshot's page file if an arena has it open, or else null. */
+    StorageFile pageFileOf(final String snapshot) {
+        return arenas.stream().filter(arena -> arena.chain.contains(snapshot)).map(arena -> arena.pages.locations().pageFileOf(snapshot))
+            .filter(Objects::nonNull).findAny().orElse(null);
     }
 
     void setWarming(final boolean value) {

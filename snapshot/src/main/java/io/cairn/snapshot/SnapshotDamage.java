@@ -29,8 +29,10 @@ public final class SnapshotDamage {
     private final SnapshotContext context;
     private final SnapshotInventory inventory;
     private final SnapshotUpkeep maintenance;
+    private final MissingFiles missing;
 
-    SnapshotDamage(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance) {
+    SnapshotDamage(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotUpkeep maintenance, final MissingFiles missing) {
+        this.missing = missing;
         this.context = context;
         this.inventory = inventory;
         this.maintenance = maintenance;
@@ -108,6 +110,21 @@ public final class SnapshotDamage {
     /** Returns true while snapshots are being verified or mended. */
     public boolean isScrubbing() {
         return maintenance.scrub.isBusy();
+    }
+
+    /** Returns true if a published snapshot lacks a file. On another thread than the store's, retention may just have deleted it. Thread-safe. */
+    public boolean hasMissingFiles() {
+        return missing.isAny();
+    }
+
+    /**
+     * Writes again the files that another program has deleted, and reports as damaged the snapshots for which it cannot.
+     *
+     * @param maySetAside false while a snapshot is being written or received.
+     * @return false if a snapshot has yet to be set aside.
+     */
+    public boolean replaceMissingFiles(final boolean maySetAside) {
+        return missing.replace(maySetAside);
     }
 
     /** Replaces the files that reads have repaired, as far as that takes about a second. Call it before an orderly close. */

@@ -28,6 +28,8 @@ final class SnapshotInventory {
     /** Received snapshots that have not been restored yet. The sender still has them, so they can always be quarantined if damaged. */
     final List<String> unrestored = new ArrayList<>();
     long incomingIndex;
+    /** A new snapshot is named with at least this time, so that it cannot take the name of one whose directory has vanished. */
+    long createdMsMin;
     /** Damaged snapshots that have been removed from the catalog but not yet renamed on disk. */
     private final List<String> rejected = new ArrayList<>();
     private final long trailingEntries;
@@ -44,6 +46,7 @@ final class SnapshotInventory {
     private volatile long totalBytes;
     private volatile long chainBytes;
     private volatile SnapshotManifest newest;
+    private volatile List<SnapshotManifest> published = List.of();
     private volatile long errorCount;
     private volatile long damagedCount;
     private volatile long failedMergeCount;
@@ -107,7 +110,8 @@ final class SnapshotInventory {
     private void measure() {
         hasFallback = context.fallback() && catalog.fallback() != null;
         chainBytes = newest == null ? 0 : catalog.chain(newest).stream().mapToLong(SnapshotManifest::storedBytes).sum();
-        totalBytes = catalog.withParts().stream().mapToLong(context::diskBytes).sum();
+        published = catalog.withParts();
+        totalBytes = published.stream().mapToLong(context::diskBytes).sum();
     }
 
     /** Drops a snapshot from the catalog after its directory was deleted. No other snapshot may depend on it. */
@@ -248,6 +252,11 @@ final class SnapshotInventory {
 
     long newestBytes() {
         return newestBytes;
+    }
+
+    /** Returns all snapshots in the catalog, parts included. */
+    List<SnapshotManifest> published() {
+        return published;
     }
 
     /** Returns the newest restorable snapshot, or null. */

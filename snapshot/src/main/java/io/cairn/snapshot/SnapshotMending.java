@@ -188,12 +188,15 @@ final class SnapshotMending implements AutoCloseable {
         final String name = pending.peek();
         if (name == null) {
             beginRound();
-        } else if (round < ROUNDS_MAX && beginTemporary(lengthOf(name))) {
+        } else if (round >= ROUNDS_MAX || !beginTemporary(lengthOf(name))) {
+            outcome = Outcome.READABLE;
+        } else if (name.equals(SnapshotManifest.FILE_NAME)) {
+            FileBytes.writeAll(io, temporary.resolve("copy"), ManifestText.render(manifest));
+            replace(pending.remove(), temporary.resolve("copy"));
+        } else {
             source = context.origin(manifest.name(), name).afterFailure(io.open(dir.resolve(name), OpenMode.READ));
             copy = io.open(temporary.resolve("copy"), OpenMode.CREATE_NEW);
             step = this::copySlice;
-        } else {
-            outcome = Outcome.READABLE;
         }
     }
 

@@ -48,7 +48,7 @@ public final class SnapshotStore implements AutoCloseable {
         inventory = new SnapshotInventory(io, context);
         maintenance = new SnapshotUpkeep(context, inventory);
         cached = new CachedArenas(context, inventory, maintenance);
-        damage = new SnapshotDamage(context, inventory, maintenance);
+        damage = new SnapshotDamage(context, inventory, maintenance, new MissingFiles(context, inventory, maintenance, cached));
         writes = new StoreWrites(context, inventory, maintenance, cached);
         installs = new StoreInstalls(context, inventory, maintenance);
         restores = new StoreRestores(context, inventory, maintenance, cached);

@@ -13,8 +13,8 @@ import io.cairn.snapshot.format.SnapshotLayout;
 import io.cairn.snapshot.parity.ParityFile;
 import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.snapshot.parity.Repair;
+import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.wal.io.StorageException;
-import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -127,16 +127,33 @@ public final class SnapshotVerifier {
      */
     static SnapshotManifest readManifest(final StorageIo io, final Path dir, final Findings findings) {
         try {
-            return FileBytes.readVerified(io, dir, SnapshotManifest.FILE_NAME, findings, (file, found) -> readManifest(file, dir, found));
+            return FileBytes.readVerified(io, dir, SnapshotManifest.FILE_NAME, findings,
+                (file, found) -> parseManifest(FileBytes.readAll(file, ManifestText.LENGTH_MAX), dir, found));
         } catch (final StorageException e) {
+            final byte[] copy = e.kind() == StorageException.Kind.NOT_FOUND ? manifestFromParity(io, dir, findings) : null;
+            if (copy != null) {
+                return parseManifest(copy, dir, findings);
+            }
             findings.add(SnapshotManifest.FILE_NAME, 0, -1, FileBytes.requireDamage(io, dir, e));
             return null;
         }
     }
 
-    private static SnapshotManifest readManifest(final StorageFile file, final Path dir, final Findings findings) {
+    /** Returns the text of a missing manifest and reports the repair, or returns null if the findings allow none or the parity is lost too. */
+    private static byte[] manifestFromParity(final StorageIo io, final Path dir, final Findings findings) {
+        final RepairingFile.Origin origin = findings.origin(io, dir, SnapshotManifest.FILE_NAME);
+        try (ParityFile parity = origin == null ? null : ParityFile.open(io, dir, origin.snapshot())) {
+            final byte[] copy = parity == null ? null : parity.copyOf(origin.name());
+            if (copy != null) {
+                origin.onRepair().accept(new Repair(origin.snapshot(), origin.name(), 0));
+            }
+            return copy;
+        }
+    }
+
+    private static SnapshotManifest parseManifest(final byte[] text, final Path dir, final Findings findings) {
         try {
-            final SnapshotManifest manifest = ManifestText.parse(FileBytes.readAll(file, ManifestText.LENGTH_MAX));
+            final SnapshotManifest manifest = ManifestText.parse(text);
             if (manifest.name().equals(findings.snapshot())) {
                 return manifest;
             }

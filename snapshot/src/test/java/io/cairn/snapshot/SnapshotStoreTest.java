@@ -212,6 +212,7 @@ final class SnapshotStoreTest {
                 assertEquals(later, new TestState(restore(again).tables()).digest());
             }
             io.damageByLoss(DIR.resolve(next.name()).resolve("MANIFEST"));
+            io.damageByLoss(DIR.resolve(next.name()).resolve("PARITY"));
         }
         try (SnapshotStore again = open()) {
             final RestoreReport report = again.restoreNewest(TestState::newArena);
@@ -256,6 +257,7 @@ final class SnapshotStoreTest {
         for (final SnapshotManifest element : elements) {
             try (SimulatedStorageIo disk = io.afterProcessCrash()) {
                 disk.damageByLoss(DIR.resolve(element.name()).resolve("MANIFEST"));
+                disk.damageByLoss(DIR.resolve(element.name()).resolve("PARITY"));
                 try (SnapshotStore again = new SnapshotStore(context(disk).conclude())) {
                     restoreAt(again, element.index() - 10);
                     assertTrue(again.newestIndex() >= releasable);

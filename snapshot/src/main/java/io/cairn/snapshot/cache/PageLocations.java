@@ -340,6 +340,11 @@ public final class PageLocations {
         return PageDecoder.read(pageId, location, checksumOf(pageId), address, address, pageSize, null);
     }
 
+    /** Returns a published snapshot's page file if it is open, or else null. It stays this object's to close. */
+    public synchronized StorageFile pageFileOf(final String snapshot) {
+        return files.stream().filter(file -> file.origin != null && file.snapshot.equals(snapshot)).map(file -> file.file).findAny().orElse(null);
+    }
+
     /** Opens a snapshot's page file again, because a repaired copy has taken its name. That frees the space of the damaged one. */
     public synchronized void reopen(final String snapshot) {
         for (final OpenFile file : files) {

@@ -133,6 +133,17 @@ public final class ParityFile implements AutoCloseable {
         return layout;
     }
 
+    /** Returns the content of a file that is so short that its parity is a second copy, or null if there is no intact one. */
+    public byte[] copyOf(final String name) {
+        final Entry entry = entries.get(name);
+        if (entry == null || entry.lengthBytes <= 0 || entry.lengthBytes > layout.rowLength()) {
+            return null;
+        }
+        final Group group = groups.get(entry.firstGroup);
+        final UnsafeBuffer copy = readChecked(group.position, group.xorLength, group.xorChecksum);
+        return copy == null ? null : copy.byteArray();
+    }
+
     /** Returns null if the file is not protected. */
     Entry entry(final String name) {
         return entries.get(name);

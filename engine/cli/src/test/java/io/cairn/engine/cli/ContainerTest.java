@@ -135,7 +135,11 @@ class ContainerTest {
         final Outcome outcome = run(List.of(), """
             accented=$(printf 'donn\\303\\251es')
             mkdir tmp "$accented" && ln -s "$accented" link
-            kv() { $CAIRN kv --profile small --set wal.dir=$PWD/fast --data-dir "$@" 2>&1; }
+            # The launcher would choose another locale.
+            kv() {
+                "$JAVA_HOME/bin/java" $CAIRN_JVM_OPTS --add-exports java.base/jdk.internal.misc=ALL-UNNAMED -cp "$CAIRN_CLASSPATH" \\
+                    io.cairn.engine.cli.CairnCli kv --profile small --set wal.dir=$PWD/fast --data-dir "$@" 2>&1
+            }
             kv link put key value | grep -o '^OK'
             cp -a "$accented" plain
             kv plain get key | grep -o 'belongs to another store'

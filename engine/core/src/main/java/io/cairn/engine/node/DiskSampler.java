@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.report.EngineFailure;
 import io.cairn.engine.pipeline.space.DiskHolders;
+import io.cairn.engine.storage.DirectoryWatch;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.threads.Threads;

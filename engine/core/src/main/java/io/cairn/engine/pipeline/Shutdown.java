@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline;
 
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
@@ -28,6 +29,9 @@ record Shutdown(
     /** A close waits this long for a log of at least this size to shrink. */
     private static final long SHRINK_MAX_NS = 2_000_000_000L;
     private static final long SHRUNK_LOG_BYTES_MIN = 16 << 20;
+    /** A state that exists only in this process is given up after this many snapshots have failed, or nothing was written for this long. */
+    private static final int SAVE_ATTEMPTS = 2;
+    private static final long SAVE_STALL_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /**
@@ -55,6 +59,9 @@ record Shutdown(
 
     /** Takes a snapshot to shorten the next startup, and frees the log before it. If that fails or times out, the startup replays the log instead. */
     void takeLastSnapshot() {
+        if (!failure.isFailed()) {
+            saveState();
+        }
         awaitLastSnapshot();
         final long startNs = System.nanoTime();
         final long waitNs = isMember || log.diskBytes() < SHRUNK_LOG_BYTES_MIN ? 0 : Math.min(timeoutNs, SHRINK_MAX_NS);
@@ -63,6 +70,36 @@ record Shutdown(
                 LockSupport.parkNanos(POLL_NS);
             }
         }
+    }
+
+    /** Replaces deleted or damaged snapshots that the log cannot make up for. The timeout does not apply, because the close would lose the data. */
+    private void saveState() {
+        String problem = awaitWhileWriting(snapshotter.replaceDeletedFiles());
+        boolean isUnsaved = problem != null || snapshotter.isStateUnsaved();
+        for (int attempt = 0; isUnsaved && attempt < SAVE_ATTEMPTS && !failure.isFailed() && !needsPeers(); attempt++) {
+            problem = awaitWhileWriting(snapshotter.requestFinal());
+            isUnsaved = snapshotter.isStateUnsaved() || !snapshotter.replaceDeletedFiles().isDone();
+        }
+        if (isUnsaved && !failure.isFailed() && path.positions().hasPeers.get() == 0) {
+            throw new EngineException("snapshot files are deleted or damaged, and the close could not write them again" +
+                (problem == null ? "" : " (" + problem + ")") + ": bring them back, or restore a backup");
+        }
+    }
+
+    /** Waits for the Snapshotter as long as it makes progress. Returns null if the work has succeeded, or else what went wrong. */
+    private String awaitWhileWriting(final CompletableFuture<?> work) {
+        long writtenBytes = snapshotter.writtenBytes();
+        long progressNs = System.nanoTime();
+        while (!work.isDone() && !failure.isFailed() && System.nanoTime() - progressNs < Math.max(timeoutNs, SAVE_STALL_NS)) {
+            if (dutyCycle.getAsInt() == 0) {
+                LockSupport.parkNanos(POLL_NS);
+            }
+            if (snapshotter.writtenBytes() != writtenBytes) {
+                writtenBytes = snapshotter.writtenBytes();
+                progressNs = System.nanoTime();
+            }
+        }
+        return work.handle((result, cause) -> cause == null ? null : cause.getMessage()).getNow("writing has stalled");
     }
 
     private void awaitLastSnapshot() {

@@ -61,6 +61,7 @@ public final class NodeStorage implements AutoCloseable {
     /** The state in use. Set before the agents start, and replaced by {@link #adopt} when a snapshot is installed. */
     private final AtomicReference<NodeState> state = new AtomicReference<>();
     private LogLocation logLocation;
+    private SnapshotLocation snapshotLocation;
     private LogCursor applierCursor;
     private long appliedIndex;
     private long singleHistoryId;
@@ -136,6 +137,7 @@ public final class NodeStorage implements AutoCloseable {
         positionCursor();
         MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
         StoreDirectories.of(settings).bind(log);
+        snapshotLocation = new SnapshotLocation(settings);
         singleFeatureLevel = logLocation.recordLocation(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
         if (singleHistoryId == 0) {
             singleHistoryId = state().manifest() == null ? log.clusterId() : History.of(state().manifest());
@@ -207,6 +209,10 @@ public final class NodeStorage implements AutoCloseable {
 
     public Path snapshotDirectory() {
         return snapshotDirectory(settings);
+    }
+
+    public SnapshotLocation snapshotLocation() {
+        return snapshotLocation;
     }
 
     public static Path countersFile(final NodeSettings settings) {

@@ -251,7 +251,7 @@ public final class StoreDirectories {
         }
     }
 
-    private Path realPath(final Path path) {
+    Path realPath(final Path path) {
         final Path absolute = path.toAbsolutePath().normalize();
         try {
             return io instanceof MappedStorageIo ? path.toRealPath() : absolute;

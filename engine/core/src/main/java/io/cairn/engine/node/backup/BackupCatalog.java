@@ -71,8 +71,9 @@ public final class BackupCatalog {
         storedCatalog = found == null || isLeftOver(found) ? null : found;
     }
 
+    /** The manifest has been read, if need be from the parity. */
     private boolean hasAllFiles(final SnapshotManifest manifest) {
-        return filesOf(manifest).allMatch(io::exists);
+        return manifest.files().stream().allMatch(file -> io.exists(dir.resolve(manifest.name()).resolve(file.name())));
     }
 
     Stream<Path> filesOf(final SnapshotManifest manifest) {

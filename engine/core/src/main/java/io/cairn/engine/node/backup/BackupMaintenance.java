@@ -97,6 +97,18 @@ public final class BackupMaintenance {
      * @param onWarning receives one line for each piece of damage.
      */
     public void addSnapshot(final BackupOptions options, final Runnable copy, final Consumer<String> onWarning) {
+        final boolean isRetry = damageInRepair != null;
+        repairAndCopy(options, copy, onWarning);
+        if (isRetry) {
+            // What made the earlier copy fail may also have kept a missing manifest from being written.
+            checkFiles();
+            if (damage() != null) {
+                repairAndCopy(options, copy, onWarning);
+            }
+        }
+    }
+
+    private void repairAndCopy(final BackupOptions options, final Runnable copy, final Consumer<String> onWarning) {
         checkFiles();
         if (damage() != null) {
             checkPresent();

@@ -66,6 +66,7 @@ public final class SnapshotterAgent implements Agent {
     private final NanoClock nanoClock;
     private final EngineStatistics statistics;
     private final Scrubber scrubber;
+    private final DeletionWatch deletions;
     private final OutcomeWriter outcomes;
     private final DiskSpace space;
     private final SnapshotSchedule schedule;
@@ -137,6 +138,7 @@ public final class SnapshotterAgent implements Agent {
         nextMaintenanceNs = nanoClock.nanoTime();
         scrubber = new Scrubber(log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null,
             nanoClock.nanoTime(), settings.epochClock().time());
+        deletions = new DeletionWatch(storage, statistics, nextMaintenanceNs);
         suspendDetector = nanoClock instanceof SystemNanoClock ? new SuspendDetector(SuspendDetector.UPTIME, reports.counts().sleptNs) : null;
         received = new ReceivedSnapshots(settings, storage, positions, syncer, applier, reports, new InstallOwner());
         transfers = transport == null ? null : new Transfers(
@@ -242,6 +244,26 @@ public final class SnapshotterAgent implements Agent {
         return isLogShrunk;
     }
 
+    /** Has a closing node deal with the snapshot files that another program has deleted. Any thread may call this. */
+    public CompletableFuture<Void> replaceDeletedFiles() {
+        if (!deletions.isAnythingMissing()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        isClosing = true;
+        return submit(deletions.requests);
+    }
+
+    /** Returns true if the state is whole, but a restart could not restore it from the snapshots and the log. Any thread may call this. */
+    public boolean isStateUnsaved() {
+        return log.firstIndex() > store.newestIndex() + 1 && !hasLogGap && !storage.state().tables().arena().memory().isDamaged() &&
+            !storage.snapshotLocation().isStoreGone();
+    }
+
+    /** Returns the bytes written to snapshot files since the start. Any thread may call this. */
+    public long writtenBytes() {
+        return store.upkeep().writtenBytes();
+    }
+
     /** Returns the signal that unparks this agent's thread. */
     public Wakeup wakeup() {
         return wakeup;
@@ -279,6 +301,7 @@ public final class SnapshotterAgent implements Agent {
         }
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, hasLogGap || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
+        deletions.doWork(nowNs, isIdle() && !isReceiving() && !received.isActive());
         replan(nowNs);
         // Retention pauses while a snapshot is being received, but the space of files that it has already deleted can still be freed.
         final boolean mayRelease = (isReceiving() || received.isActive()) && backgroundPacer.allows(nowNs);
@@ -381,6 +404,7 @@ public final class SnapshotterAgent implements Agent {
         final int compacted = isReceiving() ? 0 : compaction.serveRequests(applied, planner.history);
         if (plan.action == Plan.Action.SNAPSHOT) {
             if (!isReceiving()) {
+                deletions.check(nowNs, true);
                 // Run retention now, because back-to-back snapshots leave no other time for it.
                 store.removeExpendable();
             }

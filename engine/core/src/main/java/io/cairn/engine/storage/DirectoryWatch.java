@@ -1,4 +1,4 @@
-package io.cairn.engine.node;
+package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
 
@@ -11,23 +11,23 @@ import java.util.Objects;
 
 /**
  * Notices that a node's directory was deleted, emptied, moved or replaced. The log is mapped, so writes would go on succeeding, and be lost at the
- * next start. A locked directory stays open, so its inode cannot be reused by a replacement. Used by one thread at a time.
+ * next start. A locked directory stays open, so its inode cannot be reused by a replacement. Thread-safe.
  */
-final class DirectoryWatch {
+public final class DirectoryWatch {
     private final Path directory;
     private final Path requiredFile;
     /** The device and inode of the directory at the start, or null if the system has none. */
     private final Object key;
 
     /** @param requiredFile something that exists for as long as the directory is not emptied. */
-    DirectoryWatch(final Path directory, final Path requiredFile) {
+    public DirectoryWatch(final Path directory, final Path requiredFile) {
         this.directory = directory;
         this.requiredFile = requiredFile;
         key = readKey(null);
     }
 
     /** Returns the error with which the node must stop, or null if the directory is still there. */
-    EngineException check() {
+    public EngineException check() {
         return Objects.equals(key, readKey(key)) && !Files.notExists(requiredFile) ? null : new EngineException(
             directory + " was deleted, moved or replaced while the node was running, so it stops; put the directory back, or restore a backup");
     }
