@@ -433,7 +433,8 @@ public final class Backup {
      * Applies {@link #retain} and {@link #retainFor} without taking a backup. It verifies the newest backup before it deletes anything.
      *
      * @return the backups that were deleted.
-     * @throws EngineException if the directory is no backup, its newest backup is damaged, or a reader is using it.
+     * @throws EngineException if the directory is no backup, its newest backup is damaged, or a reader is using it. Also if a file cannot be
+     *     deleted, once all the others have been.
      */
     public List<Point> prune() {
         BackupDirectory.checkIsBackup(storageIo, directory);

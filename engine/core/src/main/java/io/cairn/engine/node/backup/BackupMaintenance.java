@@ -20,6 +20,8 @@ import java.util.function.Consumer;
 public final class BackupMaintenance {
     private static final long CHECK_INTERVAL_MS = 5_000;
     private static final long PRUNE_INTERVAL_MS = 600_000;
+    /** Each attempt reads the whole newest backup, and a file that could not be deleted usually needs an operator. */
+    private static final long UNDELETED_INTERVAL_MS = 86_400_000;
 
     private final StorageIo io;
     private final Path dir;
@@ -161,6 +163,9 @@ public final class BackupMaintenance {
         try {
             new BackupPruner(options, files).verifyAndPrune(makesRoom);
             pruneIntervalMs = PRUNE_INTERVAL_MS;
+        } catch (final BackupPruner.UndeletedException remaining) {
+            pruneIntervalMs = UNDELETED_INTERVAL_MS;
+            options.onWarning().accept(remaining.getMessage());
         } catch (final BackupPruner.InUseException inUse) {
             onPruningPutOff();
             if (makesRoom) {

@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -48,7 +49,7 @@ public final class BackupPruner {
      * Prunes, provided that every byte of the newest backup is intact. Returns the backups that were deleted.
      *
      * @param makesRoom true if the volume is full. The next backup then counts as taken, and the fallback and damaged files go too.
-     * @throws EngineException if the newest backup is damaged, or a reader is using the directory.
+     * @throws EngineException if the newest backup is damaged, a reader is using the directory, or a file cannot be deleted.
      */
     public List<BackupPoint> verifyAndPrune(final boolean makesRoom) {
         synchronized (files) {
@@ -69,6 +70,7 @@ public final class BackupPruner {
     List<BackupPoint> prune(final boolean makesRoom) {
         try (GradualRemoval removal = new GradualRemoval(io, dir)) {
             final Plan plan;
+            final List<String> failures;
             synchronized (files) {
                 plan = plan(makesRoom);
                 if (plan == null) {
@@ -76,10 +78,14 @@ public final class BackupPruner {
                 }
                 final DirectoryLock lock = excludeReaders();
                 try (lock) {
-                    carryOut(plan, options.throttle().isLimited() && !makesRoom ? removal::delete : io::delete);
+                    failures = carryOut(plan, options.throttle().isLimited() && !makesRoom ? removal::delete : io::delete);
                 }
             }
             removal.finish();
+            if (!failures.isEmpty()) {
+                throw new UndeletedException(dir + ": old backups were pruned, but " + failures.size() + " of their files or snapshots remain (" +
+                    failures.get(0) + "); let this user delete them, and the next run does");
+            }
             return plan.dropped();
         }
     }
@@ -108,8 +114,7 @@ public final class BackupPruner {
         final CatalogFile promised = catalog.promised();
         final List<BackupPoint> kept = new ArrayList<>(catalog.points());
         kept.removeAll(new HashSet<>(own.subList(0, first)));
-        final List<String> snapshots = catalog.archive().unneeded(neededSnapshots(catalog, kept, floorIndex), !makesRoom).stream()
-            .map(SnapshotManifest::name).toList();
+        final List<SnapshotManifest> snapshots = catalog.archive().unneeded(neededSnapshots(catalog, kept, floorIndex), !makesRoom);
         final List<String> leftovers = io.list(dir).stream()
             .filter(name -> SnapshotCopy.Removal.isLeftover(name, info.inheritedIndex(), makesRoom ? Long.MAX_VALUE : floorIndex)).toList();
         final List<Path> log = catalog.log().filesWithin(info.inheritedIndex(), floorIndex);
@@ -142,7 +147,8 @@ public final class BackupPruner {
         return needed;
     }
 
-    private void carryOut(final Plan plan, final Consumer<Path> deletion) {
+    /** Deletes all that it can, and returns one line for each failure. */
+    private List<String> carryOut(final Plan plan, final Consumer<Path> deletion) {
         try {
             files.record(plan.catalog());
         } catch (final StorageException failure) {
@@ -151,23 +157,30 @@ public final class BackupPruner {
             }
         }
         final SnapshotCopy.Removal removal = new SnapshotCopy.Removal(io, deletion, dir);
-        plan.leftovers().forEach(name -> check(removal.removeLeftover(name)));
+        final List<String> failures = new ArrayList<>();
+        plan.leftovers().stream().map(removal::removeLeftover).filter(Objects::nonNull).forEach(failures::add);
         for (final Path file : plan.log()) {
             files.watch().remove(file);
-            deletion.accept(file);
+            try {
+                deletion.accept(file);
+            } catch (final StorageException failure) {
+                failures.add(failure.getMessage());
+            }
         }
-        for (final String name : plan.snapshots()) {
-            files.watch().remove(dir.resolve(name));
-            check(removal.remove(name));
+        // A snapshot that stays under its name would count as damaged without its bases.
+        final Set<String> neededBases = new HashSet<>();
+        for (final SnapshotManifest snapshot : plan.snapshots()) {
+            if (!neededBases.contains(snapshot.name())) {
+                files.watch().remove(dir.resolve(snapshot.name()));
+                Optional.ofNullable(removal.remove(snapshot.name())).ifPresent(failures::add);
+            }
+            if (io.exists(dir.resolve(snapshot.name()))) {
+                snapshot.base().ifPresent(base -> neededBases.add(base.name()));
+            }
         }
         files.log().load();
         files.record(plan.catalog());
-    }
-
-    private void check(final String error) {
-        if (error != null) {
-            throw new EngineException(dir + ": " + error);
-        }
+        return failures;
     }
 
     /** Returns true if a failure was caused by the backup's volume being full. */
@@ -177,7 +190,7 @@ public final class BackupPruner {
             storage.path().toAbsolutePath().startsWith(dir.toAbsolutePath()));
     }
 
-    private record Plan(CatalogFile catalog, List<BackupPoint> dropped, List<String> snapshots, List<String> leftovers, List<Path> log) {
+    private record Plan(CatalogFile catalog, List<BackupPoint> dropped, List<SnapshotManifest> snapshots, List<String> leftovers, List<Path> log) {
     }
 
     /** Thrown if the older backups are needed, because the newest is damaged. */
@@ -194,6 +207,15 @@ public final class BackupPruner {
         private static final long serialVersionUID = 1L;
 
         InUseException(final String message) {
+            super(message);
+        }
+    }
+
+    /** Thrown after pruning has deleted everything else, if some files could not be deleted. */
+    static final class UndeletedException extends EngineException {
+        private static final long serialVersionUID = 1L;
+
+        UndeletedException(final String message) {
             super(message);
         }
     }

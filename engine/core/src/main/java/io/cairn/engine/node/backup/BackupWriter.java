@@ -90,6 +90,8 @@ public final class BackupWriter implements SnapshotCopy.Target {
             final Outcome outcome = copyMakingRoom();
             try {
                 new BackupPruner(options, files).prune(false);
+            } catch (final BackupPruner.UndeletedException remaining) {
+                options.onWarning().accept(remaining.getMessage());
             } catch (final EngineException notPruned) {
                 options.onWarning().accept("the backup is complete, and old ones are pruned later: " + notPruned.getMessage());
                 if (follower != null) {
@@ -109,6 +111,8 @@ public final class BackupWriter implements SnapshotCopy.Target {
             }
             try {
                 new BackupPruner(options, files).verifyAndPrune(true);
+            } catch (final BackupPruner.UndeletedException remaining) {
+                options.onWarning().accept(remaining.getMessage());
             } catch (final EngineException refusal) {
                 throw new StorageException(StorageException.Kind.NO_SPACE, dir, "the volume is full: make room; " + refusal.getMessage(), ex);
             }

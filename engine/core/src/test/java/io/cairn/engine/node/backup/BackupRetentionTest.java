@@ -5,10 +5,14 @@ import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.snapshot.directory.DirectoryTree;
+import io.cairn.wal.io.OperationObserver;
+import io.cairn.wal.io.SimulatedOperation;
+import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
@@ -165,5 +169,28 @@ final class BackupRetentionTest {
         for (final String dir : List.of("/large", "/spread", "/missing")) {
             assertRefused("this is not a backup", () -> EngineInternals.newBackup(rig.io, Path.of(dir)).retain(2).prune());
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DELETE, pages.dat", "DELETE, .log", "RENAME, pages.dat"})
+    void shouldPruneAroundWhatItCannotDelete(final SimulatedOperation refused, final String suffix) {
+        final List<String> warnings = new ArrayList<>();
+        final Backup backup = rig.backup().includeLog(true).retain(2).onWarning(warnings::add);
+        backUpDaily(backup, 2);
+        final Path file = rig.files(BACKUP, suffix).get(0);
+        final String stuck = (suffix.equals(".log") ? file : file.getParent()).toString();
+        rig.io.observer((number, operation, path) -> {
+            if (operation == refused && path.toString().startsWith(stuck)) {
+                throw new StorageException(StorageException.Kind.IO, path, "permission denied");
+            }
+        });
+        backUpDaily(backup, 4);
+        assertKeepsNewest(2);
+        assertEquals(4, rig.files(BACKUP, "pages.dat").size() + rig.files(BACKUP, ".log").size());
+        assertEquals(4, warnings.stream().filter(warning -> warning.contains(stuck)).count());
+        assertRefused(stuck, backup::prune);
+        rig.io.observer(OperationObserver.NONE);
+        backup.prune();
+        assertEquals(3, rig.files(BACKUP, "pages.dat").size() + rig.files(BACKUP, ".log").size());
     }
 }
