@@ -27,6 +27,7 @@ import io.cairn.engine.node.backup.ReadPoint;
 import io.cairn.engine.node.backup.RestoreWriter;
 import io.cairn.engine.node.backup.Retention;
 import io.cairn.engine.node.backup.SegmentLogSource;
+import io.cairn.engine.node.backup.SourceId;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.ClockFile;
@@ -215,7 +216,8 @@ public final class Backup {
                 throw new EngineException(source + " is a backup with writes after its newest snapshot; copy it as ordinary files to keep them");
             }
         }
-        return write(new BackupSource(storageIo, source, LogSource.NONE, null, 0, 0, ClockFile.UNKNOWN, SnapshotCopy.Holds.NONE, source));
+        return write(new BackupSource(storageIo, source, LogSource.NONE, null, 0, 0, ClockFile.UNKNOWN, SnapshotCopy.Holds.NONE, source,
+            SourceId.ofDirectory(storageIo, source)));
     }
 
     /**
@@ -241,27 +243,33 @@ public final class Backup {
      * @throws KeyValueException if no up-to-date member responds within the client's timeout, or the connection to that member is lost.
      */
     public SnapshotCopy.Result take(final CairnClient client) {
-        return take(client::backupSession, () -> readIndex(client), NodeSource::park);
+        return take(client::backupSession, SourceId.ofCluster(client.endpoints()), () -> readIndex(client), NodeSource::park);
+    }
+
+    /** Backs up members that have no addresses, for simulation. */
+    SnapshotCopy.Result take(final Version.Source members, final LongSupplier readIndex, final Runnable pause) {
+        return take(members, SourceId.UNKNOWN, readIndex, pause);
     }
 
     /**
      * Members of the previous release do not confirm that they are up to date. For those, the client obtains a read index and asks for a state that
      * includes it.
      */
-    SnapshotCopy.Result take(final Version.Source members, final LongSupplier readIndex, final Runnable pause) {
+    private SnapshotCopy.Result take(final Version.Source members, final long sourceId, final LongSupplier readIndex, final Runnable pause) {
         final long startMs = nowMs();
         try (MemberSnapshots member = new MemberSnapshots(members.open(isStaleAllowed ? BackupSession.STALE_ALLOWED : 0))) {
             if (isStaleAllowed || member.logTimeMs().isPresent()) {
-                return take(member, member.index(), startMs, pause);
+                return take(member, sourceId, member.index(), startMs, pause);
             }
         }
         final long index = readIndex.getAsLong();
         try (MemberSnapshots member = new MemberSnapshots(members.open(index))) {
-            return take(member, index, startMs, pause);
+            return take(member, sourceId, index, startMs, pause);
         }
     }
 
-    private SnapshotCopy.Result take(final MemberSnapshots member, final long leastIndex, final long startMs, final Runnable pause) {
+    private SnapshotCopy.Result take(
+        final MemberSnapshots member, final long sourceId, final long leastIndex, final long startMs, final Runnable pause) {
         final long askedMs = nowMs();
         final OptionalLong logTimeMs = member.logTimeMs();
         if (includesLog && logTimeMs.isEmpty()) {
@@ -272,7 +280,7 @@ public final class Backup {
         final LogSource log = logTimeMs.isPresent() ? member::readLog : LogSource.NONE;
         final long currentAtMs = isStaleAllowed ? 0 : startMs;
         final BackupSource source =
-            new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, currentAtMs, offsetMs, MemberSnapshots.HOLDS, null);
+            new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, currentAtMs, offsetMs, MemberSnapshots.HOLDS, null, sourceId);
         return write(source, null, this::nowMs);
     }
 
@@ -319,7 +327,8 @@ public final class Backup {
      * become a gap. The rate limit applies to snapshots, and {@link #allowStale} does not apply.
      */
     public BackupFollower follow(final CairnClient client) {
-        return newFollower(CommittedLog.ofCluster(client::backupSession), backup -> backup.take(client), client::isOpen,
+        final long sourceId = SourceId.ofCluster(client.endpoints());
+        return newFollower(CommittedLog.ofCluster(client::backupSession, sourceId), backup -> backup.take(client), client::isOpen,
             CopyPermissions.OWNER_ONLY, BackupFollower.SNAPSHOT_BYTES_MIN).start(client.historyId());
     }
 

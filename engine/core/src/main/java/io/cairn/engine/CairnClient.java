@@ -36,6 +36,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -367,6 +368,11 @@ public final class CairnClient implements AutoCloseable {
     /** Asynchronous form of {@link #admin}. The future fails with an {@link EngineException} if the request times out or is rejected. */
     public CompletableFuture<byte[]> adminAsync(final String memberEndpoint, final byte[] request) {
         return relayToCallbackThread(sendAdminRequest(memberEndpoint, request));
+    }
+
+    /** Returns the endpoints that this client was given. */
+    List<String> endpoints() {
+        return settings.targets();
     }
 
     private CompletableFuture<byte[]> sendAdminRequest(final String memberEndpoint, final byte[] request) {

@@ -119,7 +119,7 @@ public final class BackupCatalog {
     CatalogFile deliverable(final CatalogFile earlier) {
         final List<BackupPoint> points = earlier.points().stream().filter(point -> covers(point.index()))
             .map(point -> point.withSnapshot(snapshots.floorEntry(point.index()).getValue().name())).toList();
-        return new CatalogFile(floorIndex(), earlier.committedIndex(), earlier.hasSeenFork(), points, spans());
+        return new CatalogFile(floorIndex(), earlier.committedIndex(), earlier.hasSeenFork(), earlier.sourceId(), points, spans());
     }
 
     /** Returns the backups that can be restored, oldest first. */

@@ -40,9 +40,11 @@ final class BackupFiles {
     }
 
     /** Records a fork and returns its refusal. The same source would otherwise be accepted later, once it has compacted the evidence. */
-    LogFollower.EndedException onFork(final LogFollower.EndedException refusal) {
+    LogFollower.EndedException onFork(final long sourceId, final LogFollower.EndedException refusal) {
         try {
-            record(catalog().promised().withSeenFork(true));
+            final CatalogFile promised = catalog().promised();
+            final boolean isClone = sourceId != SourceId.UNKNOWN && sourceId != promised.sourceId();
+            record(promised.withFork(true, isClone ? promised.sourceId() : SourceId.UNKNOWN));
         } catch (final StorageException unrecorded) {
             refusal.addSuppressed(unrecorded);
         }

@@ -126,7 +126,7 @@ public final class BackupPruner {
         promised.missingFrom(catalog.spans()).stream().filter(lost -> lost.firstIndex() > floorIndex)
             .forEach(lost -> spans.add(new BackupCatalog.Span(lost.firstIndex(), 0, lost.lastIndex(), 0)));
         spans.sort(Comparator.comparingLong(BackupCatalog.Span::firstIndex));
-        final CatalogFile next = new CatalogFile(floorIndex, promised.committedIndex(), promised.hasSeenFork(), kept, spans);
+        final CatalogFile next = new CatalogFile(floorIndex, promised.committedIndex(), promised.hasSeenFork(), promised.sourceId(), kept, spans);
         return new Plan(next, own.subList(0, first), snapshots, leftovers, log);
     }
 

@@ -15,10 +15,11 @@ import java.nio.file.Path;
  * @param clockOffsetMs log time minus wall-clock time, or {@link ClockFile#UNKNOWN}.
  * @param holds tells a source in this process which files are open.
  * @param home the directory whose permissions a new copy must not exceed, or null if it is on another machine.
+ * @param id its {@link SourceId}.
  */
 public record BackupSource(
     StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long indexMin, long currentAtMs, long clockOffsetMs,
-    SnapshotCopy.Holds holds, Path home) {
+    SnapshotCopy.Holds holds, Path home, long id) {
     /** Clock offsets below this value are within the measurement error, and are recorded as 0. */
     private static final long OFFSET_MIN_MS = 1_000;
 

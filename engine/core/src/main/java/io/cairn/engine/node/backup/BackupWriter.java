@@ -279,7 +279,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         }
         checkEntries(continuity, previousInfo, sourceEnd);
         existing.catalogDamage().ifPresent(damage -> warnings.add(damage + "; it is derived from the files"));
-        promised = existing.promised().withSeenFork(false);
+        promised = existing.promised().withFork(continuity.checkEarlierFork(source.id()), source.id());
         if (mayCopyUncommitted() && promised.committedIndex() == CatalogFile.ALL_COMMITTED) {
             promised = promised.withCommittedIndex(continuity.lastCommitted().index());
         }
@@ -295,12 +295,12 @@ public final class BackupWriter implements SnapshotCopy.Target {
             final LogFollower.EndedException refusal = new LogFollower.EndedException(dir + " already reaches entry " + info.index() +
                 ", and the source's log is older: it ends at entry " + sourceEnd.index() + "; back up a current node, or name another directory");
             // A member may only lag, but a single node has lost those entries.
-            throw mayCopyUncommitted() ? refusal : files.onFork(refusal);
+            throw mayCopyUncommitted() ? refusal : files.onFork(source.id(), refusal);
         }
         try {
             continuity.checkEntries(sourceEnd);
         } catch (final LogFollower.EndedException fork) {
-            throw files.onFork(fork);
+            throw files.onFork(source.id(), fork);
         }
     }
 
@@ -399,7 +399,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
 
     private CatalogFile nextCatalog(final BackupCatalog after, final LogPoint end, final boolean isSalvaged) {
         // A follower's log thread may have met a fork since this run was prepared.
-        CatalogFile catalog = after.deliverable(promised).withSeenFork(after.promised().hasSeenFork());
+        CatalogFile catalog = after.deliverable(promised).withFork(after.promised().hasSeenFork(), after.promised().sourceId());
         final boolean endsWithOwnEntry = end.index() == copiedIndex || follower != null;
         if (endsWithOwnEntry && !mayCopyUncommitted()) {
             catalog = catalog.withCommittedIndex(CatalogFile.ALL_COMMITTED);

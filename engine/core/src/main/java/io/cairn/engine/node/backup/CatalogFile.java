@@ -20,16 +20,18 @@ import java.util.stream.Stream;
  * @param floorIndex retention has given up the restore points of the present history before this entry.
  * @param committedIndex the entries after this one were read from a member's directory, and may never be committed; or {@link #ALL_COMMITTED}.
  * @param hasSeenFork true from the refusal of a source with other entries, until a source proves that it has those of the backup.
+ * @param sourceId the {@link SourceId} of the last accepted source, which needs no such proof. It is unknown once that source may be the fork.
  * @param points the backups, oldest first.
  * @param spans the entries that a restore can stop at, oldest first. What lies between two spans is a gap.
  */
-record CatalogFile(long floorIndex, long committedIndex, boolean hasSeenFork, List<BackupPoint> points, List<BackupCatalog.Span> spans) {
+record CatalogFile(
+    long floorIndex, long committedIndex, boolean hasSeenFork, long sourceId, List<BackupPoint> points, List<BackupCatalog.Span> spans) {
     static final String FILE_NAME = ".catalog";
     static final long ALL_COMMITTED = -1;
-    static final CatalogFile EMPTY = new CatalogFile(0, ALL_COMMITTED, false, List.of(), List.of());
+    static final CatalogFile EMPTY = new CatalogFile(0, ALL_COMMITTED, false, SourceId.UNKNOWN, List.of(), List.of());
 
     private static final int LENGTH_MAX = 256 << 20;
-    private static final Pattern HEAD = Pattern.compile("floor=(\\d+) committed=(-?\\d+) fork=(true|false)");
+    private static final Pattern HEAD = Pattern.compile("floor=(\\d+) committed=(-?\\d+) fork=(true|false)(?: source=(\\p{XDigit}{1,16}))?");
     private static final Pattern POINT = Pattern.compile(
         "backup history=(\\p{XDigit}+) index=(\\d+) time=(-?\\d+) taken=(-?\\d+) snapshot=(\\S+) salvaged=(true|false) counted=(true|false)");
     private static final Pattern SPAN = Pattern.compile("range first=(\\d+) time=(-?\\d+) last=(\\d+) time=(-?\\d+)");
@@ -46,7 +48,8 @@ record CatalogFile(long floorIndex, long committedIndex, boolean hasSeenFork, Li
             Boolean.parseBoolean(line.group(6)), Boolean.parseBoolean(line.group(7)))).toList();
         final List<BackupCatalog.Span> spans = SPAN.matcher(text).results()
             .map(line -> new BackupCatalog.Span(number(line, 1), number(line, 2), number(line, 3), number(line, 4))).toList();
-        return new CatalogFile(number(head, 1), number(head, 2), Boolean.parseBoolean(head.group(3)), points, spans);
+        final long sourceId = head.group(4) == null ? SourceId.UNKNOWN : Long.parseUnsignedLong(head.group(4), 16);
+        return new CatalogFile(number(head, 1), number(head, 2), Boolean.parseBoolean(head.group(3)), sourceId, points, spans);
     }
 
     private static long number(final MatchResult line, final int group) {
@@ -55,7 +58,8 @@ record CatalogFile(long floorIndex, long committedIndex, boolean hasSeenFork, Li
 
     /** Replaces the file atomically and durably, unless it says the same already. */
     void write(final StorageIo io, final Path dir) {
-        final List<String> lines = new ArrayList<>(List.of("floor=" + floorIndex + " committed=" + committedIndex + " fork=" + hasSeenFork));
+        final List<String> lines = new ArrayList<>();
+        lines.add("floor=" + floorIndex + " committed=" + committedIndex + " fork=" + hasSeenFork + " source=" + Long.toHexString(sourceId));
         for (final BackupPoint point : points) {
             lines.add("backup history=" + History.name(point.historyId()) + " index=" + point.index() + " time=" + point.timestampMs() +
                 " taken=" + point.takenMs() + " snapshot=" + point.snapshot() + " salvaged=" + point.isSalvaged() + " counted=" + point.isCounted());
@@ -79,17 +83,17 @@ record CatalogFile(long floorIndex, long committedIndex, boolean hasSeenFork, Li
     }
 
     CatalogFile withCommittedIndex(final long index) {
-        return new CatalogFile(floorIndex, index, hasSeenFork, points, spans);
+        return new CatalogFile(floorIndex, index, hasSeenFork, sourceId, points, spans);
     }
 
-    CatalogFile withSeenFork(final boolean isSeen) {
-        return new CatalogFile(floorIndex, committedIndex, isSeen, points, spans);
+    CatalogFile withFork(final boolean isSeen, final long acceptedSourceId) {
+        return new CatalogFile(floorIndex, committedIndex, isSeen, acceptedSourceId, points, spans);
     }
 
     /** Adds the newest backup. It takes the place of one with the same last entry, so that repeating a backup does not push older ones out. */
     CatalogFile withPoint(final BackupPoint newest) {
         final Stream<BackupPoint> older = points.stream().filter(point -> point.index() < newest.index());
-        return new CatalogFile(floorIndex, committedIndex, hasSeenFork, Stream.concat(older, Stream.of(newest)).toList(), spans);
+        return new CatalogFile(floorIndex, committedIndex, hasSeenFork, sourceId, Stream.concat(older, Stream.of(newest)).toList(), spans);
     }
 
     /** Returns the promised entries that lie in none of the given spans. */

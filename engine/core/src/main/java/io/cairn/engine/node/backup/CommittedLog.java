@@ -30,6 +30,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
         return 0;
     }
 
+    /** Returns the {@link SourceId}. */
+    long sourceId() {
+        return SourceId.UNKNOWN;
+    }
+
     /** Returns why acknowledged entries may have followed the index of the last {@link #confirm}, or null if none have. */
     String doubt() {
         return null;
@@ -51,6 +56,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
             }
 
             @Override
+            long sourceId() {
+                return SourceId.ofDirectory(node.settings().storageIo(), node.settings().dataDirectory());
+            }
+
+            @Override
             long historyId() {
                 return node.historyId();
             }
@@ -69,6 +79,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
 
     /** Returns the log of a cluster, read from any member that a quorum confirms to be up to date. */
     public static CommittedLog ofCluster(final Version.Source members) {
+        return ofCluster(members, SourceId.UNKNOWN);
+    }
+
+    /** @param sourceId the cluster's {@link SourceId}. */
+    public static CommittedLog ofCluster(final Version.Source members, final long sourceId) {
         return new CommittedLog() {
             private MemberSnapshots member;
             private long historyId;
@@ -85,6 +100,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
                 historyId = member.historyId();
                 final boolean isForked = member.index() == position.index() && Continuity.match(this, position) == Continuity.Match.DIFFERENT;
                 return isForked ? -1 : member.index();
+            }
+
+            @Override
+            long sourceId() {
+                return sourceId;
             }
 
             @Override
@@ -149,6 +169,11 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
             @Override
             String doubt() {
                 return doubt;
+            }
+
+            @Override
+            long sourceId() {
+                return SourceId.ofDirectory(io, dir);
             }
 
             @Override

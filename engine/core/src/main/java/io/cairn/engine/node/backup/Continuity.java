@@ -122,10 +122,18 @@ final class Continuity {
                     throw forkError(dir, Math.min(point.index(), held.index()));
                 });
         }
-        if (backup.promised().hasSeenFork() && !sourceHas(held)) {
-            throw new LogFollower.EndedException(dir + " has refused a source with another history before, and this one cannot show that it has " +
-                "entry " + held.index() + "; the backup may have the only copy of some writes: keep it, and name another directory");
+    }
+
+    /** Refuses a source that may be one that was refused before. Returns true if later sources must still be checked in this way. */
+    boolean checkEarlierFork(final long sourceId) {
+        if (!backup.promised().hasSeenFork() || sourceHas(lastCommitted())) {
+            return false;
         }
+        if (sourceId == SourceId.UNKNOWN || sourceId != backup.promised().sourceId()) {
+            throw new LogFollower.EndedException(dir + " has refused a source with another history before, and this one cannot show that it has " +
+                "entry " + lastCommitted().index() + "; the backup may have the only copy of some writes: keep it, and name another directory");
+        }
+        return true;
     }
 
     /** In one history, neither terms nor log times fall, and an index and a term name one entry. */

@@ -50,6 +50,6 @@ final class DerivedCatalog {
                 committedIndex = snapshot.index();
             }
         }
-        return new CatalogFile(known.floorIndex(), committedIndex, known.hasSeenFork(), points, spans);
+        return new CatalogFile(known.floorIndex(), committedIndex, known.hasSeenFork(), known.sourceId(), points, spans);
     }
 }

@@ -75,13 +75,13 @@ public final class DirectorySource implements AutoCloseable {
         archive = new SnapshotArchive(snapshotContext);
         final long offsetMs = new ClockFile(io, dir).read();
         if (WriteAheadLog.isFormatted(io, logDirectory)) {
-            return new BackupSource(io, snapshots, log, this, 0, isMember() ? 0 : nowMs, offsetMs, Holds.NONE, dir);
+            return new BackupSource(io, snapshots, log, this, 0, isMember() ? 0 : nowMs, offsetMs, Holds.NONE, dir, SourceId.ofDirectory(io, dir));
         }
         if (!isStaleAllowed) {
             throw new EngineException(logDirectory + ": the log of " + dir + " is not here; mount its disk, set wal.dir to where it is, " +
                 "or copy only the newest snapshot with --allow-stale");
         }
-        return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs, Holds.NONE, dir);
+        return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs, Holds.NONE, dir, SourceId.ofDirectory(io, dir));
     }
 
     /**

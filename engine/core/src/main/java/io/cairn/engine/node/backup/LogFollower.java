@@ -175,7 +175,7 @@ public final class LogFollower {
         final boolean isUnproven = !isContinued || missCount > 0;
         final boolean isPositionCommitted = committedIndex < 0 || committedIndex >= position.index();
         if (isUnproven && isPositionCommitted && Continuity.match(source, position) == Continuity.Match.DIFFERENT) {
-            throw files.onFork(Continuity.forkError(dir, position.index()));
+            throw files.onFork(source.sourceId(), Continuity.forkError(dir, position.index()));
         }
         if (!isContinued) {
             source.close();

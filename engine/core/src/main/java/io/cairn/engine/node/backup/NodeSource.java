@@ -100,7 +100,7 @@ public record NodeSource(NodeSettings settings, Pipeline pipeline) {
             throw ex.getCause() instanceof RuntimeException cause ? cause : ex;
         }
         return new BackupSource(settings.storageIo(), NodeStorage.snapshotDirectory(settings), log, null, index, currentAtMs, offsetMs, holds(),
-            settings.dataDirectory());
+            settings.dataDirectory(), SourceId.ofDirectory(settings.storageIo(), settings.dataDirectory()));
     }
 
     long historyId() {

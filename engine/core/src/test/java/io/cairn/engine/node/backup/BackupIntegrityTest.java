@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 import static io.cairn.engine.node.backup.BackupRig.BACKUP;
@@ -247,5 +248,42 @@ final class BackupIntegrityTest {
         rig.take(rig.backup(), Source.ENGINE);
         assertTrue(rig.files(BACKUP, ".log").isEmpty());
         assertEquals(last, rig.verified(rig.backup()::restore));
+    }
+
+    private void compactPast(final long index) {
+        while (rig.engine.firstIndex() <= index + 1) {
+            rig.put(10, 6_000);
+            rig.snapshot();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ENGINE", "DIRECTORY"})
+    @Tag("full")
+    void shouldKeepRefusingACloneAndAcceptingItsSourceAfterPruning(final Source source) {
+        rig.settings.putAll(Map.of("log.trailing.entries", "0", "snapshot.incremental", "false"));
+        rig.launch(DATA);
+        rig.put(1);
+        BackupRig.copyTree(rig.io, DATA, rig.io, OTHER);
+        for (int run = 0; run < 3; run++) {
+            rig.put(1);
+            rig.take(rig.backup(), Source.ENGINE);
+        }
+        final long held = rig.engine.appliedIndex();
+        rig.launch(OTHER);
+        rig.put(10);
+        assertRefused("the source's log differs", () -> rig.take(rig.backup(), source));
+        assertEquals(1, rig.backup().retain(2).prune().size());
+        compactPast(held);
+        assertRefused("has refused a source", () -> rig.take(rig.backup(), source));
+
+        rig.digests.clear();
+        rig.launch(DATA);
+        compactPast(held);
+        final long last = rig.take(rig.backup().retain(2), source).index();
+        rig.assertRestores(last);
+        rig.launch(OTHER);
+        compactPast(last);
+        assertRefused("has refused a source", () -> rig.take(rig.backup(), source));
     }
 }
