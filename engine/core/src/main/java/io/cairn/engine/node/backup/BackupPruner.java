@@ -10,6 +10,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -33,6 +34,7 @@ public final class BackupPruner {
     private final StorageIo io;
     private final Path dir;
     private final BackupFiles files;
+    private boolean hasWarnedOfClock;
 
     public BackupPruner(final BackupOptions options) {
         this(options, new BackupFiles(options.io(), options.directory(), options.throttle()));
@@ -109,7 +111,7 @@ public final class BackupPruner {
         if (own.isEmpty()) {
             return null;
         }
-        final int first = options.retention().firstKept(own, options.clock().time(), makesRoom);
+        final int first = firstKept(own, makesRoom);
         final long floorIndex = first == 0 ? catalog.floorIndex() : catalog.snapshots().floorKey(own.get(first).index());
         final CatalogFile promised = catalog.promised();
         final List<BackupPoint> kept = new ArrayList<>(catalog.points());
@@ -128,6 +130,18 @@ public final class BackupPruner {
         spans.sort(Comparator.comparingLong(BackupCatalog.Span::firstIndex));
         final CatalogFile next = new CatalogFile(floorIndex, promised.committedIndex(), promised.hasSeenFork(), promised.sourceId(), kept, spans);
         return new Plan(next, own.subList(0, first), snapshots, leftovers, log);
+    }
+
+    private int firstKept(final List<BackupPoint> points, final boolean makesRoom) {
+        final long nowMs = options.clock().time();
+        final long confirmedMs = Retention.confirmedTimeMs(points, nowMs, makesRoom);
+        final int first = options.retention().firstKept(points, confirmedMs, makesRoom);
+        if (!hasWarnedOfClock && first < options.retention().firstKept(points, nowMs, makesRoom)) {
+            hasWarnedOfClock = true;
+            options.onWarning().accept(dir + ": the time between " + Instant.ofEpochMilli(confirmedMs) + " and " + Instant.ofEpochMilli(nowMs) +
+                " does not count towards the age of backups until two newer ones confirm it; check the clock, or prune with --keep alone");
+        }
+        return first;
     }
 
     /** A snapshot that no backup starts from, such as that of a restarted follower, is not needed if the log leads to it. */

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 
 /**
  * Appends a source's committed entries to a backup, one small file for each {@link #poll}, and merges those files as they accumulate. A
@@ -65,8 +66,8 @@ public final class LogFollower {
     private volatile boolean isUnfinished;
     /** The bytes of log to copy until the next snapshot is due. */
     private volatile long bytesUntilSnapshot;
-    /** The wall-clock time at which a retention by age needs the next backup. */
-    private volatile long backupDueMs = Long.MAX_VALUE;
+    /** Tells from the wall-clock time whether a retention by age needs the next backup. */
+    private volatile LongPredicate isDueByAge = nowMs -> false;
     private final BackupMaintenance maintenance;
     private volatile Progress progress = new Progress(0, 0, List.of());
 
@@ -291,7 +292,7 @@ public final class LogFollower {
 
     /** Returns true if a snapshot should be added. Thread-safe. */
     public boolean isSnapshotDue() {
-        return isBroken || isUnfinished || bytesUntilSnapshot <= 0 || clock.time() >= backupDueMs || maintenance.damage() != null;
+        return isBroken || isUnfinished || bytesUntilSnapshot <= 0 || isDueByAge.test(clock.time()) || maintenance.damage() != null;
     }
 
     /** Returns what a restore would reach now. Thread-safe. */
@@ -336,7 +337,7 @@ public final class LogFollower {
         }
         final BackupPoint last = catalog.points().get(catalog.points().size() - 1);
         final boolean isBeforeGap = last.index() < catalog.spans().get(catalog.spans().size() - 1).firstIndex();
-        return isBeforeGap || last.historyId() != historyId || bytesUntilBackup(after, last) <= 0 || clock.time() >= retention.nextDueMs(last);
+        return isBeforeGap || last.historyId() != historyId || bytesUntilBackup(after, last) <= 0 || retention.isBackupDue(last, clock.time());
     }
 
     private long bytesUntilBackup(final BackupCatalog catalog, final BackupPoint last) {
@@ -358,7 +359,7 @@ public final class LogFollower {
         files.watch().watch(after);
         final BackupPoint last = catalog.points().get(catalog.points().size() - 1);
         bytesUntilSnapshot = bytesUntilBackup(after, last);
-        backupDueMs = retention.nextDueMs(last);
+        isDueByAge = nowMs -> retention.isBackupDue(last, nowMs);
         newGaps.forEach(gap -> gaps.put(gap.firstIndex(), gap));
         progress = new Progress(written.index(), Math.max(written.currentAtMs(), copiedAtMs), List.copyOf(gaps.values()));
         isUnfinished = false;

@@ -193,4 +193,33 @@ final class BackupRetentionTest {
         backup.prune();
         assertEquals(3, rig.files(BACKUP, "pages.dat").size() + rig.files(BACKUP, ".log").size());
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-30, 30, 3_650})
+    void shouldDeleteNothingEarlyForOneRunWithAWrongClock(final int errorDays) {
+        final Duration age = Duration.ofHours(84);
+        final List<String> warnings = new ArrayList<>();
+        final Backup wrong = EngineInternals.clock(rig.backup(), () -> rig.timeMs + errorDays * DAY_MS).retainFor(age).onWarning(warnings::add);
+        backUpDaily(rig.backup().retainFor(age), 5);
+        assertEquals(List.of(), wrong.prune());
+        backUpDaily(wrong, 1);
+        assertKeepsNewest(6);
+        assertEquals(errorDays > 0 ? 2 : 0, warnings.size());
+        for (int day = 0; day < 7; day++) {
+            backUpDaily(rig.backup().retainFor(age), 1);
+            assertTrue(rig.backup().points().size() >= 5);
+        }
+        assertKeepsNewest(5);
+    }
+
+    @Test
+    void shouldCountAPauseOnceTwoBackupsHaveFollowedIt() {
+        final Backup backup = rig.backup().retainFor(Duration.ofDays(7));
+        backUpDaily(backup, 4);
+        rig.timeMs += 30 * DAY_MS;
+        backUpDaily(backup, 1);
+        assertKeepsNewest(5);
+        backUpDaily(backup, 1);
+        assertKeepsNewest(3);
+    }
 }
