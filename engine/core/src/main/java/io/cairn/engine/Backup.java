@@ -9,6 +9,7 @@ import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.node.backup.BackupLock;
+import io.cairn.engine.node.backup.BackupName;
 import io.cairn.engine.node.backup.BackupOptions;
 import io.cairn.engine.node.backup.BackupPoint;
 import io.cairn.engine.node.backup.BackupPruner;
@@ -52,6 +53,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -142,8 +144,8 @@ public final class Backup {
     }
 
     /**
-     * Sets who is told that a restored state was salvaged, that pruning was put off, or that permissions could not be restricted. By default these
-     * lines are logged. Damage is in {@link Report#warnings()}.
+     * Sets who is told that a restored state was salvaged or leaves out the log, that pruning was put off or left files, or that permissions could
+     * not be restricted. By default these lines are logged. Damage is in {@link Report#warnings()}.
      */
     public Backup onWarning(final Consumer<String> listener) {
         onWarning = Objects.requireNonNull(listener, "listener");
@@ -458,12 +460,17 @@ public final class Backup {
      * cluster, use {@link ClusterRecovery}. If a restore is interrupted, no node opens the directory until the restore has been repeated.
      *
      * @param context the new directory and the settings that the node will run with; cannot be reused.
-     * @param name the snapshot whose exact state to restore; null for the newest snapshot plus the log after it.
+     * @param name the {@link Point#name()} of a backup; or a snapshot, whose exact state is restored without the log after it; or null for the newest
+     *     snapshot plus the log after it.
      * @return the snapshot that was restored.
      * @throws EngineException if the new directory is not empty, or files of the last backup are missing.
      */
     public SnapshotManifest restore(final EngineContext context, final String name) {
-        return restorePlanned(context, catalog -> catalog.plan(name)).snapshot();
+        return restorePlanned(context, catalog -> {
+            final BackupCatalog.Plan plan = catalog.plan(name);
+            Optional.ofNullable(name).flatMap(catalog::omittedLog).ifPresent(onWarning);
+            return plan;
+        }).snapshot();
     }
 
     /**
@@ -492,7 +499,7 @@ public final class Backup {
      *
      * @param context names the new directory; cannot be reused.
      * @param name normally null; names another snapshot to start from if the nearest one is damaged.
-     * @param time entries logged at or before this time are included.
+     * @param time entries logged at or before this time are included. Either time of a {@link Point} selects exactly that backup.
      * @throws EngineException if the backup does not cover that time; nothing is written in that case.
      */
     public Restored restoreUntil(final EngineContext context, final String name, final Instant time) {
@@ -580,10 +587,14 @@ public final class Backup {
      * @param index the index of its last entry, for {@link Backup#restoreUntil(EngineContext, String, long)}.
      * @param time the log time of that entry.
      * @param takenAt the wall-clock time at which it was completed.
-     * @param snapshot the snapshot that a restore starts from.
+     * @param snapshot the snapshot that a restore starts from. Several backups can share it.
      * @param isSalvaged true if the source's log was damaged or missing, so that acknowledged writes may have followed. A restore warns of it.
      */
     public record Point(long historyId, long index, Instant time, Instant takenAt, String snapshot, boolean isSalvaged) {
+        /** Returns the name under which {@link Backup#restore(EngineContext, String)} restores exactly this backup. */
+        public String name() {
+            return new BackupName(snapshot, index).toString();
+        }
     }
 
     /**

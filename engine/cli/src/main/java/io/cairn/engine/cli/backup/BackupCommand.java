@@ -12,13 +12,11 @@ import io.cairn.engine.cli.options.ConnectionOptions;
 import io.cairn.engine.cli.store.KvNode;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.MappedStorageIo;
@@ -30,7 +28,6 @@ import picocli.CommandLine.Parameters;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
@@ -140,7 +137,9 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
             return;
         }
         final SnapshotCopy.Result result = cluster == null ? takeFromDirectory(backup) : takeFromCluster(backup);
-        print(result, backup.report(), new BackupCatalog(new MappedStorageIo(), target, ReadPace.NONE).isSalvaged(backup.report().index()));
+        final Backup.Point point = backup.points().stream().filter(listed -> listed.index() == backup.report().index()).findFirst()
+            .orElseThrow(() -> new CliFailure(target + ": files of the new backup were deleted; stop what deletes them, and back up again"));
+        print(result, backup.report(), point);
     }
 
     /** A bare number and the unit m are refused: taking days for milliseconds, or months for minutes, would delete backups. */
@@ -198,7 +197,8 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
         return json.endArray();
     }
 
-    private void print(final SnapshotCopy.Result result, final Backup.Report report, final boolean isSalvaged) {
+    private void print(final SnapshotCopy.Result result, final Backup.Report report, final Backup.Point point) {
+        final boolean isSalvaged = point.isSalvaged();
         report.warnings().forEach(root.console()::warn);
         if (!report.isCurrent() && !isStaleAllowed) {
             root.console().warn("this source cannot show that no write after entry " + report.index() + " was acknowledged; for a backup that is " +
@@ -207,11 +207,12 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
         report.gaps().forEach(gap -> root.console().warn(describe(gap)));
         final SnapshotManifest manifest = result.manifest();
         if (root.isJson()) {
-            final Json json = new Json().object().put("name", manifest.name()).put("index", report.index()).put("createdMs", manifest.createdMs())
+            final Json json = new Json().object().put("name", point.name()).put("index", report.index()).put("createdMs", manifest.createdMs())
+                .put("takenMs", point.takenAt().toEpochMilli()).put("snapshot", manifest.name())
                 .put("copiedBytes", result.copiedBytes()).put("current", report.isCurrent()).put("damaged", report.warnings().size());
             root.console().printLine(putGaps(isSalvaged ? json.put("salvaged", true) : json, report.gaps()).endObject().toString());
         } else {
-            root.console().printLine("OK " + manifest.name() + " index=" + report.index() + " taken=" + Instant.ofEpochMilli(manifest.createdMs()) +
+            root.console().printLine("OK " + point.name() + " index=" + report.index() + " taken=" + point.takenAt() +
                 " copied=" + result.copiedBytes() +
                 report.gaps().stream().map(gap -> " gap=" + gap.firstIndex() + "-" + gap.lastIndex()).collect(Collectors.joining()) +
                 (isSalvaged ? " salvaged=true" : ""));

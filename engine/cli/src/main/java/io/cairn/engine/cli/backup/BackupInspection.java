@@ -32,7 +32,7 @@ final class BackupInspection {
         final List<String> problems = new BackupCatalog(new MappedStorageIo(), dir, ReadPace.NONE).problems();
         root.printText(String.format(Locale.ROOT, ROW, "TAKEN", "INDEX", "LAST ENTRY", "HISTORY", "SALVAGED", "SNAPSHOT"));
         points.forEach(point -> root.printText(String.format(Locale.ROOT, ROW, point.takenAt(), point.index(), point.time(),
-            History.name(point.historyId()), point.isSalvaged() ? "yes" : "no", point.snapshot())));
+            History.name(point.historyId()), point.isSalvaged() ? "yes" : "no", point.name())));
         root.printJson(putFindings(putPoints(new Json().object(), "backups", points), problems).endObject());
         problems.forEach(root.console()::warn);
     }
@@ -61,7 +61,7 @@ final class BackupInspection {
         json.array(name);
         points.forEach(point -> json.object().put("takenMs", point.takenAt().toEpochMilli()).put("index", point.index())
             .put("timestampMs", point.time().toEpochMilli()).put("history", History.name(point.historyId())).put("salvaged", point.isSalvaged())
-            .put("snapshot", point.snapshot()).endObject());
+            .put("snapshot", point.snapshot()).put("name", point.name()).endObject());
         return json.endArray();
     }
 

@@ -11,6 +11,7 @@ import io.cairn.engine.cli.options.RestorePoint;
 import io.cairn.engine.cli.store.KvNode;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupName;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.MappedStorageIo;
@@ -40,7 +41,8 @@ public final class RestoreCommand extends Subcommand implements Runnable {
     @Option(names = {"--to", "--data-dir"}, paramLabel = "DIR", description = "Data directory to create; it must be new or empty.")
     private Path dataDir;
 
-    @Option(names = "--snapshot", paramLabel = "NAME", description = "One of 'cairn snapshot list BACKUP' (default: the newest and its log).")
+    @Option(names = "--snapshot", paramLabel = "NAME",
+        description = "A name that 'cairn backup' or its --list printed, or one of 'cairn snapshot list BACKUP' (default: the newest state).")
     private String name;
 
     @Option(names = "--until", paramLabel = "INDEX|TIME", description = "Last entry to include, or the time to go back to.")
@@ -81,8 +83,8 @@ public final class RestoreCommand extends Subcommand implements Runnable {
         if (name == null) {
             return source.restore(context);
         }
-        final SnapshotManifest manifest = source.restore(context, name);
-        return new Backup.Restored(manifest, manifest.index(), Instant.ofEpochMilli(manifest.timestampMs()));
+        final BackupCatalog.Plan plan = catalog().plan(name);
+        return new Backup.Restored(source.restore(context, name), plan.index(), Instant.ofEpochMilli(plan.timestampMs()));
     }
 
     private void list(final List<Backup.Range> ranges) {
@@ -102,16 +104,17 @@ public final class RestoreCommand extends Subcommand implements Runnable {
 
     private void print(final Backup.Restored restored) {
         final SnapshotManifest manifest = restored.snapshot();
+        final String restoredName = until != null ? manifest.name() : new BackupName(manifest.name(), restored.index()).toString();
         final boolean isMember = ConfigurationCodec.decode(manifest.configuration()).clusterId() != 0;
         final boolean isSalvaged = catalog().isSalvaged(restored.index());
         if (root.isJson()) {
-            final Json json = new Json().object().put("name", manifest.name()).put("index", restored.index())
+            final Json json = new Json().object().put("name", restoredName).put("index", restored.index())
                 .put("createdMs", manifest.createdMs()).put("timestampMs", restored.time().toEpochMilli()).put("member", isMember);
             root.console().printLine((isSalvaged ? json.put("salvaged", true) : json).endObject().toString());
         } else {
             final String time = until == null ? "" : " time=" + restored.time();
             final String salvaged = isSalvaged ? " salvaged=true" : "";
-            root.console().printLine("OK " + manifest.name() + " index=" + restored.index() + time + salvaged + (isMember ?
+            root.console().printLine("OK " + restoredName + " index=" + restored.index() + time + salvaged + (isMember ?
                 ": make it the first member of a new cluster with cairn cluster recover --accept-loss --id N --data-dir " + dataDir : ""));
         }
     }

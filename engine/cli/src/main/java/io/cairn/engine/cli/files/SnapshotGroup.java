@@ -11,6 +11,7 @@ import io.cairn.engine.cli.store.KvNode;
 import io.cairn.engine.cli.store.KvTarget;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupName;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFile;
@@ -263,12 +264,13 @@ public final class SnapshotGroup extends DirectoryCommand {
 
     private static List<String> selectedNames(final SnapshotVerifier verifier, final Path dir, final DirectoryArgument argument) {
         final List<String> names = requireSnapshots(verifier, dir);
-        for (final String word : argument.positionals()) {
+        final List<String> selected = argument.positionals().stream().map(word -> BackupName.parse(word).snapshot()).toList();
+        for (final String word : selected) {
             if (!names.contains(word)) {
                 throw new CliFailure("no snapshot " + word + " in " + dir + "; see cairn snapshot list");
             }
         }
-        return argument.positionals();
+        return selected;
     }
 
     private void warnOfRepair(final SnapshotFinding finding) {

@@ -4,6 +4,7 @@ import io.cairn.engine.Backup;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.cli.CliRun;
+import org.agrona.IoUtil;
 import org.agrona.concurrent.EpochClock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -148,5 +150,40 @@ final class BackupCatalogCommandTest {
         }
         final String refusal = CliRun.refusal(1, withSettings.apply(List.of("cluster", "recover", "--accept-loss", "--yes")));
         assertTrue(refusal.contains("no cluster"), refusal);
+    }
+
+    @Test
+    void shouldRestoreEachBackupByWhatWasPrintedForIt() {
+        final List<String> cities = List.of("Turin", "Ghent", "Porto");
+        final List<String[]> printed = new ArrayList<>();
+        for (final String city : cities) {
+            try (Cairn cairn = open()) {
+                if (city.equals("Ghent")) {
+                    cairn.engine().takeSnapshot().join();
+                }
+                cairn.put(bytes("city"), bytes(city));
+                printed.add(CliRun.success("backup", path("data"), "--to", path("backup")).out.split("[ =]"));
+            }
+        }
+        final List<String> lines = CliRun.success("backup", "--list", "--to", path("backup")).out.lines().skip(1).toList();
+        for (int i = 0; i < cities.size(); i++) {
+            final List<String> listed = List.of(lines.get(i).split(" +"));
+            final String name = printed.get(i)[1];
+            assertEquals(List.of(name, printed.get(i)[3], printed.get(i)[5]), List.of(listed.get(5), listed.get(1), listed.get(0)));
+            CliRun.success("snapshot", "verify", path("backup"), name);
+            for (final String choice : List.of("--snapshot=" + name, "--until=" + listed.get(0), "--until=" + listed.get(2))) {
+                final String out = CliRun.success("restore", path("backup"), "--to", path("restored"), "--profile", "small", choice).out;
+                assertTrue(out.contains(" index=" + listed.get(1)), out);
+                assertEquals(cities.get(i) + "\n", CliRun.success("kv", "get", "city", "--data-dir", path("restored")).out);
+                IoUtil.delete(dir.resolve("restored").toFile(), false);
+            }
+        }
+        for (int i = 0; i < 2; i++) {
+            final String snapshot = printed.get(i)[1].split("\\+")[0];
+            final CliRun bare = CliRun.of("restore", path("backup"), "--to", path("bare"), "--profile", "small", "--snapshot", snapshot);
+            assertEquals(i == 0 ? 1 : 0, bare.code, "only the empty snapshot is refused");
+            assertTrue(bare.err.contains("without the writes after it"), bare.err);
+        }
+        assertEquals("Turin\n", CliRun.success("kv", "get", "city", "--data-dir", path("bare")).out);
     }
 }

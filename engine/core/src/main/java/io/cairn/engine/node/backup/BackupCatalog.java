@@ -254,17 +254,41 @@ public final class BackupCatalog {
         return findings;
     }
 
-    /** Plans a restore of exactly the named snapshot, or of the newest state in the backup if {@code name} is null. */
+    /** Plans a restore of exactly the named backup or snapshot, or of the newest state in the backup if {@code name} is null. */
     public Plan plan(final String name) {
-        final SnapshotManifest snapshot = snapshot(name);
         if (name != null) {
-            return plan(snapshot, LogPoint.of(snapshot));
+            return planNamed(BackupName.parse(name));
         }
+        final SnapshotManifest snapshot = snapshot(null);
         final String problem = incompleteReason();
         if (problem != null) {
             throw new EngineException(dir + ": " + problem + "; to accept what is left, restore with --until " + end().index());
         }
         return plan(snapshot, end());
+    }
+
+    private Plan planNamed(final BackupName name) {
+        final boolean isWholeSnapshot = archive.list().stream().anyMatch(top -> top.name().equals(name.toString())) &&
+            archive.chain(name.snapshot()).stream().allMatch(this::hasAllFiles);
+        // A backup outlives the snapshot in its name if the log leads to it from another.
+        if (!isWholeSnapshot && points().stream().anyMatch(point -> point.index() == name.index())) {
+            return planUntil(null, name.index());
+        }
+        if (name.hasLog()) {
+            return planUntil(name.snapshot(), name.index());
+        }
+        final SnapshotManifest snapshot = snapshot(name.snapshot());
+        if (snapshot.index() == 0) {
+            throw new EngineException(omittedLog(name.snapshot()).orElse(dir + ": " + name + " is empty; name one of 'cairn backup --list'"));
+        }
+        return plan(snapshot, LogPoint.of(snapshot));
+    }
+
+    /** Describes what a restore leaves out if the name is not that of a backup, but of the snapshot that one starts from. */
+    public Optional<String> omittedLog(final String name) {
+        return points().stream().filter(point -> point.snapshot().equals(name)).findFirst().filter(point -> !point.name().equals(name))
+            .map(point -> dir + ": " + name + " is only a snapshot, without the writes after it; to get them, restore " + point.name() +
+                " or another of 'cairn backup --list'");
     }
 
     /** Returns the reason that the newest restorable state may be older than the last backup, or null if the backup is complete. */
@@ -290,7 +314,7 @@ public final class BackupCatalog {
      * @param name the snapshot to start from, or null for the newest one at or before that entry.
      */
     public Plan planUntil(final String name, final long index) {
-        final SnapshotManifest named = snapshot(name);
+        final SnapshotManifest named = snapshot(name == null ? null : BackupName.parse(name).snapshot());
         final Long nearest = snapshots.floorKey(index);
         final SnapshotManifest snapshot = name != null || nearest == null ? named : snapshots.get(nearest);
         final LogPoint reached = log.lastContiguous(LogPoint.of(snapshot), index);
@@ -304,11 +328,19 @@ public final class BackupCatalog {
         throw notCoveredError("entry " + index, span -> span.lastIndex() < index);
     }
 
-    /** Returns the index of the last entry logged at or before the given time. */
+    /** Returns the last entry of the backup that is listed with exactly this time, or else the last entry logged at or before it. */
     public long indexAt(final Instant time) {
         snapshot(null);
         final long offsetMs = info().clockOffsetMs();
         final long timeMs = time.toEpochMilli();
+        final List<Long> listed =
+            promised().points().stream().filter(point -> point.takenMs() == timeMs || point.timestampMs() == timeMs).map(BackupPoint::index).toList();
+        if (listed.size() > 1) {
+            throw new EngineException(dir + ": " + time + " is the time of the backups at entries " + listed + "; restore until an index instead");
+        }
+        if (listed.size() == 1) {
+            return listed.get(0);
+        }
         final long byLogTime = indexAtLogTime(timeMs);
         final long byWallClock = offsetMs == 0 ? byLogTime : indexAtLogTime(timeMs + offsetMs);
         if (byLogTime != byWallClock) {

@@ -10,6 +10,10 @@ package io.cairn.engine.node.backup;
  * @param isCounted false if it was derived from a snapshot that may be only the base of a backup. Retention by count passes over it.
  */
 public record BackupPoint(long historyId, long index, long timestampMs, long takenMs, String snapshot, boolean isSalvaged, boolean isCounted) {
+    String name() {
+        return new BackupName(snapshot, index).toString();
+    }
+
     BackupPoint withSnapshot(final String name) {
         return new BackupPoint(historyId, index, timestampMs, takenMs, name, isSalvaged, isCounted);
     }
