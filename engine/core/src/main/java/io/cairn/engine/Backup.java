@@ -441,6 +441,21 @@ public final class Backup {
     }
 
     /**
+     * Repairs the damage that {@link #verify} finds, as far as parity can, and renames other damaged files to {@code NAME.damaged}. The next backup
+     * then copies what it needs again, and reports the restore points that are lost.
+     *
+     * @return one line for each file that was repaired or renamed.
+     * @throws EngineException if the directory is no backup.
+     */
+    public List<String> repair() {
+        BackupDirectory.checkIsBackup(storageIo, directory);
+        final BackupLock lock = BackupLock.forWriter(options(null), CopyPermissions.OWNER_ONLY);
+        try (lock) {
+            return new BackupVerifier(options(null)).repair();
+        }
+    }
+
+    /**
      * Applies {@link #retain} and {@link #retainFor} without taking a backup. It verifies the newest backup before it deletes anything.
      *
      * @return the backups that were deleted.

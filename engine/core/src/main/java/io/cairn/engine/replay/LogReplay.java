@@ -388,7 +388,7 @@ public final class LogReplay implements AutoCloseable {
             warnings.add("the log ends before the snapshot " + start.name() + ": entries from " + (start.index() + 1) + " on may be missing");
         }
         archive.findings().forEach(finding -> warnings.add(finding.toString()));
-        archive.repairs().forEach(finding -> warnings.add(finding + "; check the disk, and run cairn compact or back up again"));
+        archive.repairs().forEach(finding -> warnings.add(finding + "; check the disk, and run cairn compact or cairn backup --repair"));
         return warnings;
     }
 

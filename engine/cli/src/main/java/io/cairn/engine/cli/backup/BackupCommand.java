@@ -45,7 +45,7 @@ import java.util.stream.Stream;
         "The backup has every write acknowledged before it began. The exceptions print a warning: the DIR of a cluster member "
             + "gives what that member has, and a snapshot directory alone gives its newest snapshot. 'cairn restore' brings it back.",
         "",
-        "--list, --verify and --prune take no backup and need no source: cairn backup --verify --to BACKUP.",
+        "--list, --verify, --repair and --prune take no backup and need no source: cairn backup --verify --to BACKUP.",
         "",
         "With --follow, a line (or JSON document) with the last entry and the lag is printed every 10 s. SIGINT or SIGTERM copies the last "
             + "writes and stops; after a kill, the same command continues."
@@ -77,6 +77,9 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
 
     @Option(names = "--verify", description = "Only check every byte and every restore point of BACKUP. Exit code 1 if anything is wrong.")
     private boolean isVerifying;
+
+    @Option(names = "--repair", description = "Only repair BACKUP from its parity, set other damaged files aside, and verify it.")
+    private boolean isRepairing;
 
     @Option(names = "--prune", description = "Only apply --keep and --keep-for to BACKUP.")
     private boolean isPruning;
@@ -128,7 +131,7 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
         if (keepFor != null) {
             backup.retainFor(age());
         }
-        if (isListing || isVerifying || isPruning) {
+        if (isListing || isVerifying || isRepairing || isPruning) {
             runWithoutSource(backup, hasDirectory || cluster != null || isFollowing);
             return;
         }
@@ -159,8 +162,8 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
     }
 
     private void runWithoutSource(final Backup backup, final boolean hasSource) {
-        if (hasSource || Stream.of(isListing, isVerifying, isPruning).filter(isGiven -> isGiven).count() > 1) {
-            throw usageError("--list, --verify and --prune take no backup; give one of them, with --to BACKUP and without a source");
+        if (hasSource || Stream.of(isListing, isVerifying, isRepairing, isPruning).filter(isGiven -> isGiven).count() > 1) {
+            throw usageError("--list, --verify, --repair and --prune take no backup; give one of them, with --to BACKUP and without a source");
         }
         if (isPruning != (keep > 0 || keepFor != null)) {
             throw usageError(isPruning ? "--prune needs --keep N or --keep-for AGE" : "--keep and --keep-for are for a backup or --prune");
@@ -171,6 +174,8 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
             inspection.list();
         } else if (isVerifying) {
             inspection.verify();
+        } else if (isRepairing) {
+            inspection.repair();
         } else {
             inspection.prune();
         }

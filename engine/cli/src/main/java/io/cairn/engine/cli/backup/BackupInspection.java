@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Implements {@code cairn backup --list}, {@code --verify} and {@code --prune}, which work on a backup directory without a source. */
+/** Implements {@code cairn backup --list}, {@code --verify}, {@code --repair} and {@code --prune}, which need no source. */
 final class BackupInspection {
     private static final String ROW = "%-24s %14s  %-24s %-16s %-8s %s";
 
@@ -38,14 +38,22 @@ final class BackupInspection {
     }
 
     void verify() {
+        verify("run cairn backup --repair --to " + dir);
+    }
+
+    void repair() {
+        backup.repair().forEach(root.console()::warn);
+        verify("take a new backup, which copies what it needs again and gives up the restore points that are lost");
+    }
+
+    private void verify(final String remedy) {
         final List<String> findings = backup.verify();
         final List<Backup.Point> points = backup.points();
         points.stream().filter(Backup.Point::isSalvaged).forEach(point -> root.console().warn(BackupCatalog.salvageWarning(dir, point.index())));
         findings.forEach(root::printText);
         root.printJson(putFindings(new Json().object().put("whole", findings.isEmpty()).put("backups", points.size()), findings).endObject());
         if (!findings.isEmpty()) {
-            throw new CliFailure(dir + ": " + findings.size() + (findings.size() == 1 ? " finding" : " findings") +
-                "; take a new backup, which mends what the source still has");
+            throw new CliFailure(dir + ": " + findings.size() + (findings.size() == 1 ? " finding" : " findings") + "; " + remedy);
         }
         root.printText("OK backups=" + points.size());
     }

@@ -183,7 +183,7 @@ public final class SnapshotGroup extends DirectoryCommand {
             throw new CliFailure("no snapshot in " + dir + " can be restored: it holds only parts, from a backup or transfer that did not finish");
         }
         if (!ofLog.isEmpty()) {
-            throw new CliFailure(ofLog.get(0) + "; take a new backup");
+            throw new CliFailure(ofLog.get(0) + "; run cairn backup --repair --to " + dir);
         }
     }
 
@@ -194,9 +194,10 @@ public final class SnapshotGroup extends DirectoryCommand {
 
     private void printRemedy(final String name, final boolean isRepairable, final boolean lacksParity) {
         if (isRepairable) {
-            root.console().out().println(name + " has lost no data; a node replaces a damaged file when it reads or scrubs it, or run cairn compact");
+            root.console().out().println(name + " has lost no data; a node replaces a damaged file when it reads or scrubs it, or run cairn compact" +
+                " (in a backup, cairn backup --repair)");
         } else if (lacksParity) {
-            root.console().err().println(name + " has no intact parity; a node's scrub writes it, and in a backup the next run");
+            root.console().err().println(name + " has no intact parity; a node's scrub writes it, and in a backup cairn backup --repair");
         }
     }
 
@@ -274,7 +275,7 @@ public final class SnapshotGroup extends DirectoryCommand {
     }
 
     private void warnOfRepair(final SnapshotFinding finding) {
-        root.console().warn(finding + "; check the disk, and run cairn compact or back up again");
+        root.console().warn(finding + "; check the disk, and run cairn compact or cairn backup --repair");
     }
 
     private SnapshotManifest manifestOrNull(final SnapshotVerifier verifier, final Path dir, final String name) {

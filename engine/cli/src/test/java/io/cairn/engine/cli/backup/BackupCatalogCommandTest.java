@@ -77,6 +77,10 @@ final class BackupCatalogCommandTest {
         assertEquals("OK backups=2\n", CliRun.success("backup", "--verify", "--to", path("backup")).out);
         Files.delete(files("backup/log").get(2));
         assertEquals(1, CliRun.of("backup", "--verify", "--to", path("backup")).code);
+        assertTrue(CliRun.of("backup", "--verify", "--to", path("backup")).err.contains("run cairn backup --repair"));
+        assertTrue(CliRun.of("backup", "--repair", "--to", path("backup")).err.contains("take a new backup"));
+        CliRun.success("backup", path("data"), "--to", path("backup"));
+        CliRun.success("backup", "--verify", "--to", path("backup"));
     }
 
     @Test

@@ -1,13 +1,10 @@
 package io.cairn.engine.node.backup;
 
-import io.cairn.engine.client.EngineException;
 import io.cairn.snapshot.SnapshotCopy;
-import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.EpochClock;
 
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
@@ -117,29 +114,12 @@ public final class BackupMaintenance {
             if (newDamage.get() != null) {
                 damageInRepair = newDamage.get();
                 onWarning.accept(damageInRepair + "; the backup is mended from the source, but let nothing else delete or change its files");
-                setDamagedFilesAside(options, onWarning);
+                new BackupVerifier(options).repair(files, onWarning, setAside -> { });
                 newDamage.set(null);
             }
         }
         copy.run();
         damageInRepair = null;
-    }
-
-    private void setDamagedFilesAside(final BackupOptions options, final Consumer<String> onWarning) {
-        final BackupCatalog catalog = options.catalog();
-        final List<SnapshotFinding> snapshots = new BackupVerifier(options).mendSnapshots(catalog, onWarning);
-        final List<Path> log = catalog.log().verify(0);
-        synchronized (files) {
-            for (final SnapshotFinding finding : snapshots) {
-                final String error = new SnapshotCopy.Removal(io, io::delete, dir).quarantine(finding.snapshot());
-                if (error != null) {
-                    throw new EngineException(dir + ": " + finding + "; " + error);
-                }
-            }
-            log.stream().filter(io::exists).forEach(files.log()::quarantine);
-            files.watch().remove(dir);
-            files.watch().watch(new BackupCatalog(io, dir, files.log()));
-        }
     }
 
     void onFailure(final RuntimeException failure) {

@@ -7,8 +7,10 @@ import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.DirectoryLock;
+import io.cairn.wal.io.StorageIo;
 import org.agrona.collections.MutableLong;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -35,10 +37,36 @@ public final class BackupVerifier {
         }
     }
 
-    /** Mends each snapshot or part that a restore could read, and returns the first finding in each that is beyond repair. Only a writer may. */
-    List<SnapshotFinding> mendSnapshots(final BackupCatalog catalog, final Consumer<String> onRepaired) {
-        return check(catalog, catalog.archive().list(),
-            (manifest, pace) -> SnapshotCopy.mend(options.io(), options.directory(), manifest, pace, onRepaired));
+    /** Repairs what parity can, and sets the other damaged files aside. Returns one line for each. The caller holds the writer's lock. */
+    public List<String> repair() {
+        final List<String> lines = new ArrayList<>();
+        repair(new BackupFiles(options.io(), options.directory(), options.throttle()), lines::add, what -> lines.add("set aside: " + what));
+        return lines;
+    }
+
+    /** Each step is an atomic rename, and the catalogue stays as it is, so a crash hides no loss. */
+    void repair(final BackupFiles files, final Consumer<String> onRepaired, final Consumer<Object> onSetAside) {
+        final StorageIo io = options.io();
+        final Path dir = options.directory();
+        final BackupCatalog catalog = options.catalog();
+        final List<SnapshotFinding> snapshots =
+            check(catalog, catalog.archive().list(), (manifest, pace) -> SnapshotCopy.mend(io, dir, manifest, pace, onRepaired));
+        final List<Path> log = catalog.log().verify(0);
+        synchronized (files) {
+            for (final SnapshotFinding finding : snapshots) {
+                final String error = new SnapshotCopy.Removal(io, io::delete, dir).quarantine(finding.snapshot());
+                if (error != null) {
+                    throw new EngineException(dir + ": " + finding + "; " + error);
+                }
+                onSetAside.accept(finding);
+            }
+            for (final Path file : log.stream().filter(io::exists).toList()) {
+                files.log().quarantine(file);
+                onSetAside.accept(file);
+            }
+            files.watch().remove(dir);
+            files.watch().watch(new BackupCatalog(io, dir, files.log()));
+        }
     }
 
     /** Returns why the newest state cannot be restored, or null if it can. */
@@ -55,7 +83,7 @@ public final class BackupVerifier {
 
     private List<SnapshotFinding> findDamage(final SnapshotManifest manifest, final ReadPace pace, final Consumer<String> onRepairable) {
         return new SnapshotVerifier(options.io(), pace).findDamage(options.directory(), manifest.name(),
-            finding -> onRepairable.accept(options.directory() + ": " + finding + "; it can be restored, but check the disk and back up again"));
+            finding -> onRepairable.accept(options.directory() + ": " + finding + "; it can be restored, but check the disk and repair it"));
     }
 
     private interface Check {

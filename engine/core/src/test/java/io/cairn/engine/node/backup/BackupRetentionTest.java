@@ -27,6 +27,7 @@ import static io.cairn.engine.node.backup.BackupRig.BACKUP;
 import static io.cairn.engine.node.backup.BackupRig.DATA;
 import static io.cairn.engine.node.backup.BackupRig.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -221,5 +222,22 @@ final class BackupRetentionTest {
         assertKeepsNewest(5);
         backUpDaily(backup, 1);
         assertKeepsNewest(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pages.dat, true", "MANIFEST, true", "pages.dat, false", "MANIFEST, false", ".log, false"})
+    void shouldRepairAnOlderBackupOrGiveItUp(final String suffix, final boolean hasParity) {
+        backUpDaily(rig.backup().includeLog(true), 3);
+        final Path file = rig.files(BACKUP, suffix).get(0);
+        if (hasParity) {
+            rig.flip(file, rig.io.sizeOf(file) - 3);
+        } else {
+            rig.flipBeyondRepair(file, rig.io.sizeOf(file) - 3);
+        }
+        assertFalse(rig.backup().verify().isEmpty());
+        rig.backup().repair();
+        assertEquals(hasParity, rig.backup().verify().isEmpty());
+        assertEquals(hasParity, rig.take(rig.backup(), Source.ENGINE).warnings().isEmpty());
+        assertKeepsNewest(hasParity || suffix.equals(".log") ? 3 : 2);
     }
 }
