@@ -1,0 +1,29 @@
+#!/bin/sh
+# Copies a backup, which may be written meanwhile, to a directory of its own that rsync can reach. See docs/backup.md.
+set -eu
+[ $# = 2 ] || { echo "usage: $0 BACKUP [HOST:]DIRECTORY" >&2; exit 2; }
+backup=$(cd "$1" && pwd -P)
+work=$(mktemp -d "${STAGING:-$backup/..}/.cairn-copy.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+trap 'exit 1' HUP INT TERM
+staged=$work/backup
+
+# The two records come first, so that they name only what is already there. Other files never change in place, and are hard-linked.
+stage() {
+    rm -rf "$staged" && mkdir "$staged" && cp "$backup/backup.info" "$backup/.catalog" "$staged" &&
+        rsync -a --ignore-existing --link-dest="$backup" --exclude=/lock --exclude=/.readers --exclude=/lost+found \
+            --exclude='/*.tmp' --exclude=/log/next.tmp --exclude='/*.deleting' --exclude='/*.damaged' "$backup/" "$staged/" &&
+        "${CAIRN:-cairn}" backup --verify --to "$staged"
+}
+
+# An attempt fails if the writer merges or prunes files just then.
+attempt=1
+until stage; do
+    [ $attempt -lt 10 ] || { echo "$0: nothing was sent; check the backup with: cairn backup --verify --to $backup" >&2; exit 1; }
+    attempt=$((attempt + 1))
+done
+
+# New files, then the records, then deletions: an interruption leaves the previous copy restorable.
+rsync -a --delay-updates --exclude=/backup.info --exclude=/.catalog "$staged/" "$2/"
+rsync -a --ignore-times "$staged/.catalog" "$staged/backup.info" "$2/"
+rsync -a --delete "$staged/" "$2/"
