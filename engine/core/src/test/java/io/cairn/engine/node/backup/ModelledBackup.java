@@ -3,12 +3,14 @@ package io.cairn.engine.node.backup;
 import io.cairn.engine.Backup;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.EngineInternals;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 import static io.cairn.engine.node.backup.BackupRig.DATA;
@@ -34,6 +37,10 @@ final class ModelledBackup {
     /** True once the source has lost entries or changed its history, so that this directory may refuse it. */
     boolean mayRefuse;
 
+    /** The true time of each backup that was taken with a wrong clock, by its listed time. */
+    private final Map<Instant, Long> trueTimesMs = new HashMap<>();
+    /** The name that each backup had when it was first listed. */
+    private final Map<Long, String> firstNames = new HashMap<>();
     private final ModelledStore store;
     private final Consumer<String> counter;
     private final int retain;
@@ -51,7 +58,19 @@ final class ModelledBackup {
 
     Backup open() {
         return EngineAccess.backup(store.disk, dir, () -> store.timeMs, store.disk::randomId).retain(retain).retainFor(retainFor)
-            .includeLog(includesLog).onWarning(warning -> counter.accept("pruning put off"));
+            .includeLog(includesLog).onWarning(warning -> counter.accept("warnings"));
+    }
+
+    /** Runs one job with a clock that is off by a month, and by more than two intervals. Does nothing while an earlier one's backup is listed. */
+    void withWrongClock(final int sign, final Consumer<Backup> job) {
+        final List<Instant> times = open().points().stream().map(Backup.Point::takenAt).toList();
+        if (times.stream().noneMatch(trueTimesMs::containsKey)) {
+            final long errorMs = sign * IntStream.range(1, times.size()).mapToLong(i -> Duration.between(times.get(i - 1), times.get(i)).toMillis())
+                .reduce(Duration.ofDays(30).toMillis(), (mostMs, intervalMs) -> Math.max(mostMs, 2 * intervalMs + 1));
+            counter.accept("runs with a wrong clock");
+            job.accept(EngineInternals.clock(open(), () -> store.timeMs + errorMs));
+            trueTimesMs.put(Instant.ofEpochMilli(store.timeMs + errorMs), store.timeMs);
+        }
     }
 
     /** Learns the rows of the entries that have reached any file since the last call. Those of earlier ones never change. */
@@ -59,6 +78,7 @@ final class ModelledBackup {
         final BackupCatalog catalog = new BackupCatalog(store.disk, dir, ReadPace.NONE);
         final Set<Long> held = new HashSet<>(catalog.snapshots().keySet());
         catalog.log().files().forEach(file -> LongStream.rangeClosed(file.previous().index() + 1, file.last().index()).forEach(held::add));
+        catalog.points().forEach(point -> firstNames.putIfAbsent(point.index(), point.name()));
         expected.keySet().retainAll(held);
         held.forEach(index -> expected.putIfAbsent(index, store.timeline.floorEntry(index).getValue()));
     }
@@ -71,7 +91,8 @@ final class ModelledBackup {
                 final List<Backup.Point> newer = after.stream().filter(kept -> kept.index() > point.index()).toList();
                 assertTrue(retain > 0 || !retainFor.isZero(), () -> point + " is gone without a retention");
                 assertTrue(newer.size() >= Math.max(2, retain) - (mayHaveBeenFull ? 1 : 0), () -> point + " is gone; left are " + after);
-                assertTrue(store.timeMs - point.takenAt().toEpochMilli() >= retainFor.toMillis(), () -> point + " is gone too early");
+                final long takenMs = trueTimesMs.getOrDefault(point.takenAt(), point.takenAt().toEpochMilli());
+                assertTrue(store.timeMs - takenMs >= retainFor.toMillis(), () -> point + " is gone too early");
                 counter.accept("backups pruned");
             }
         }
@@ -94,11 +115,33 @@ final class ModelledBackup {
         observe();
         for (final Backup.Point point : open().points()) {
             assertEquals(point.index(), checkRestore(context -> open().restoreUntil(context, null, point.index())));
+            checkPrinted(point);
         }
         final NavigableSet<Long> starts = new BackupCatalog(store.disk, dir, ReadPace.NONE).snapshots().navigableKeySet();
         for (final Backup.Range range : open().ranges()) {
             for (final long start : starts.subSet(range.firstIndex(), true, range.lastIndex(), true)) {
                 checkEntries(start, Math.min(range.lastIndex(), Objects.requireNonNullElse(starts.higher(start), Long.MAX_VALUE) - 1));
+            }
+        }
+    }
+
+    /** Restores by the name, and resolves the times, that the commands print. */
+    private void checkPrinted(final Backup.Point point) {
+        try (SimulatedStorageIo other = new SimulatedStorageIo(1)) {
+            open().restore(store.context(other, DATA), firstNames.get(point.index()));
+            assertEquals(expected.get(point.index()), ModelledStore.rowsIn(other, DATA), point::toString);
+            counter.accept("restores by name");
+        }
+        final BackupCatalog catalog = new BackupCatalog(store.disk, dir, ReadPace.NONE);
+        assertEquals(point.index(), catalog.plan(point.name()).index());
+        for (final Instant time : List.of(point.time(), point.takenAt())) {
+            final long timeMs = time.toEpochMilli();
+            if (catalog.promised().points().stream().filter(any -> any.takenMs() == timeMs || any.timestampMs() == timeMs).count() > 1) {
+                BackupRig.assertRefused("restore until an index", () -> catalog.indexAt(time));
+                counter.accept("times shared by two backups");
+            } else {
+                assertEquals(point.index(), catalog.indexAt(time), point::toString);
+                counter.accept("listed times resolved");
             }
         }
     }

@@ -14,6 +14,7 @@ import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.directory.DirectoryTree;
 import io.cairn.wal.io.OperationObserver;
+import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
 import org.agrona.CloseHelper;
@@ -81,7 +82,8 @@ final class OperatorMonths implements AutoCloseable {
         useNewDirectory();
         final List<Runnable> events = List.of(this::backUp, this::backUp, this::backUp, this::backUp, this::restartFollower, this::restartFollower,
             this::stopFollower, this::snapshot, this::snapshot, this::snapshot, this::checkpoint, this::restoreSlowly, this::rollBack,
-            this::restoreSource, this::failOver, this::deleteFile, this::deleteFile, this::fillVolume, this::kill, this::prune);
+            this::restoreSource, this::failOver, this::deleteFile, this::deleteFile, this::fillVolume, this::kill, this::prune,
+            this::useWrongClock, this::refuseDeletion);
         for (int day = 0; day < DAYS; day++) {
             final ModelledBackup morning = backup;
             final List<Backup.Point> before = backup.open().points();
@@ -464,6 +466,48 @@ final class OperatorMonths implements AutoCloseable {
             assertEquals(List.of(), backup.open().verify());
             assertTrue(backup.checkRestore(backup.open()::restore) >= reportedIndex.get());
         }
+    }
+
+    private void useWrongClock() {
+        stopFollower();
+        trace.add("a wrong clock");
+        backup.withWrongClock(random.nextBoolean() ? 1 : -1, job -> {
+            if (job.verify().isEmpty() && random.nextBoolean()) {
+                job.prune();
+            }
+            if (attempt(() -> take(job, anySource(), anyMember()))) {
+                checkCurrent();
+            }
+        });
+    }
+
+    /** For some backups, the files of the oldest snapshot or the oldest log file cannot be deleted. All else must go in spite of that. */
+    private void refuseDeletion() {
+        final String suffix = random.nextBoolean() ? ".log" : "MANIFEST";
+        final Path file = store.disk.files().stream().filter(each -> each.startsWith(backup.dir) && each.toString().endsWith(suffix)).sorted()
+            .findFirst().orElse(null);
+        if (file == null || backup.mayRefuse || !backup.open().verify().isEmpty()) {
+            return;
+        }
+        note("undeletable files");
+        final String stuck = (suffix.equals(".log") ? file : file.getParent()).toString();
+        store.disk.observer((number, operation, path) -> {
+            if (operation == SimulatedOperation.DELETE && path.toString().startsWith(stuck)) {
+                count("failed deletions");
+                throw new StorageException(StorageException.Kind.IO, path, "permission denied");
+            }
+        });
+        for (int round = 0; round < 3; round++) {
+            write();
+            backUp();
+            stopFollower();
+        }
+        store.disk.observer(OperationObserver.NONE);
+        final List<Path> left = new ArrayList<>(store.disk.files());
+        backup.open().prune();
+        left.removeAll(store.disk.files());
+        assertEquals(List.of(), left.stream().filter(each -> !each.toString().startsWith(stuck)).toList(), "what retention had left");
+        assertEquals(List.of(), backup.open().verify());
     }
 
     private void prune() {
