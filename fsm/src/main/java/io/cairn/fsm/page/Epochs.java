@@ -71,6 +71,12 @@ final class Epochs {
         return epoch == null ? null : epoch.root;
     }
 
+    /** Returns true if there is a newest root, and subtrees had been dropped but not yet freed when it was frozen. */
+    boolean hasNewestDroppedPages() {
+        final Epoch epoch = newest;
+        return epoch != null && epoch.dropped.length > 0;
+    }
+
     /**
      * Replaces the newest root. Writer thread only.
      *

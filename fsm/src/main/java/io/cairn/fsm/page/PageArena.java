@@ -332,6 +332,16 @@ public final class PageArena implements AutoCloseable {
         reclaimer.publish(null, NO_PAGES);
     }
 
+    /**
+     * Returns true if another freeze would free pages that were dropped before the last one, and have all been retired since. They are kept as long
+     * as that root can be pinned, because a snapshot of it reads them to find the live pages. Writer thread only.
+     *
+     * @hidden
+     */
+    public boolean needsFreezeToReclaim() {
+        return epochs.hasNewestDroppedPages() && droppedHead == NULL_PAGE && chainCount() == 0;
+    }
+
     Epochs epochs() {
         return epochs;
     }

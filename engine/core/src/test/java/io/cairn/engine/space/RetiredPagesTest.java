@@ -8,7 +8,11 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.fsm.Bytes;
 import io.cairn.fsm.page.PageArena;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +27,31 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Timeout(60)
 final class RetiredPagesTest {
     private static final int KEYS = 100;
+
+    /** The snapshot freezes the state before the pages of the range are retired, and no later entry replaces that frozen state. */
+    @Test
+    @Tag("full")
+    void shouldCloseTheFileOfADeletedRangeAfterACompaction() {
+        final long volumeBytes = 1L << 30;
+        final int keys = 2_000;
+        try (VolumeRig rig = new VolumeRig(1, volumeBytes).set("snapshot.incremental", "false").set("snapshot.rate", "0").launch()) {
+            rig.load(keys);
+            rig.await(rig.members[0].takeSnapshot());
+            final Bytes from = new Bytes().wrap(new UnsafeBuffer(VolumeRig.key(keys / 10)), 0, Integer.BYTES);
+            try (AsyncKeyValue client = rig.members[0].newClient()) {
+                assertTrue(client.deleteRange(AsyncKeyValue.DEFAULT_TABLE, from, new Bytes(), 0) >= 0);
+                rig.driveUntil("a reply", () -> client.poll((id, status, index, body, offset, length) -> assertTrue(status >= 0), 1) > 0);
+                rig.versions.tailMap(keys / 10).clear();
+                rig.await(rig.members[0].compact());
+                rig.driveFor(500);
+
+                final PageArena arena = EngineInternals.storage(rig.members[0]).state().tables().arena();
+                assertEquals(0, rig.snapshots(0).upkeep().deletedOpenBytes(arena));
+                assertTrue(volumeBytes - rig.disks[0].usableSpaceBytes(VolumeRig.DATA) < keys * VolumeRig.VALUE_BYTES / 2, rig::describe);
+            }
+            rig.verify();
+        }
+    }
 
     @Test
     void shouldFreeThePagesOfAClosedIteratorWhileDeletesKeepTheApplierBusy(@TempDir final Path dir) {

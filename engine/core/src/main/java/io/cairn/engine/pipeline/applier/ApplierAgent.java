@@ -57,7 +57,8 @@ public final class ApplierAgent implements Agent {
     private static final int TICK_BURST_MAX = 16;
     /** Prefetching pays off only if at least this many entries are waiting. */
     private static final int LOOK_AHEAD_MIN = 3;
-    private static final Outlined<ApplierAgent> FREE_WHEN_IDLE = (applier, unused) -> applier.flush() + applier.freePages();
+    private static final Outlined<ApplierAgent> FREE_WHEN_IDLE = (applier, unused) ->
+        applier.flush() + applier.freePages() + applier.captures.releaseDroppedPages();
     /**
      * Frees retired pages, and thus their files, even if the load allocates no pages. Dropped pages are left for idle time, because freeing them may
      * need disk reads.

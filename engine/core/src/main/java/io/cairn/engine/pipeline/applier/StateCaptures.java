@@ -153,6 +153,15 @@ final class StateCaptures {
         }
     }
 
+    /** Replaces a frozen state that keeps the pages of deleted data, and so their files. On a full disk no entry would come to do that. */
+    int releaseDroppedPages() {
+        if (!state.tables.arena().needsFreezeToReclaim()) {
+            return 0;
+        }
+        freeze();
+        return 1;
+    }
+
     private void freeze() {
         epochs.add(state.index, state.views.freeze(state.index, state.timestampMs).epoch());
         frozenIndex = state.index;
