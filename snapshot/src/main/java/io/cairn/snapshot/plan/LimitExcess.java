@@ -2,8 +2,9 @@ package io.cairn.snapshot.plan;
 
 /**
  * Lets a node exceed {@code disk.max} if it starts with files that it cannot clean within that limit, because the limit is new or lower. It then gets
- * its reserve and a little headroom from the volume, while its data may still grow only as far as the limit allows. Once it fits, the limit is
- * strict until the next start. Nothing is stored: after a crash the next start decides again. Owned by the Snapshotter.
+ * its reserve and a little headroom from the volume, for cleaning, deletes and committed entries. Commands that may add data wait, because their
+ * changed pages would keep it from ever fitting. Once it fits, the limit is strict until the next start. Nothing is stored: after a crash the next
+ * start decides again. Owned by the Snapshotter.
  */
 final class LimitExcess {
     private enum Phase {
@@ -17,6 +18,10 @@ final class LimitExcess {
 
     LimitExcess(final DiskUse use) {
         this.use = use;
+    }
+
+    boolean isExceeding() {
+        return phase == Phase.EXCEEDING;
     }
 
     /**

@@ -135,12 +135,12 @@ final class SpaceTerms {
         final long awaitedBytes = Math.max(commandBytes, entryBytes);
         final long writersBytes = Math.max(0, (spareBytes + awaitedBytes + 1) / 2);
         // The stored size of new pages is known only after a snapshot. Until then, their uncompressed size counts against the capacity.
-        final boolean mayGrow = headroom > 0 && capacityLeft >= 0 && use.grownBytes <= capacityLeft + margin / 8;
+        final boolean mayGrow = !excess.isExceeding() && headroom > 0 && capacityLeft >= 0 && use.grownBytes <= capacityLeft + margin / 8;
 
         writeBytes = writersBytes / weight;
         growthBytes = mayGrow ? Math.max(0, (snapshotHeadroom + (use.isCommandGrowth ? commandBytes : 0) + 1) / 2) / weight : 0;
         extraCleaningBytes = Math.max(0, snapshotHeadroom - awaitedBytes) / 4;
-        spillBytes = extraCleaningBytes / 2;
+        spillBytes = excess.isExceeding() ? 0 : extraCleaningBytes / 2;
         takenBytes = neededBytes + ungrantedBytes + writersBytes + extraCleaningBytes + (use.spilledBytes > 0 ? spillBytes : 0);
     }
 
@@ -150,7 +150,7 @@ final class SpaceTerms {
         isShort = isAwaited || capacityLeft < 0 || writableHeadroom < SHORT_MARGINS * tighterMargin;
         isTight = isAwaited || writableHeadroom < SHORT_MARGINS * tighterMargin / 2;
         isLow = headroom < tighterMargin / 4;
-        isPinnedByViews = isShort && use.pinnedBytes >= Math.max(margin / 8, use.deadBytes / 2);
+        isPinnedByViews = isShort && use.pinnedBytes > 0 && use.pinnedBytes >= Math.max(margin / 8, use.deadBytes / 2);
         isPinnedByLinks = isShort && Math.min(use.unfreeableBytes(), use.liveStoredBytes) > Math.max(0, headroom);
 
         // While a reader, or a fallback that is about to be dropped, keeps files that cleaning has emptied, further cleaning would only take space.

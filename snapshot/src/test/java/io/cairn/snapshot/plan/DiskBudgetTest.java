@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
@@ -73,9 +74,21 @@ final class DiskBudgetTest {
         use = planner.budget.use;
         use.usedBytes = 600;
         use.liveStoredBytes = 600;
-        assertTrue(planWith(600, 400).excessBytes > 200 && planner.plan.growthBytes > 0 && planner.plan.cleaningBytes > 0);
+        assertTrue(planWith(600, 400).excessBytes > 200 && planner.plan.growthBytes == 0 && planner.plan.cleaningBytes > 0);
         assertEquals(0, planWith(300, 400).excessBytes);
+        assertTrue(planner.plan.growthBytes > 0);
         assertEquals(0, planWith(300, 0).excessBytes);
+    }
+
+    @Test
+    void shouldNotBlameViewsThatHoldNothing() {
+        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, false, false, false, 0, 0), new WriteLimit());
+        use = planner.budget.use;
+        use.usedBytes = 100;
+        use.liveStoredBytes = 100;
+        assertFalse(planWith(100, -500).isPinnedByViews);
+        use.pinnedBytes = 500;
+        assertTrue(planWith(100, -500).isPinnedByViews);
     }
 
     @Test
@@ -119,7 +132,8 @@ final class DiskBudgetTest {
         check(plan.growthBytes >= 0 && plan.growthBytes <= Math.min(plan.deleteBytes, plan.applyBytes), "what is admitted can be applied");
         check(weight() * plan.growthBytes <= Math.max(0, plan.freeBytes - neededBytes() - planner.budget.terms.margin), "growth leaves the margin");
         final boolean exceedsLimit = use.shrunkBytes == 0 && use.liveStoredBytes > use.usedBytes + use.limitRoomBytes;
-        check(!exceedsLimit || plan.growthBytes == 0, "an excess is not for more data");
+        check(!exceedsLimit || plan.growthBytes == 0, "a state above the limit does not grow");
+        check(plan.excessBytes == 0 || plan.growthBytes + plan.spillBytes == 0, "an excess is not for puts or loads");
     }
 
     private void checkShares() {

@@ -108,6 +108,14 @@ final class DiskLimitTest {
     }
 
     @Test
+    void shouldCleanItsFilesBeforeItUpdatesThemUnderANewLimit() {
+        final int keys = KEYS_PER_LIMIT * 60 / 100;
+        limitExistingStore(keys);
+        rig.overwrite(1, keys);
+        assertStaysWithinLimit(keys);
+    }
+
+    @Test
     void shouldGetBelowALowerLimitByDeleting() {
         limitExistingStore(KEYS_PER_LIMIT * 3 / 2);
         assertEquals(ReplyStatus.NO_SPACE, rig.write(1, () -> -1, false));

@@ -167,9 +167,7 @@ final class DiskSpace {
         ledger.freeBytes = freeBytes;
         ledger.reservedBytes = freeBytes - plan.growthHeadroomBytes;
         ledger.quotaBytes = meter.volumes.bindingBytes(use);
-        final String noInodes = use.isLogFull ? FileRefusal.describeLackOfInodes(log.allocator().spaceFailure()) : null;
-        ledger.remedy = plan.isPinnedByViews ? "close the iterators and views that hold deleted data" :
-            plan.isPinnedByLinks ? "delete the checkpoints that share this store's files" : noInodes;
+        ledger.remedy = remedy();
         ledger.deleteReserveBytes = withoutParity(plan.deleteReserveBytes);
         final boolean isReclaiming = plan.awaitsFreeing || input.isWriting || input.isCompacting;
         ledger.holders.limitSpills(spilledTotalBytes + plan.spillBytes, plan.spilledBytesMax, isReclaiming);
@@ -183,6 +181,20 @@ final class DiskSpace {
         if (budget.state().isShort() && use.isLargestDeleteGuessed) {
             ledger.requestCensus();
         }
+    }
+
+    /** Returns what helps a refused writer apart from deleting data, or null. */
+    private String remedy() {
+        if (plan.isPinnedByViews) {
+            return "close the iterators and views that hold deleted data";
+        }
+        if (plan.isPinnedByLinks) {
+            return "delete the checkpoints that share this store's files";
+        }
+        if (plan.excessBytes > 0 && input.isCompacting) {
+            return "or retry once the node has compacted its files to fit disk.max";
+        }
+        return use.isLogFull ? FileRefusal.describeLackOfInodes(log.allocator().spaceFailure()) : null;
     }
 
     /** Returns the space that the temporary file of a transfer may take. A quota does not count that file, so it must fit into the margin. */
