@@ -125,6 +125,21 @@ public final class ReadRetry {
         }
     }
 
+    /** Returns true if the first 8 KiB of a file have a bad sector: their reads keep failing while another file on the device can be read. */
+    public static boolean startsOnBadSector(final StorageIo io, final Path path, final Path other) {
+        try (StorageFile file = io.open(path, OpenMode.READ)) {
+            final IntSupplier read = () -> file.read(0, ByteBuffer.allocate(2 * PAGE_LENGTH));
+            try {
+                read.getAsInt();
+            } catch (final StorageException failure) {
+                repeat(file, failure, read, () -> isReadable(io, other));
+            }
+            return false;
+        } catch (final StorageException last) {
+            return last.kind() == StorageException.Kind.DAMAGED;
+        }
+    }
+
     private static boolean isMediaError(final StorageException failure) {
         return failure.kind() == StorageException.Kind.IO && (!(failure.getCause() instanceof IOException cause) || isMediaError(cause));
     }

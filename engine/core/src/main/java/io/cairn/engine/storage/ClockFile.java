@@ -1,5 +1,7 @@
 package io.cairn.engine.storage;
 
+import io.cairn.wal.io.ReadRetry;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -37,8 +39,15 @@ public final class ClockFile {
 
     /** Returns log time minus wall-clock time in milliseconds, or {@link #UNKNOWN}. */
     public long read() {
-        final UnsafeBuffer buffer = file.readChecked(MAGIC, LENGTH);
-        return buffer == null ? UNKNOWN : buffer.getLong(OFFSET_OFFSET, LITTLE_ENDIAN);
+        try {
+            final UnsafeBuffer buffer = file.readChecked(MAGIC, LENGTH);
+            return buffer == null ? UNKNOWN : buffer.getLong(OFFSET_OFFSET, LITTLE_ENDIAN);
+        } catch (final StorageException failure) {
+            if (ReadRetry.startsOnBadSector(file.io(), file.path(), file.dir().resolve(MachineIdentity.FILE_NAME))) {
+                return UNKNOWN;
+            }
+            throw failure;
+        }
     }
 
     /** Atomically and durably stores the offset: log time minus wall-clock time, in milliseconds. */

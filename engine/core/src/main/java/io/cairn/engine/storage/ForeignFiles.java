@@ -2,15 +2,16 @@ package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.ReadRetry;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.lock.LockFile;
 
-import java.io.IOException;
-import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -177,14 +178,20 @@ public final class ForeignFiles {
         return TEXT.matcher(head).matches();
     }
 
-    /** Returns the first bytes of a file, one character each. */
+    /** Returns the first bytes of a file, one character each. A file of a store that has a bad sector counts as empty, so as damaged. */
     private static String head(final Path file) {
-        try (InputStream in = Files.newInputStream(file)) {
-            return new String(in.readNBytes(HEAD_BYTES), ISO_8859_1);
-        } catch (final NoSuchFileException renamedByARunningNode) {
-            return "";
-        } catch (final IOException ex) {
-            throw FileRefusal.of(file, "it cannot be read", ex);
+        final StorageIo files = new MappedStorageIo();
+        try (StorageFile opened = files.open(file, OpenMode.READ)) {
+            final ByteBuffer bytes = ByteBuffer.allocate(HEAD_BYTES);
+            opened.read(0, bytes);
+            return new String(bytes.array(), 0, bytes.position(), ISO_8859_1);
+        } catch (final StorageException ex) {
+            // A running node may have renamed the file.
+            final boolean isGone = ex.kind() == StorageException.Kind.NOT_FOUND;
+            if (isGone || ReadRetry.startsOnBadSector(files, file, file.resolveSibling(MachineIdentity.FILE_NAME))) {
+                return "";
+            }
+            throw ex;
         }
     }
 
