@@ -26,6 +26,7 @@ final class IndexCatalog<V> {
     private final Map<String, Index<V, ?>> declared;
     private final boolean declaresUnique;
     private final IndexFindings findings = new IndexFindings();
+    private final CatchUpTurns<V> turns = new CatchUpTurns<>();
     /** The last record under which the functions were tested; null before the first test. */
     private volatile Sampled sampled;
 
@@ -75,6 +76,10 @@ final class IndexCatalog<V> {
 
     IndexFindings findings() {
         return findings;
+    }
+
+    CatchUpTurns<V> turns() {
+        return turns;
     }
 
     NoteLists notes() {

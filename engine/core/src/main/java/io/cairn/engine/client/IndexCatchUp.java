@@ -5,6 +5,7 @@ import io.cairn.fsm.key.IndexKeys;
 
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -14,27 +15,77 @@ import java.util.stream.Stream;
 
 /**
  * Replaces the notes that concern one index with entries. Afterwards each row that was noted at the start, and not written since, has its entry or is
- * among the {@link #leftovers}. Used once, by one thread.
+ * among the {@link #leftovers}. Run once, by one thread; others may then read the outcome.
  */
 final class IndexCatchUp<V> {
+    private static final int BATCHES_PER_ESTIMATE = 4;
+
     private final IndexCatalog<V> catalog;
     private final Recorded index;
-    private final boolean throwsIfUnfit;
+    private final Goal goal;
     /** The rows that keep their notes, by the key that their entry would have. It may also name rows that have changed since. */
     private final Map<byte[], Set<byte[]>> leftovers = new TreeMap<>(Arrays::compareUnsigned);
+    /** The indexes whose rows it has handled. */
+    private final Map<Recorded, Handled> handled = new LinkedHashMap<>();
+    private int batchCount;
+    /** The least size of the table's list so far, as estimated. */
+    private long fewestNotes = Long.MAX_VALUE;
+    private boolean hasGivenUp;
 
-    /** @param throwsIfUnfit true to throw for a duplicate, or another row that cannot have an entry. */
-    IndexCatchUp(final IndexCatalog<V> catalog, final Recorded index, final boolean throwsIfUnfit) {
+    enum Goal {
+        /** Gives up if notes arrive faster than it removes them, as during a load. A lookup then filters the rest, which is much faster. */
+        FEWER_NOTES,
+        ALL_NOTES,
+        /** Throws for a duplicate, or another row that cannot have an entry. */
+        ALL_ENTRIES;
+
+        static Goal of(final boolean throwsIfUnfit) {
+            return throwsIfUnfit ? ALL_ENTRIES : ALL_NOTES;
+        }
+    }
+
+    /** @param entry that of the first row; null if it has none. */
+    private record Handled(long noteCount, byte[] entry) {
+    }
+
+    IndexCatchUp(final IndexCatalog<V> catalog, final Recorded index, final Goal goal) {
         this.catalog = catalog;
         this.index = index;
-        this.throwsIfUnfit = throwsIfUnfit;
+        this.goal = goal;
     }
 
     /** The table's list goes first, because notes move from it to the index's. */
     IndexCatchUp<V> run() {
-        pass(catalog.notes().tableHeader()).run(this::distribute, this::onSkipped);
+        hasGivenUp = !pass(catalog.notes().tableHeader()).runWhile(this::goesOn, this::distribute, this::onSkipped);
         pass(index.notesHeader()).run(this::resolve, this::onSkipped);
+        handled.forEach((each, rows) -> new IndexSweep<>(catalog, each).advance(rows.noteCount(), rows.entry()));
         return this;
+    }
+
+    /** Returns true if another caller with this goal needs no catch-up of its own. */
+    boolean hasReached(final Goal wanted) {
+        return switch (wanted) {
+            case FEWER_NOTES -> true;
+            case ALL_NOTES -> !hasGivenUp;
+            case ALL_ENTRIES -> goal == wanted;
+        };
+    }
+
+    /** The margin of a quarter allows for the error of the estimates. */
+    private boolean goesOn() {
+        if (goal != Goal.FEWER_NOTES || ++batchCount % BATCHES_PER_ESTIMATE != 0) {
+            return true;
+        }
+        final long notes = catalog.entries().estimateSize(NoteLists.notesOf(catalog.notes().tableHeader())).rows();
+        fewestNotes = Math.min(fewestNotes, notes);
+        return notes <= fewestNotes + fewestNotes / 4 + IndexReader.ROWS_MAX;
+    }
+
+    private void onHandled(final IndexEntries<V> state, final Recorded each, final List<byte[]> keys) {
+        if (each.isComplete() && !keys.isEmpty()) {
+            handled.compute(each, (same, before) -> before != null ? new Handled(before.noteCount() + keys.size(), before.entry()) :
+                new Handled(keys.size(), catalog.entryKeyIfAny(each, keys.get(0), state.rows().get(keys.get(0)))));
+        }
     }
 
     /** Returns the keys of the rows that may belong under an entry's key, but could not be given the entry. */
@@ -60,6 +111,7 @@ final class IndexCatchUp<V> {
         for (final Recorded each : record.indexes()) {
             if (catalog.hasFunction(each) && !catalog.findings().isInDoubt(each)) {
                 state.add(each, keys, (key, reason) -> state.note(each, key));
+                onHandled(state, each, keys);
             } else {
                 keys.forEach(key -> state.note(each, key));
             }
@@ -79,12 +131,13 @@ final class IndexCatchUp<V> {
         final Set<byte[]> resolved = new TreeSet<>(Arrays::compareUnsigned);
         resolved.addAll(stillThere(state, listed.subList(0, count)));
         state.add(now, rowKeys(state, resolved), (key, reason) -> {
-            if (throwsIfUnfit) {
+            if (goal == Goal.ALL_ENTRIES) {
                 throw reason;
             }
             resolved.remove(IndexKeys.note(index.notesHeader(), key));
             addLeftover(key, state.rows().get(key));
         });
+        onHandled(state, now, rowKeys(state, resolved));
         resolved.forEach(state.entries()::delete);
         return count;
     }
@@ -107,7 +160,7 @@ final class IndexCatchUp<V> {
         catalog.store().runTransaction(transaction -> {
             final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
             for (final byte[] key : state.rowKeysOf(note)) {
-                if (throwsIfUnfit && index.isUnique()) {
+                if (goal == Goal.ALL_ENTRIES && index.isUnique()) {
                     requireNoDuplicate(state, key);
                 }
                 addLeftover(key, state.rows().get(key));

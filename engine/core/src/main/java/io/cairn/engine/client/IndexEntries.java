@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** The rows of a table, and their index entries and notes, within one transaction. An entry gets the expiry of its row. */
@@ -26,6 +28,7 @@ record IndexEntries<V>(IndexCatalog<V> catalog, Transaction rows, Transaction en
 
     /** Reads rows up to a bounded size, and returns the leading keys that it has read. */
     List<byte[]> readLeading(final List<byte[]> keys) {
+        catalog.turns().onProgress();
         return keys.subList(0, Transactions.leadingValues(rows, keys).size());
     }
 
@@ -106,6 +109,24 @@ record IndexEntries<V>(IndexCatalog<V> catalog, Transaction rows, Transaction en
         } catch (final RuntimeException unknown) {
             return isNoted(index, key);
         }
+    }
+
+    /** Examines some leading entries, passes on those that are stale, and returns how many it has examined. */
+    int forEachStale(final Recorded index, final List<byte[]> entryKeys, final Consumer<byte[]> action) {
+        final List<byte[]> keys = entries.multiGet(entryKeys);
+        int unexamined = readLeading(keys.stream().filter(Objects::nonNull).toList()).size();
+        for (int i = 0; i < keys.size(); i++) {
+            if (keys.get(i) == null) {
+                continue;
+            }
+            if (unexamined-- == 0) {
+                return i;
+            }
+            if (isStale(index, entryKeys.get(i), keys.get(i))) {
+                action.accept(entryKeys.get(i));
+            }
+        }
+        return keys.size();
     }
 
     /**

@@ -7,19 +7,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 
 /** What one table object has found out about its recorded indexes, by their numbers. Nothing of it is stored. Thread-safe. */
 final class IndexFindings {
-    private static final long TURN_WAIT_S = 60;
-
     private final Map<Integer, Mismatch> mismatches = new ConcurrentHashMap<>();
     /** The indexes that were there at the open, or that this object builds. Another may have been begun with another function. */
     private final Set<Integer> adopted = ConcurrentHashMap.newKeySet();
     /** The table's setting under which each index was compared with all rows. It stands in for the header on a store that takes no writes. */
     private final Map<Integer, Optional<byte[]>> comparedUnder = new ConcurrentHashMap<>();
-    private final ReentrantLock comparing = new ReentrantLock();
+    private final Map<Integer, byte[]> sweptUpTo = new ConcurrentHashMap<>();
 
     /** @param isOtherFunction false if a write without a note may be the cause. */
     record Mismatch(String message, boolean isOtherFunction) {
@@ -56,22 +52,16 @@ final class IndexFindings {
         return under != null && Arrays.equals(under.orElse(null), setting);
     }
 
-    /** Runs a comparison with all rows, unless that has been done. Threads take turns for a while, so that they do not all read the table. */
+    /** Runs a comparison with all rows, unless that has been done. */
     void compareOnce(final Recorded index, final byte[] setting, final Runnable comparison) {
-        boolean hasTurn = false;
-        try {
-            hasTurn = comparing.tryLock(TURN_WAIT_S, TimeUnit.SECONDS);
-            if (!wasCompared(index, setting)) {
-                comparison.run();
-                comparedUnder.put(index.number(), Optional.ofNullable(setting));
-            }
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while it waited for an index; it changed no row");
-        } finally {
-            if (hasTurn) {
-                comparing.unlock();
-            }
+        if (!wasCompared(index, setting)) {
+            comparison.run();
+            comparedUnder.put(index.number(), Optional.ofNullable(setting));
         }
+    }
+
+    /** Returns the entry after which the {@link IndexSweep} of each index continues. The caller updates the map. */
+    Map<Integer, byte[]> sweptUpTo() {
+        return sweptUpTo;
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.IndexCatchUp.Goal;
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.PagedIterator.Part;
@@ -7,7 +8,6 @@ import io.cairn.fsm.ApplyStatus;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Builds, verifies, repairs and checks one index while the table is in use. docs/decisions/indexes.md argues why none of these misses a row. */
@@ -26,7 +26,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             final boolean throwsIfUnfit = isAlwaysStrict || !now.isSuspended(building);
             catalog.findings().adopt(building);
             if (addRows(building, throwsIfUnfit)) {
-                new IndexCatchUp<>(catalog, building, throwsIfUnfit).run();
+                new IndexCatchUp<>(catalog, building, Goal.of(throwsIfUnfit)).run();
                 catalog.change(record -> record.completing(building));
             }
         }
@@ -40,7 +40,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
         } else if (addRows(index, false)) {
             new KeyPass(catalog.store(), catalog.entries(), index.entries(KeyRange.all())).run((transaction, keys) -> {
                 final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
-                return forEachStale(state, index, keys, state.entries()::delete);
+                return state.forEachStale(index, keys, state.entries()::delete);
             }, (key, reason) -> { });
             catalog.change(IndexRecord::touched);
         }
@@ -58,12 +58,14 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
     }
 
     /** Verifies the index if that is due, and replaces its notes with entries. */
-    IndexCatchUp<V> catchUp(final boolean throwsIfUnfit) {
-        final Recorded index = sampled();
-        if (index.isComplete() && catalog.hasFunction(index)) {
-            verify(index);
-        }
-        return new IndexCatchUp<>(catalog, index, throwsIfUnfit).run();
+    IndexCatchUp<V> catchUp(final Goal goal) {
+        return catalog.turns().share(name, goal, () -> {
+            final Recorded index = sampled();
+            if (index.isComplete() && catalog.hasFunction(index)) {
+                verify(index);
+            }
+            return new IndexCatchUp<>(catalog, index, goal).run();
+        });
     }
 
     /** Catches up as far as the store takes writes. After an import, it then lets clients that read no notes use the index again. */
@@ -71,7 +73,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
         CodecRecord.tryWrite(() -> {
             final IndexRecord before = catalog.read();
             final Recorded index = catalog.require(before, name);
-            final boolean hasAllEntries = !catchUp(throwsIfUnfit).hasLeftovers() && index.isComplete() && catalog.hasFunction(index);
+            final boolean hasAllEntries = !catchUp(Goal.of(throwsIfUnfit)).hasLeftovers() && index.isComplete() && catalog.hasFunction(index);
             if (hasAllEntries && before.isSuspended(index)) {
                 // An import that has begun or ended meanwhile has skipped a number.
                 catalog.change(record -> record.nextNumber() == before.nextNumber() ? record.completing(index) : record);
@@ -79,9 +81,9 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
         });
     }
 
-    /** Catches up as far as the store takes writes. */
+    /** Catches up for a lookup, as far as the store takes writes. */
     void tryCatchUp() {
-        CodecRecord.tryWrite(() -> catchUp(false));
+        CodecRecord.tryWrite(() -> catchUp(Goal.FEWER_NOTES));
     }
 
     /** Compares the index with all rows, unless that was done under the table's present setting, and records that. */
@@ -168,7 +170,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
         final Recorded index = catalog.store().transaction(transaction -> catalog.requireComplete(transaction, name));
         tryCatchUp();
         return new TableIndex.Check(countKeys(catalog.table(), KeyRange.all(), index, this::forEachMissing),
-            countKeys(catalog.entries(), index.entries(KeyRange.all()), index, this::forEachStale));
+            countKeys(catalog.entries(), index.entries(KeyRange.all()), index, IndexEntries::forEachStale));
     }
 
     /** Examines some leading keys, passes on those that differ, and returns how many it has examined. */
@@ -202,23 +204,6 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
         for (final byte[] key : state.rowsWithoutEntry(index, keys, (unfit, reason) -> action.accept(unfit))) {
             if (!state.isNoted(index, key) || state.otherOwner(index, catalog.entryKeyIfAny(index, key, state.rows().get(key)), key) != null) {
                 action.accept(key);
-            }
-        }
-        return keys.size();
-    }
-
-    private int forEachStale(final IndexEntries<V> state, final Recorded index, final List<byte[]> entryKeys, final Consumer<byte[]> action) {
-        final List<byte[]> keys = state.entries().multiGet(entryKeys);
-        int unexamined = state.readLeading(keys.stream().filter(Objects::nonNull).toList()).size();
-        for (int i = 0; i < keys.size(); i++) {
-            if (keys.get(i) == null) {
-                continue;
-            }
-            if (unexamined-- == 0) {
-                return i;
-            }
-            if (state.isStale(index, entryKeys.get(i), keys.get(i))) {
-                action.accept(entryKeys.get(i));
             }
         }
         return keys.size();

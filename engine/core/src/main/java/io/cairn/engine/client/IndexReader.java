@@ -3,6 +3,7 @@ package io.cairn.engine.client;
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.PagedIterator.Part;
 import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.key.RangeBounds;
 
@@ -13,14 +14,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * One lookup of a range of an index, within one transaction. It merges the entries with the noted rows, and tests each row with the function. Rows
  * are ordered by <i>position</i>: the escaped key in the index, and then the row's own key. A position outlasts a rebuild, and so serves as a cursor.
+ *
+ * <p>In the application's transaction, the notes and the noted rows that do not match are no conditions. A {@link NotedRowsCheck} takes their place.
  */
 final class IndexReader<K, V> {
     /** An entry has at most 64 KiB, so this also bounds the bytes of a page of entries. */
@@ -29,6 +34,8 @@ final class IndexReader<K, V> {
     private static final int RETAINED_BYTES_MAX = 8 << 20;
     /** About what a transaction keeps on the heap for a row and its entry, beside their bytes. */
     private static final int ROW_OVERHEAD_BYTES = 256;
+    /** A page needs another sweep only if entries were outdated meanwhile, or if the transaction's own deletes hide current ones. */
+    private static final int SWEEPS_PER_PAGE_MAX = 8;
 
     private final TypedTable<K, V> table;
     private final IndexCatalog<V> catalog;
@@ -39,12 +46,31 @@ final class IndexReader<K, V> {
     /** The first page of the table's list and of the index's, each with its header. */
     private final List<Transaction.Entry> tableNotes;
     private final List<Transaction.Entry> indexNotes;
+    private final Comparator<byte[]> order;
+    /** The keys that the transaction had written when the lookup began. Their stored rows do not affect it. */
+    private final Predicate<byte[]> written;
+    /** The keys of the rows that have matched. It stays empty in the lookup's own transaction. */
+    private final Set<byte[]> foundKeys = new TreeSet<>(Arrays::compareUnsigned);
+    /** The lookup has covered the positions after the first, up to and including the second. Null or empty is the range's own bound. */
+    private byte[] coveredAfter;
+    private byte[] coveredUpTo;
+    /** False once a sweep has not helped, as on a pinned version or a store that takes no writes. */
+    private boolean maySweep;
     /** The keys of the noted rows within the range, by position in the range's direction; null until they are needed. */
     private NavigableMap<byte[], byte[]> noted;
     /** What the transaction has read for this lookup since it last forgot its reads. */
     private long retainedBytes;
     /** The keys and values of all rows that have matched. */
     private long foundBytes;
+
+    /**
+     * One read of a page.
+     *
+     * @param keys those of its rows.
+     * @param firstOutdated the position of its first outdated entry; null if it has none, or cannot be swept.
+     */
+    private record Examined<K, V>(Part<Map.Entry<K, V>> part, List<byte[]> keys, long bytes, byte[] firstOutdated) {
+    }
 
     /** @param isOwnTransaction true if the transaction does nothing else, and so need not keep what it has read. */
     IndexReader(final TypedTable<K, V> table, final IndexEntries<V> state, final String name, final KeyRange range, final boolean isOwnTransaction) {
@@ -53,6 +79,10 @@ final class IndexReader<K, V> {
         this.range = range;
         this.isOwnTransaction = isOwnTransaction;
         catalog = state.catalog();
+        final Comparator<byte[]> ascending = Arrays::compareUnsigned;
+        order = range.isReversed() ? ascending.reversed() : ascending;
+        written = state.rows() instanceof AttemptTable attempt ? attempt.writtenSoFar() : key -> false;
+        maySweep = state.rows() instanceof AttemptTable;
         // The record lies just before the table's list, so one query reads both.
         tableNotes = scanNotes(IndexRecord.key(table.raw().id()), catalog.notes().tableHeader());
         index = catalog.requireComplete(state.entries(), name);
@@ -60,7 +90,28 @@ final class IndexReader<K, V> {
     }
 
     private List<Transaction.Entry> scanNotes(final byte[] from, final byte[] header) {
-        return state.entries().scan(KeyRange.all().to(RangeBounds.prefixEnd(header)).above(from, true).atMost(ROWS_MAX));
+        return scanNotes(KeyRange.all().to(RangeBounds.prefixEnd(header)).above(from, true).atMost(ROWS_MAX));
+    }
+
+    private List<Transaction.Entry> scanNotes(final KeyRange notes) {
+        return readNoted(() -> state.entries().scan(notes));
+    }
+
+    private <T> T readNoted(final Supplier<T> reads) {
+        return isOwnTransaction ? reads.get() : Transactions.readTentatively(state.rows(), reads, result -> false);
+    }
+
+    /** Returns true if a stored row is a condition as a part of the result, or was hidden by a write of the transaction. */
+    boolean accountsFor(final byte[] key) {
+        return foundKeys.contains(key) || written.test(key);
+    }
+
+    /** Returns true if a row with these keys lies in the part of the range that the lookup has read. */
+    boolean covers(final byte[] indexKey, final byte[] key) {
+        final byte[] position = position(index.entryKey(indexKey, key), key);
+        final boolean isAfterStart = coveredAfter == null || coveredAfter.length == 0 || order.compare(position, coveredAfter) > 0;
+        final boolean isUpToEnd = coveredUpTo == null || order.compare(position, coveredUpTo) <= 0;
+        return isAfterStart && isUpToEnd && range.contains(indexKey);
     }
 
     /** Returns true if a catch-up has work to do. */
@@ -82,23 +133,20 @@ final class IndexReader<K, V> {
 
     /** Returns the row with a key of a unique index, or null. The range must be that of the key. */
     Map.Entry<K, V> get(final byte[] indexKey) {
-        final NavigableMap<byte[], byte[]> candidates = new TreeMap<>(noted());
         final byte[] entry = index.entryKey(indexKey, null);
-        final byte[] owner = state.entries().get(entry);
-        if (owner != null) {
-            candidates.put(position(entry, owner), owner);
-        }
-        Map.Entry<K, V> found = null;
-        for (final Map.Entry<byte[], byte[]> candidate : candidates.entrySet()) {
-            final Map.Entry<K, V> row = rowAt(candidate.getKey(), candidate.getValue(), state.rows().get(candidate.getValue()));
-            if (row != null) {
-                if (found != null) {
-                    throw catalog.duplicate(index, table.keys().encode(found.getKey()), candidate.getValue(), "have");
-                }
-                found = row;
+        final Examined<K, V> found = readSwept(1, () -> {
+            final NavigableMap<byte[], byte[]> candidates = new TreeMap<>(noted);
+            final byte[] owner = state.entries().get(entry);
+            if (owner != null) {
+                candidates.put(position(entry, owner), owner);
             }
+            final List<byte[]> keys = List.copyOf(candidates.values());
+            return examine(List.copyOf(candidates.keySet()), keys, state.rows().multiGet(keys), null);
+        });
+        if (found.keys().size() > 1) {
+            throw catalog.duplicate(index, found.keys().get(0), found.keys().get(1), "have");
         }
-        return found;
+        return found.keys().isEmpty() ? null : found.part().elements().get(0);
     }
 
     /** Returns a range that only counts rows and carries a position, for {@link PagedIterator} to pass to {@link #page}. */
@@ -129,7 +177,33 @@ final class IndexReader<K, V> {
      */
     private Part<Map.Entry<K, V>> page(final byte[] after, final int limit) {
         final int rowsMax = Math.min(limit, ROWS_MAX);
-        final NavigableMap<byte[], byte[]> merged = new TreeMap<>(noted().comparator());
+        final Part<Map.Entry<K, V>> part = readSwept(rowsMax, () -> readPage(after, rowsMax)).part();
+        coveredAfter = coveredAfter == null ? after : coveredAfter;
+        coveredUpTo = part.lastKey();
+        return part;
+    }
+
+    /** Discards a read that meets outdated entries, deletes them, and reads again. So they do not count against the limits of the transaction. */
+    private Examined<K, V> readSwept(final int rowsMax, final Supplier<Examined<K, V>> read) {
+        findNoted();
+        byte[] sweptFrom = null;
+        for (int sweeps = 0; ; sweeps++) {
+            final Examined<K, V> page = Transactions.readTentatively(state.rows(), read, examined -> examined.firstOutdated() == null);
+            if (page.firstOutdated() == null) {
+                foundBytes += page.bytes();
+                foundKeys.addAll(isOwnTransaction ? List.of() : page.keys());
+                return page;
+            }
+            maySweep = sweeps < SWEEPS_PER_PAGE_MAX && !Arrays.equals(sweptFrom, page.firstOutdated());
+            sweptFrom = page.firstOutdated();
+            if (maySweep) {
+                Transactions.runBeside(state.rows(), () -> new IndexSweep<>(catalog, index).clear(entriesFrom(page.firstOutdated()), rowsMax));
+            }
+        }
+    }
+
+    private Examined<K, V> readPage(final byte[] after, final int rowsMax) {
+        final NavigableMap<byte[], byte[]> merged = new TreeMap<>(order);
         (after.length == 0 ? noted : noted.tailMap(after, false)).entrySet().stream().limit(rowsMax)
             .forEach(row -> merged.put(row.getKey(), row.getValue()));
         // The scan includes the entry at the position, which in a unique index may belong to a later row.
@@ -140,10 +214,26 @@ final class IndexReader<K, V> {
         final List<byte[]> positions = (after.length == 0 ? merged : merged.tailMap(after, false)).keySet().stream().limit(rowsMax).toList();
         final List<byte[]> keys = positions.stream().map(merged::get).toList();
         final List<byte[]> values = readValues(keys);
-        final List<Map.Entry<K, V>> rows =
-            IntStream.range(0, values.size()).mapToObj(i -> rowAt(positions.get(i), keys.get(i), values.get(i))).filter(Objects::nonNull).toList();
         final boolean isLast = positions.size() < rowsMax && values.size() == positions.size();
-        return new Part<>(rows, isLast ? null : positions.get(values.size() - 1));
+        return examine(positions, keys, values, isLast ? null : positions.get(values.size() - 1));
+    }
+
+    private Examined<K, V> examine(final List<byte[]> positions, final List<byte[]> keys, final List<byte[]> values, final byte[] lastPosition) {
+        final List<Map.Entry<K, V>> rows = new ArrayList<>();
+        final List<byte[]> rowKeys = new ArrayList<>();
+        long bytes = 0;
+        byte[] firstOutdated = null;
+        for (int i = 0; i < values.size(); i++) {
+            final Map.Entry<K, V> row = rowAt(positions.get(i), keys.get(i), values.get(i));
+            if (row != null) {
+                rows.add(row);
+                rowKeys.add(keys.get(i));
+                bytes += keys.get(i).length + values.get(i).length;
+            } else if (maySweep && firstOutdated == null && !noted.containsKey(positions.get(i)) && !written.test(keys.get(i))) {
+                firstOutdated = positions.get(i);
+            }
+        }
+        return new Examined<>(new Part<>(rows, lastPosition), rowKeys, bytes, firstOutdated);
     }
 
     private KeyRange entriesFrom(final byte[] position) {
@@ -166,11 +256,7 @@ final class IndexReader<K, V> {
     private Map.Entry<K, V> rowAt(final byte[] position, final byte[] key, final byte[] stored) {
         final Map.Entry<K, V> row = stored == null ? null : table.entry(key, stored);
         final byte[] indexKey = row == null ? null : indexKey(key, row.getValue());
-        if (indexKey == null || !Arrays.equals(position, position(index.entryKey(indexKey, key), key))) {
-            return null;
-        }
-        foundBytes += key.length + stored.length;
-        return row;
+        return indexKey != null && Arrays.equals(position, position(index.entryKey(indexKey, key), key)) ? row : null;
     }
 
     private byte[] indexKey(final byte[] key, final V value) {
@@ -183,28 +269,37 @@ final class IndexReader<K, V> {
     }
 
     /** Throws unless each row without an entry is known to have a note. */
-    private NavigableMap<byte[], byte[]> noted() {
+    private void findNoted() {
         if (noted == null) {
             catalog.findings().requireNoMismatch(index);
             if (!isVerified() && !catalog.findings().wasCompared(index, headerValue(tableNotes))) {
                 throw new IllegalStateException(catalog.describe(index.name()) +
                     " may lack rows that were written before an upgrade; open the table with it on a store that takes writes");
             }
-            final Comparator<byte[]> ascending = Arrays::compareUnsigned;
-            noted = new TreeMap<>(range.isReversed() ? ascending.reversed() : ascending);
+            noted = new TreeMap<>(order);
             filterList(tableNotes, catalog.notes().tableHeader());
             filterList(indexNotes, index.notesHeader());
             filter(List.copyOf(state.rawKeys()));
         }
-        return noted;
     }
 
+    /** It ends at the note that is now last, so that it does not follow a load. */
     private void filterList(final List<Transaction.Entry> firstPage, final byte[] header) {
+        final KeyRange list = NoteLists.notesOf(header);
+        final List<Transaction.Entry> last = firstPage.size() < ROWS_MAX ? List.of() : scanNotes(list.reversed().atMost(1));
         List<Transaction.Entry> page = firstPage;
-        while (!page.isEmpty()) {
-            filter(page.stream().filter(IndexReader::isNote).flatMap(note -> state.rowKeysOf(note.key()).stream()).toList());
-            page = page.size() < ROWS_MAX ? List.of() : scanNotes(RangeBounds.successor(page.get(ROWS_MAX - 1).key()), header);
+        filterNotes(page);
+        while (page.size() == ROWS_MAX && !last.isEmpty()) {
+            page = scanNotes(list.above(page.get(ROWS_MAX - 1).key(), false).below(last.get(0).key(), true).atMost(ROWS_MAX));
+            filterNotes(page);
         }
+    }
+
+    private void filterNotes(final List<Transaction.Entry> page) {
+        readNoted(() -> {
+            filter(page.stream().filter(IndexReader::isNote).flatMap(note -> state.rowKeysOf(note.key()).stream()).toList());
+            return null;
+        });
     }
 
     private void filter(final List<byte[]> keys) {
@@ -221,6 +316,10 @@ final class IndexReader<K, V> {
     }
 
     private List<byte[]> readValues(final List<byte[]> keys) {
+        if (isOwnTransaction && state.rows() instanceof AttemptTable attempt && attempt.mustRepeat()) {
+            // The next attempt reads a pinned version, whose notes a load cannot add to.
+            throw new KeyValueException(ApplyStatus.NOT_MATCHED);
+        }
         if (isOwnTransaction && retainedBytes > RETAINED_BYTES_MAX && state.rows() instanceof AttemptTable attempt) {
             attempt.forgetReads();
             retainedBytes = 0;

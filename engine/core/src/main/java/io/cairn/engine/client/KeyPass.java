@@ -7,6 +7,7 @@ import org.agrona.collections.MutableInteger;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.ToIntBiFunction;
 
 /**
@@ -25,9 +26,18 @@ record KeyPass(KeyValueStore store, KeyValueTable table, KeyRange range) {
      * @param body handles some leading keys and returns their number, or returns 0 to end the pass.
      */
     boolean run(final ToIntBiFunction<Transaction, List<byte[]>> body, final BiConsumer<byte[], KeyValueException> onSkipped) {
+        return runWhile(() -> true, body, onSkipped);
+    }
+
+    /** Like {@link #run}, but asks after each batch whether to go on, and returns false if not. */
+    boolean runWhile(
+        final BooleanSupplier goesOn, final ToIntBiFunction<Transaction, List<byte[]>> body, final BiConsumer<byte[], KeyValueException> onSkipped) {
         final List<Row> last = table.pageKeys(range.reversed().atMost(1)).rows();
         final BatchSize size = new BatchSize(KEYS_MAX);
-        KeyRange rest = last.isEmpty() ? null : range.below(last.get(0).key(), true);
+        if (last.isEmpty()) {
+            return true;
+        }
+        KeyRange rest = range.isReversed() ? range.above(last.get(0).key(), true) : range.below(last.get(0).key(), true);
         while (rest != null) {
             final KeyValueTable.Page page = table.pageKeys(rest.atMost(size.rows()));
             final List<byte[]> keys = page.rows().stream().map(Row::key).toList();
@@ -45,7 +55,7 @@ record KeyPass(KeyValueStore store, KeyValueTable table, KeyRange range) {
                 }
                 onSkipped.accept(keys.get(0), ex);
             }
-            if (handled.get() == 0) {
+            if (handled.get() == 0 || !goesOn.getAsBoolean()) {
                 return false;
             }
             rest = page.hasMore() || handled.get() < keys.size() ? rest.after(keys.get(handled.get() - 1)) : null;

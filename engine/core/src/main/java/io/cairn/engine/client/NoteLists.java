@@ -1,6 +1,5 @@
 package io.cairn.engine.client;
 
-import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.key.RangeBounds;
@@ -33,13 +32,6 @@ record NoteLists(KeyValueTable entries, int tableId) {
     /** Returns the range of a list, without its header. */
     static KeyRange notesOf(final byte[] header) {
         return KeyRange.between(RangeBounds.successor(header), RangeBounds.prefixEnd(header));
-    }
-
-    /** Returns true if an index is not verified, or if notes concern it. */
-    boolean isBehind(final Recorded index) {
-        final List<Row> ofTable = entries.page(KeyRange.prefix(tableHeader()).atMost(2)).rows();
-        final List<Row> ofIndex = entries.page(KeyRange.prefix(index.notesHeader()).atMost(2)).rows();
-        return ofTable.size() != 1 || ofIndex.size() != 1 || !isVerified(ofIndex.get(0).value(), ofTable.get(0).value());
     }
 
     /** Asks the state machine for notes, unless the table's record has changed. */

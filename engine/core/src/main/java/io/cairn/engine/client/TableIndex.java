@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -39,7 +40,7 @@ public final class TableIndex<K, V, I> {
      * The differences between an index and its table.
      *
      * @param missing the number of rows that lookups would miss, or that cannot have an entry, such as duplicates from raw writes.
-     * @param stale the number of entries whose row is absent or has another key in the index. They only take space.
+     * @param stale the number of entries whose row is absent or has another key in the index. They only take space, and lookups delete them.
      */
     public record Check(long missing, long stale) {
         /** Returns true if there are no differences. */
@@ -226,9 +227,7 @@ public final class TableIndex<K, V, I> {
     private <T> T read(final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
         catalog.discardEmptySample();
         if (transaction != null) {
-            final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
-            catchUpBeside(state);
-            return lookup.apply(new IndexReader<>(table, state, index.name(), range, false));
+            return readWithin(range, lookup);
         }
         final Function<Transaction, IndexReader<K, V>> open =
             own -> new IndexReader<>(table, new IndexEntries<>(catalog, own), index.name(), range, true);
@@ -244,16 +243,30 @@ public final class TableIndex<K, V, I> {
         return catalog.store().transaction(open.andThen(lookup));
     }
 
-    /** Catches up once in an attempt, before it reads the notes, because it would conflict with their removal. */
-    private void catchUpBeside(final IndexEntries<V> state) {
-        if (state.rows() instanceof AttemptTable attempt) {
-            final MutableBoolean isDone = attempt.attachment(maintenance, MutableBoolean.class, MutableBoolean::new);
-            if (!isDone.get() && catalog.notes().isBehind(catalog.requireComplete(transaction, index.name()))) {
-                Transactions.runBeside(state.rows(), maintenance::tryCatchUp);
+    /** Runs a lookup in the application's transaction. Only the first of an attempt catches up. */
+    private <T> T readWithin(final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
+        final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
+        final Supplier<IndexReader<K, V>> open = () -> new IndexReader<>(table, state, index.name(), range, false);
+        if (!(state.rows() instanceof AttemptTable attempt)) {
+            if (Transactions.tryRun(table.raw(), catalog::read)) {
+                maintenance.tryCatchUp();
             }
-            isDone.set(true);
-        } else if (Transactions.tryRun(table.raw(), catalog::read)) {
-            maintenance.tryCatchUp();
+            return lookup.apply(open.get());
         }
+        final Recorded recorded = catalog.requireComplete(state.entries(), index.name());
+        @SuppressWarnings("unchecked") // The owner holds the catalog, so both have the same type of values.
+        final NotedRowsCheck<V> check = attempt.attachment(maintenance, NotedRowsCheck.class, () -> new NotedRowsCheck<>(catalog, recorded));
+        IndexReader<K, V> reader = open.get();
+        if (check.isEmpty() && reader.isBehind()) {
+            Transactions.runBeside(state.rows(), maintenance::tryCatchUp);
+            reader = open.get();
+        }
+        // A lookup that throws needs no check, because the rows that caused that stay conditions.
+        final T result = lookup.apply(reader);
+        if (check.isEmpty()) {
+            attempt.addCheck(check);
+        }
+        check.add(reader);
+        return result;
     }
 }

@@ -6,6 +6,8 @@ import org.agrona.collections.MutableBoolean;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Operations on any {@link Transaction}, which use its {@link AttemptTable} if it has one. That of a read-only store has none. */
 final class Transactions {
@@ -42,6 +44,11 @@ final class Transactions {
         } else {
             task.run();
         }
+    }
+
+    /** See {@link AttemptTable#readTentatively}. A transaction without one keeps all its reads. */
+    static <T> T readTentatively(final Transaction transaction, final Supplier<T> task, final Predicate<T> isKept) {
+        return transaction instanceof AttemptTable attempt ? attempt.readTentatively(task, isKept) : task.get();
     }
 
     /** Returns the values of some leading keys, and null for an absent one. It stops after the value with which they reach a mebibyte. */

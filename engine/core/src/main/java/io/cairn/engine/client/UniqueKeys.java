@@ -83,7 +83,7 @@ final class UniqueKeys<V> {
         if (!index.isComplete()) {
             maintenance.build(false);
         }
-        return maintenance.catchUp(false);
+        return maintenance.catchUp(IndexCatchUp.Goal.ALL_NOTES);
     }
 
     private boolean isCaughtUp(final Recorded index) {

@@ -10,6 +10,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.client.attempt.CommitCheck;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.lease.LeaseRules;
@@ -25,6 +26,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
 /**
@@ -51,11 +54,14 @@ final class OptimisticTransaction {
     private final OptimisticTransaction outer = CURRENT.get();
     private final KeyQueues.Locker locker;
     private final List<Runnable> beforeCommit = new ArrayList<>();
+    private final List<CommitCheck> checks = new ArrayList<>();
     private final boolean defersDuplicates;
     /** True once a write has met a duplicate that it would have deferred if this attempt did that. */
     private boolean hasRefusedToDefer;
     /** Null until the body writes past its transaction. */
     private OutsideWrites outsideWrites;
+    /** What undoes the reads of the innermost tentative task; null outside such tasks. */
+    private List<Runnable> discards;
     private boolean hasInconsistentReads;
     private boolean isEnded;
     private long commitIndex = -1;
@@ -160,6 +166,44 @@ final class OptimisticTransaction {
         beforeCommit.add(task);
     }
 
+    void addCheck(final CommitCheck check) {
+        checks.add(check);
+    }
+
+    List<CommitCheck> checks() {
+        return checks;
+    }
+
+    /** Runs the checks in a new attempt, and returns that. Returns null if one of them does not hold. */
+    OptimisticTransaction runChecks() {
+        final OptimisticTransaction checking = new OptimisticTransaction(defaultTable, null, locker, false);
+        return checking.run(stored -> checks.stream().allMatch(check -> check.holds((TransactionTable)stored))) ? checking : null;
+    }
+
+    <T> T readTentatively(final Supplier<T> task, final Predicate<T> isKept) {
+        final List<Runnable> enclosing = discards;
+        discards = new ArrayList<>();
+        try {
+            final T result = task.get();
+            if (!isKept.test(result)) {
+                discards.forEach(Runnable::run);
+            } else if (enclosing != null) {
+                enclosing.addAll(discards);
+            }
+            return result;
+        } finally {
+            discards = enclosing;
+        }
+    }
+
+    boolean isTentative() {
+        return discards != null;
+    }
+
+    void onDiscard(final Runnable undo) {
+        discards.add(undo);
+    }
+
     boolean defersDuplicates() {
         hasRefusedToDefer = !defersDuplicates;
         return defersDuplicates;
@@ -237,6 +281,11 @@ final class OptimisticTransaction {
         return hasInconsistentReads;
     }
 
+    boolean mustRepeat() {
+        final boolean canValidate = !hasInconsistentReads && sumOverTables(TransactionTable::conditionCount) <= Limits.BATCH_OPERATIONS_MAX;
+        return !canValidate && !readSpan.isOneVersion();
+    }
+
     /** Returns the error with which the pinned version was lost while the body ran, or null if it was not lost. */
     KeyValueException versionFailure() {
         return pinned == null ? null : pinned.versionFailure();
@@ -250,8 +299,8 @@ final class OptimisticTransaction {
         if (readSpan.isOneVersion()) {
             return true;
         }
-        if (hasInconsistentReads || sumOverTables(TransactionTable::scanCount) > 0 || sumOverTables(
-            TransactionTable::conditionCount) > MultiGet.KEYS_MAX) {
+        final boolean hasOnlyGets = checks.isEmpty() && sumOverTables(TransactionTable::scanCount) == 0;
+        if (hasInconsistentReads || !hasOnlyGets || sumOverTables(TransactionTable::conditionCount) > MultiGet.KEYS_MAX) {
             return false;
         }
         final ReadSpan again = new ReadSpan();
@@ -260,16 +309,23 @@ final class OptimisticTransaction {
 
     /** Returns the conditional batch to commit, or null if the body wrote nothing and required no lease. */
     WriteBatch toBatch() {
+        return toBatch(null);
+    }
+
+    /** @param checking the result of {@link #runChecks}, whose reads become the last conditions; null for none. */
+    WriteBatch toBatch(final OptimisticTransaction checking) {
         final int writes = sumOverTables(TransactionTable::writeCount);
         if (writes == 0 && leaseIds.isEmpty()) {
             return null;
         }
         final WriteBatch batch = toConditions();
         if (batch == null || batch.conditions() + leaseIds.size() > Limits.BATCH_OPERATIONS_MAX || writes > Limits.BATCH_OPERATIONS_MAX) {
-            throw new KeyValueException(ApplyStatus.BATCH_TOO_LARGE, "a transaction that writes has at most " + Limits.BATCH_OPERATIONS_MAX +
-                " reads, " + Limits.BATCH_RANGES_MAX + " scans and " + Limits.BATCH_OPERATIONS_MAX + " writes; split it");
+            throw tooLarge();
         }
         leaseIds.forEach(batch::ifLeaseAlive);
+        if (checking != null) {
+            addConditionsOf(checking, batch);
+        }
         // The keys of a lease are removed in the order of their writes, and a row must not outlast its index entries.
         TransactionTable indexes = null;
         for (final TransactionTable table : tables.values()) {
@@ -282,6 +338,21 @@ final class OptimisticTransaction {
         if (indexes != null) {
             indexes.addWrites(batch);
         }
+        return batch;
+    }
+
+    private static KeyValueException tooLarge() {
+        return new KeyValueException(ApplyStatus.BATCH_TOO_LARGE, "a transaction that writes has at most " + Limits.BATCH_OPERATIONS_MAX +
+            " reads, " + Limits.BATCH_RANGES_MAX + " scans and " + Limits.BATCH_OPERATIONS_MAX + " writes; split it");
+    }
+
+    /** Appends the reads of {@link #runChecks} to a batch of this attempt that has only conditions, and returns it. */
+    WriteBatch addConditionsOf(final OptimisticTransaction checking, final WriteBatch batch) {
+        if (batch.conditions() + checking.sumOverTables(TransactionTable::conditionCount) > Limits.BATCH_OPERATIONS_MAX ||
+            sumOverTables(TransactionTable::scanCount) + checking.sumOverTables(TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
+            throw tooLarge();
+        }
+        checking.tables.values().forEach(table -> table.addConditions(batch));
         return batch;
     }
 

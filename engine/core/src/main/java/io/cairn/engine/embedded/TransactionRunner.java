@@ -1,5 +1,6 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.BatchResult;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.Transaction;
@@ -114,12 +115,18 @@ final class TransactionRunner {
             return false;
         }
         try {
-            return batch == null ? attempt.hasConsistentReads() || validateReadsInLog(attempt) : attempt.onWritten(store.write(batch));
+            return batch == null ? attempt.hasConsistentReads() || validateReadsInLog(attempt) : write(attempt, batch);
         } catch (final KeyValueException ex) {
             final int status = ex.status() == ApplyStatus.MALFORMED ? ReplyStatus.UNSUPPORTED : ex.status();
             throw new KeyValueException(status,
                 attempt.outsideWrite() + " wrote past the transaction and is not undone; for the transaction, " + ReplyStatus.explain(status));
         }
+    }
+
+    /** Returns false on a conflict. */
+    private boolean write(final OptimisticTransaction attempt, final WriteBatch batch) {
+        final BatchResult result = CheckedCommit.write(store, attempt, batch, attempt::toBatch);
+        return result != null && attempt.onWritten(result);
     }
 
     private static IllegalStateException unrepeatableError(final OptimisticTransaction attempt, final Throwable cause) {
@@ -159,7 +166,9 @@ final class TransactionRunner {
     private boolean validateReadsInLog(final OptimisticTransaction attempt) {
         final WriteBatch conditions = attempt.hasInconsistentReads() ? null : attempt.toConditions();
         try {
-            return conditions != null && store.write(conditions).isApplied();
+            final BatchResult result = conditions == null ? null :
+                CheckedCommit.write(store, attempt, conditions, checking -> attempt.addConditionsOf(checking, attempt.toConditions()));
+            return result != null && result.isApplied();
         } catch (final KeyValueException ex) {
             if (isOutage(ex.status())) {
                 throw ex;
@@ -194,7 +203,7 @@ final class TransactionRunner {
             onConflict(attempt);
         } else if (locker.tryAcquire(written)) {
             try {
-                if (attempt.onWritten(store.write(batch))) {
+                if (write(attempt, batch)) {
                     return NextStep.DONE;
                 }
             } catch (final KeyValueException ex) {

@@ -8,6 +8,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.engine.client.attempt.CommitCheck;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.key.IndexKeys;
@@ -24,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import static io.cairn.engine.embedded.ReadOnlyTable.valueOf;
@@ -40,6 +42,8 @@ final class TransactionTable implements Transaction, AttemptTable {
     private final Set<byte[]> expiriesRead = new TreeSet<>(Arrays::compareUnsigned);
     private final List<ScannedRange> scans = new ArrayList<>();
     private final NavigableMap<byte[], Write> writes = new TreeMap<>(Arrays::compareUnsigned);
+    /** The keys of {@link #writes}, in the order of their first writes. */
+    private final List<byte[]> writeOrder = new ArrayList<>();
     /** Both are null until they are first asked for, which only the indexes of this table do. */
     private Set<byte[]> unindexedKeys;
     private Map<Object, Object> attachments;
@@ -80,7 +84,7 @@ final class TransactionTable implements Transaction, AttemptTable {
             keys.stream().map(key -> copy(key, "key")).filter(key -> !reads.containsKey(key) && !writes.containsKey(key)).toList();
         final List<Row> rows = unread.size() > 1 ? transaction.rows(table, unread) : List.of();
         for (int i = 0; i < rows.size(); i++) {
-            reads.put(unread.get(i), rows.get(i));
+            addRead(unread.get(i), rows.get(i));
         }
         return Transaction.super.multiGet(keys);
     }
@@ -108,7 +112,7 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     private Row storedRow(final byte[] key) {
         if (!reads.containsKey(key)) {
-            reads.put(key, transaction.row(table, key));
+            addRead(key, transaction.row(table, key));
         }
         return reads.get(key);
     }
@@ -126,6 +130,9 @@ final class TransactionTable implements Transaction, AttemptTable {
         final ScannedRange scanned = new ScannedRange(asked, covered.shortened(), stored.size());
         if (scans.size() > Limits.BATCH_RANGES_MAX || scans.stream().noneMatch(scanned::isSameCondition)) {
             scans.add(scanned);
+            if (transaction.isTentative()) {
+                transaction.onDiscard(() -> scans.remove(scanned));
+            }
         }
 
         final NavigableMap<byte[], byte[]> merged = new TreeMap<>(Arrays::compareUnsigned);
@@ -147,9 +154,16 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     private void onRead(final byte[] key, final Row row) {
         if (!reads.containsKey(key)) {
-            reads.put(key, row);
+            addRead(key, row);
         } else if (!Arrays.equals(valueOf(reads.get(key)), valueOf(row))) {
             transaction.onInconsistentRead();
+        }
+    }
+
+    private void addRead(final byte[] key, final Row row) {
+        reads.put(key, row);
+        if (transaction.isTentative()) {
+            transaction.onDiscard(() -> reads.remove(key));
         }
     }
 
@@ -209,7 +223,9 @@ final class TransactionTable implements Transaction, AttemptTable {
     }
 
     private void write(final byte[] key, final Write write) {
-        writes.put(key, write);
+        if (writes.put(key, write) == null) {
+            writeOrder.add(key);
+        }
         if (unindexedKeys != null) {
             trackUnindexed(key, write);
         }
@@ -260,6 +276,27 @@ final class TransactionTable implements Transaction, AttemptTable {
     @Override
     public void forgetReads() {
         transaction.forgetReads();
+    }
+
+    @Override
+    public <T> T readTentatively(final Supplier<T> task, final Predicate<T> isKept) {
+        return transaction.readTentatively(task, isKept);
+    }
+
+    @Override
+    public void addCheck(final CommitCheck check) {
+        transaction.addCheck(check);
+    }
+
+    @Override
+    public Predicate<byte[]> writtenSoFar() {
+        final int count = writeOrder.size();
+        return key -> writes.containsKey(key) && writeOrder.subList(count, writeOrder.size()).stream().noneMatch(later -> Arrays.equals(later, key));
+    }
+
+    @Override
+    public boolean mustRepeat() {
+        return transaction.mustRepeat();
     }
 
     void clearReads() {

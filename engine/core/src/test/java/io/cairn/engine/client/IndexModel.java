@@ -56,11 +56,15 @@ final class IndexModel {
     }
 
     static void importRows(final KeyValueStore store, final NavigableMap<Long, User> rows) {
+        importRows(store, rows, USERS);
+    }
+
+    static void importRows(final KeyValueStore store, final NavigableMap<Long, User> rows, final Codec<User> codec) {
         final ByteArrayOutputStream file = new ByteArrayOutputStream();
         try (SimulatedStorageIo disk = new SimulatedStorageIo(1); HandDrivenCluster source = new HandDrivenCluster(Path.of("/source"), 1, 1)) {
             source.disk(0, disk);
             try (KeyValueStore other = source.launchAlone(0).keyValueStore()) {
-                other.table("users", KeyCodec.LONG, USERS).putAll(rows);
+                other.table("users", KeyCodec.LONG, codec).putAll(rows);
                 other.exportTo(file);
             }
             store.importFrom(new ByteArrayInputStream(file.toByteArray()), true);

@@ -5,6 +5,7 @@ import io.cairn.engine.client.IndexModel.User;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.lease.LeaseCommands;
+import org.agrona.collections.MutableInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,14 +31,14 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-import static io.cairn.engine.client.IndexModel.USERS;
 import static io.cairn.engine.client.KeyCodec.LONG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * Two versions of a program and a raw writer share a table, through drops, rebuilds, crashes and failovers. Every lookup must equal a filter over the
- * table. The index functions interrupt their callers with the steps of others, so that races repeat with the seed.
+ * table, a transaction that conflicts with nobody must commit at once, and outdated entries must go.
+ * The index functions interrupt their callers with the steps of others, so that races repeat with the seed.
  * {@code -Dcairn.index.seeds=500} runs more seeds, and {@code -Dcairn.index.seed} names the first.
  */
 @Tag("full")
@@ -48,6 +49,14 @@ final class IndexSimulationTest {
     private static final long FIRST_LEASE = 0x6000000000000001L;
     private static final Map<String, Function<User, String>> FUNCTIONS = Map.of(
         "email", User::email, "age", user -> "" + user.age(), "parity", user -> user.age() < 0 ? null : "" + user.age() % 2);
+    /** Also reads a number as a user, so that increments move rows in all indexes. */
+    private static final Codec<User> USERS = Codec.of(Codec.DECIMAL.name(), IndexModel.USERS::encode, stored -> {
+        if (!isNumber(stored)) {
+            return IndexModel.USERS.decode(stored);
+        }
+        final int number = Codec.DECIMAL.decode(stored).intValue();
+        return new User("n" + number, number % 5);
+    });
     private static final List<List<String>> VERSIONS = List.of(List.of("email", "age"), List.of("email", "parity"));
 
     private final Map<Integer, TypedTable<Long, User>> programs = new HashMap<>();
@@ -66,6 +75,7 @@ final class IndexSimulationTest {
     /** True from the drop of an index until both versions have it again. Only then may a call find an index missing. */
     private boolean isIndexMissing;
     private int answeredLookups;
+    private int unrelatedWrites;
 
     /** Ends a program in the middle of a call. */
     private static final class Crash extends Error {
@@ -209,7 +219,7 @@ final class IndexSimulationTest {
         final int version = random.nextInt(2);
         final String name = VERSIONS.get(version).get(random.nextInt(2));
         final TableIndex<Long, User, String> index = program(version).by(index(name));
-        final int kind = random.nextInt(24);
+        final int kind = random.nextInt(30);
         if (kind < 8) {
             lookUp(index, name);
         } else if (kind < 10) {
@@ -227,15 +237,78 @@ final class IndexSimulationTest {
             final long missing = index.check().missing();
             assertTrue(missing == 0 || "email".equals(name), name + " misses " + missing + " rows");
         } else if (kind == 21) {
-            drop(name);
+            if (random.nextBoolean()) {
+                drop(name);
+            } else {
+                isIndexMissing = true;
+                raw.invalidateIndexes();
+            }
             final TypedTable<Long, User> builder = open(version, true);
             interruptWith(KEYS, random.nextBoolean() ? () -> replace(version, name) : this::disturb);
             builder.by(index(name)).build();
         } else if (kind == 22) {
             cluster.members().driveFor(random.nextInt(500));
-        } else {
+        } else if (kind == 23) {
             cluster.members().takeSnapshot(random.nextInt(3));
+        } else if (kind < 26) {
+            writeRaw();
+        } else {
+            claim(program(version), name, kind < 28);
         }
+    }
+
+    /**
+     * Looks rows up and writes, while others write during the lookup, after it, or between the commit's check and its batch. What the transaction
+     * has found must hold in the last state before its commit.
+     */
+    private void claim(final TypedTable<Long, User> users, final String name, final boolean mayConflict) {
+        final Map<Long, User> before = rows();
+        final User like = before.getOrDefault(random.nextLong(KEYS), User.random(random));
+        final String wanted = Objects.requireNonNullElse(FUNCTIONS.get(name).apply(like), "0");
+        final int limit = random.nextInt(1, 4);
+        // Nobody else writes this row, so the put cannot hide an expiry.
+        final long key = -1;
+        final List<Runnable> writes = List.of(this::writeUnrelated, this::disturb, () -> raw.put(random.nextLong(KEYS), like));
+        final Runnable other = () -> writes.get(mayConflict ? random.nextInt(writes.size()) : 0).run();
+        final MutableInteger attempts = new MutableInteger();
+        expired.clear();
+        states.add(before);
+        interruptWith(4, other);
+        final List<Map.Entry<Long, User>> found = store.transaction(tx -> {
+            final List<Map.Entry<Long, User>> matching = users.by(index(name)).in(tx).scan(index(name).equalTo(wanted).atMost(limit));
+            users.in(tx).put(matching.isEmpty() ? key : matching.get(0).getKey(), new User(null, limit));
+            if (attempts.incrementAndGet() == 1) {
+                callsToInterruption = -1;
+                EmbeddedKeyValueStore.asAnotherCaller(this::interrupt);
+                interruptWith(2, other);
+            }
+            return matching;
+        });
+        observeExpiry();
+        if (expired.isEmpty()) {
+            assertEquals(filter(states.get(states.size() - 1).entrySet(), name, wanted).stream().limit(limit).toList(), found, name);
+            assertTrue(mayConflict || attempts.get() == 1, "a transaction that conflicts with nobody took " + attempts + " attempts");
+        }
+    }
+
+    /** Writes a row that no claim looks up or writes. */
+    private void writeUnrelated() {
+        unrelatedWrites++;
+        raw.put(2L * KEYS + unrelatedWrites % 3, new User("unrelated" + unrelatedWrites, -10 - unrelatedWrites));
+    }
+
+    private static boolean isNumber(final byte[] stored) {
+        return !Codec.STRING.decode(stored).contains(",");
+    }
+
+    /** Returns one of a few keys, after making sure that it can be incremented. */
+    private long counterKey() {
+        final long key = random.nextLong(2);
+        final byte[] stored = raw.raw().get(LONG.encode(key));
+        if (stored != null && !isNumber(stored)) {
+            raw.delete(key);
+        }
+        return key;
     }
 
     private void disturb() {
@@ -268,7 +341,7 @@ final class IndexSimulationTest {
         final long key = random.nextLong(KEYS);
         final long other = random.nextLong(KEYS);
         final User user = User.random(random);
-        switch (random.nextInt(9)) {
+        switch (random.nextInt(13)) {
             case 0 -> users.delete(key);
             case 1 -> users.deleteRange(LONG.between(key, key + 2));
             case 2 -> users.asMap().merge(key, user, (old, given) -> new User(old.email(), given.age()));
@@ -283,6 +356,13 @@ final class IndexSimulationTest {
                 raw.in(tx).put(other % 2 == 0 ? key : other, user);
                 assertEquals(filter(raw.in(tx).scan(KeyRange.all()), "email", null), users.by(index("email")).in(tx).scan(KeyRange.all()));
             });
+            case 6 -> {
+                // An interruption could store a value that is no number.
+                callsToInterruption = -1;
+                users.increment(counterKey(), 1 + other);
+            }
+            case 7 -> users.compareAndSet(key, users.get(key), user);
+            case 8 -> users.putAll(List.of(Map.entry(key, user), Map.entry(other, User.random(random))), timeToLive());
             default -> users.put(key, user, timeToLive());
         }
     }
@@ -290,16 +370,34 @@ final class IndexSimulationTest {
     private void writeRaw() {
         final long key = random.nextLong(KEYS);
         final User user = User.random(random);
-        switch (random.nextInt(10)) {
+        final int id = raw.raw().id();
+        switch (random.nextInt(18)) {
             case 0 -> raw.deleteRange(LONG.between(key, key + random.nextInt(1, 3)));
-            case 1 -> store.write(new WriteBatch().putLeased(raw.raw().id(), LONG.encode(key), USERS.encode(user), leaseId));
+            case 1 -> store.write(new WriteBatch().putLeased(id, LONG.encode(key), USERS.encode(user), leaseId));
             case 2 -> {
                 cluster.members().command(LeaseCommands.revoke(leaseId));
                 cluster.members().command(LeaseCommands.grant(++leaseId, TimeUnit.DAYS.toMillis(1)));
             }
-            case 3 -> IndexModel.importRows(store, new TreeMap<>(Map.of(key, user, (key + 1) % KEYS, User.random(random))));
+            case 3 -> IndexModel.importRows(store, new TreeMap<>(Map.of(key, user, (key + 1) % KEYS, User.random(random))), USERS);
             case 4 -> raw.compareAndSet(key, raw.get(key), user);
             case 5, 6 -> raw.put(key, Objects.requireNonNullElse(raw.get(random.nextLong(KEYS)), user));
+            case 7, 8 -> raw.increment(counterKey(), 1 + key);
+            case 9 -> store.write(new WriteBatch().increment(id, LONG.encode(counterKey()), 1 + key).delete(id, LONG.encode(key)));
+            case 10 -> raw.delete(key);
+            case 11 -> {
+                final Map<Long, User> rows = rows();
+                raw.putIfAbsent(LongStream.range(0, KEYS).filter(free -> !rows.containsKey(free)).findFirst().orElse(key), user, timeToLive());
+            }
+            case 12 -> {
+                final KeyValueTable.Row other = raw.raw().getRow(LONG.encode(random.nextLong(KEYS)));
+                store.write(new WriteBatch().deleteRange(id, LONG.encode(key), LONG.encode(key + 2))
+                    .putUntil(id, LONG.encode(key), USERS.encode(user), other == null ? Long.MAX_VALUE : other.expiryMs()));
+            }
+            case 13 -> {
+                store.createTable("other").put(LONG.encode(key), USERS.encode(user));
+                store.dropTable("other");
+            }
+            case 14 -> cluster.members().command(LeaseCommands.renew(leaseId));
             default -> raw.put(key, user, timeToLive());
         }
     }
@@ -382,13 +480,25 @@ final class IndexSimulationTest {
             for (final String name : VERSIONS.get(version)) {
                 final TableIndex<Long, User, String> index = program(version).by(index(name));
                 assertExact(name, null, () -> index.scan(KeyRange.all()));
-                index.rebuild();
                 assertEquals(new TableIndex.Check(0, 0), index.check());
             }
         }
+        assertOutdatedEntriesStayFew();
         cluster.members().awaitEqualStates();
         raw.indexNames().forEach(raw::dropIndex);
         raw.put(0L, new User(null, 0));
         assertEquals(1, store.table(KeyValueStore.INDEXES_TABLE).count(), "only the record remains");
+    }
+
+    /** No lookup here meets the entries that the raw writes leave behind. */
+    private void assertOutdatedEntriesStayFew() {
+        final TableIndex<Long, User, String> index = program(0).by(index("age"));
+        for (int round = 0; round < 5; round++) {
+            final User user = new User(null, 10 + round);
+            raw.putAll(LongStream.range(0, KEYS / 2).mapToObj(key -> Map.entry(key, user)).toList());
+            assertEquals(List.of(), index.findAll("none"));
+        }
+        final long stale = index.check().stale();
+        assertTrue(stale <= raw.count(), stale + " outdated entries have accumulated");
     }
 }

@@ -137,7 +137,7 @@ final class IndexTest {
         assertNull(users.by(EMAIL).get("ada"));
         assertEquals(List.of(Map.entry(2L, BOB)), users.by(EMAIL).scan(KeyRange.all().atMost(1)));
         assertEquals(1L, users.by(EMAIL).get("eve").getKey());
-        assertEquals(new TableIndex.Check(0, 1), users.by(EMAIL).check());
+        assertEquals(new TableIndex.Check(0, 0), users.by(EMAIL).check());
         users.put(3L, ADA);
         users.raw().put(LONG.encode(4L), new byte[] {-1});
         assertTrue(users.delete(4L));

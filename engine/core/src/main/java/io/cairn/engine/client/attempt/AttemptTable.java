@@ -3,6 +3,7 @@ package io.cairn.engine.client.attempt;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** What indexes and maps need of a table within one attempt of a transaction, beyond its public interface. Owned by the body's thread. */
@@ -22,6 +23,17 @@ public interface AttemptTable {
 
     /** Frees what the attempt has read in all tables. It can then no longer write, and stands only if all its reads see one version. */
     void forgetReads();
+
+    /** Returns true if the reads have seen several versions, and cannot be validated. Whatever the body returns or throws, it then runs again. */
+    boolean mustRepeat();
+
+    /** Runs a task that only reads. Unless it throws or its result is kept, what it was the first to read, in any table, is no condition. */
+    <T> T readTentatively(Supplier<T> task, Predicate<T> isKept);
+
+    void addCheck(CommitCheck check);
+
+    /** Returns a test for the keys that the attempt has set or deleted in this table until now. Later writes do not change it. */
+    Predicate<byte[]> writtenSoFar();
 
     /** Returns the keys that the attempt has set in this table. Later writes update the set, and the caller removes those that it has indexed. */
     Set<byte[]> unindexedKeys();
