@@ -8,6 +8,7 @@ import io.cairn.fsm.page.ReadTables;
 import io.cairn.fsm.page.ValueView;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A read-only view of the key-value state as of one log index. Any thread may use it, one at a time, without locks and without blocking the Applier.
@@ -19,6 +20,8 @@ import org.agrona.MutableDirectBuffer;
 public final class ReadView implements AutoCloseable {
     private final PinnedTables tables;
     private final KeyValueQueries queries;
+    /** Null unless the store has lost pages. The tables then hold only what the log has changed. */
+    private final PartialQueries partial;
     private final ScanCursor cursor = new ScanCursor(this);
     private final ValueView value = new ValueView();
     private final long index;
@@ -31,8 +34,9 @@ public final class ReadView implements AutoCloseable {
     private volatile Pin pin;
     private long readCount;
 
-    ReadView(final ReadTables tables, final PageArena arena, final Pin pin, final long index, final long logTimeMs) {
+    ReadView(final ReadTables tables, final PageArena arena, final Pin pin, final long index, final long logTimeMs, final PartialRows rows) {
         this.tables = new PinnedTables(tables);
+        this.partial = rows == null ? null : new PartialQueries(rows.over(this.tables), arena);
         this.queries = new KeyValueQueries(this.tables, arena);
         this.memory = arena.memory();
         this.pin = pin;
@@ -70,8 +74,19 @@ public final class ReadView implements AutoCloseable {
         if (table == null || keyLength > Limits.KEY_BYTES_MAX) {
             return -1;
         }
+        if (partial != null) {
+            final byte[] stored = partial.get(tableId, new Bytes().wrap(key, keyOffset, keyLength).toArray(), logTimeMs);
+            checkOpen();
+            return stored == null ? -1 : copyStored(new UnsafeBuffer(stored), target, targetOffset, capacity);
+        }
         final int length = table.find(key, keyOffset, keyLength, value) ? copyLive(target, targetOffset, capacity) : -1;
         checkOpen();
+        return length;
+    }
+
+    private static int copyStored(final DirectBuffer stored, final MutableDirectBuffer target, final int targetOffset, final int capacity) {
+        final int length = stored.capacity() - StoredValue.headerLength(stored, 0);
+        target.putBytes(targetOffset, stored, stored.capacity() - length, Math.min(length, capacity));
         return length;
     }
 
@@ -93,6 +108,7 @@ public final class ReadView implements AutoCloseable {
      */
     public ScanCursor scan(final int tableId, final ScanRange range) {
         beginRead();
+        checkWhole("with the cursor of a view");
         final ReadTable table = tables.readTable(tableId);
         return cursor.begin(table == null ? null : table.cursor(), range, logTimeMs);
     }
@@ -100,7 +116,11 @@ public final class ReadView implements AutoCloseable {
     /** Answers an encoded query from this view, as {@link StateMachine#query} does. The caller must reset the reply first. */
     public void query(final DirectBuffer request, final int offset, final int length, final Reply reply) {
         beginRead();
-        queries.query(request, offset, length, logTimeMs, reply);
+        if (partial == null) {
+            queries.query(request, offset, length, logTimeMs, reply);
+        } else {
+            partial.query(request, offset, length, logTimeMs, reply);
+        }
         checkOpen();
     }
 
@@ -116,7 +136,14 @@ public final class ReadView implements AutoCloseable {
 
     ReadTables tables() {
         checkOpen();
+        checkWhole("the whole state");
         return tables.tables();
+    }
+
+    private void checkWhole(final String what) {
+        if (partial != null) {
+            throw PartialQueries.unavailable(what);
+        }
     }
 
     void checkOpen() {

@@ -3,6 +3,7 @@ package io.cairn.fsm;
 import io.cairn.fsm.page.FrozenRoot;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.salvage.StoredTrees;
 
 /**
  * Freezes the state, records the log index and log time of each freeze, and opens read views of the newest frozen state. The engine always freezes
@@ -22,10 +23,21 @@ public final class ReadViews {
     private volatile int expectedReaders;
     private volatile LiveState live;
     private WriteBuffer buffer;
+    /** Null unless the tables are the overlay of a snapshot that has lost pages. */
+    private PartialMachine partial;
 
     /** Creates a source of read views for the given tables. */
     public ReadViews(final Tables tables) {
         this.tables = tables;
+    }
+
+    /**
+     * Returns a key-value machine over a snapshot that has lost pages, which is also a {@link io.cairn.fsm.salvage.PartialState}. Views then read
+     * through it. The tables must still be empty.
+     */
+    public StateMachine partialMachine(final StoredTrees stored) {
+        partial = new PartialMachine(stored, tables);
+        return partial;
     }
 
     /**
@@ -38,7 +50,7 @@ public final class ReadViews {
         flush();
         final long epoch = tables.arena().epoch();
         previousFreeze = lastFreeze;
-        lastFreeze = new FreezePoint(epoch, index, timestampMs);
+        lastFreeze = new FreezePoint(epoch, index, timestampMs, partial == null ? null : partial.freeze());
         final FrozenRoot root = tables.freeze();
         if (root.epoch() != epoch) {
             throw new IllegalStateException("froze epoch " + root.epoch() + " where the arena was in epoch " + epoch);
@@ -66,7 +78,7 @@ public final class ReadViews {
             final FreezePoint seen = latest != null && latest.epoch == pin.root().epoch() ? latest : previousFreeze;
             if (seen != null && seen.epoch == pin.root().epoch()) {
                 try {
-                    return new ReadView(tables.view(pin), tables.arena(), pin, seen.index, Math.max(seen.timestampMs, logTimeMs));
+                    return new ReadView(tables.view(pin), tables.arena(), pin, seen.index, Math.max(seen.timestampMs, logTimeMs), seen.partial);
                 } catch (final RuntimeException unreadable) {
                     pin.close();
                     throw unreadable;
@@ -172,6 +184,6 @@ public final class ReadViews {
         return live;
     }
 
-    private record FreezePoint(long epoch, long index, long timestampMs) {
+    private record FreezePoint(long epoch, long index, long timestampMs, PartialRows partial) {
     }
 }

@@ -20,6 +20,10 @@ public interface PageMemory extends AutoCloseable {
         return false;
     }
 
+    /** Clears {@link #isDamaged}, which from now on only the thread of a batch sets. Call it if a failed read has left the state unchanged. */
+    default void tolerateDamage() {
+    }
+
     /**
      * Returns 0.
      *
