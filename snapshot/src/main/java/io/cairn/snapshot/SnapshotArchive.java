@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.salvage.StoredTrees;
 import io.cairn.snapshot.format.Findings;
 
 import java.util.Collection;
@@ -119,5 +120,15 @@ public final class SnapshotArchive {
             choice.reject(found);
         }
         return null;
+    }
+
+    /** Returns every snapshot that has a manifest, however damaged it is otherwise, newest first. */
+    public List<SnapshotManifest> listWithDamaged() {
+        return new DamagedChains(context).newestFirst();
+    }
+
+    /** Opens what is left of a snapshot from {@link #listWithDamaged}. The caller must close the result. */
+    public StoredTrees openDamaged(final SnapshotManifest top) {
+        return new DamagedChains(context).open(top);
     }
 }

@@ -146,6 +146,11 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     @Override
+    public void tolerateDamage() {
+        locations.tolerateDamage(() -> isInBatch(threadId()));
+    }
+
+    @Override
     public boolean exceedsCache() {
         return pageCount > pool.capacityFrames();
     }

@@ -59,6 +59,8 @@ public final class PageLocations {
     private int nextToExpand;
     private volatile Findings damage;
     private volatile boolean isDamaged;
+    /** Tells whether a failed read on the calling thread makes the state unusable. */
+    private volatile BooleanSupplier isFatal = () -> true;
     private boolean isClosed;
     /** How many more prefetches are allowed. Unsynchronized, because a lost update only changes the number of prefetches by one. */
     private int prefetchCredit;
@@ -120,6 +122,11 @@ public final class PageLocations {
 
     boolean isDamaged() {
         return isDamaged;
+    }
+
+    synchronized void tolerateDamage(final BooleanSupplier unless) {
+        isFatal = unless;
+        isDamaged = false;
     }
 
     synchronized void addFilesTo(final List<OpenFile> list) {
@@ -317,7 +324,7 @@ public final class PageLocations {
             throw new IllegalStateException("page " + pageId + " is neither in memory nor in a snapshot");
         }
         damage = findings;
-        isDamaged = true;
+        isDamaged |= isFatal.getAsBoolean();
         throw new DamagedPageException("page " + pageId + " in " + file.file.path() + " is damaged: " + findings.list().get(0).message());
     }
 

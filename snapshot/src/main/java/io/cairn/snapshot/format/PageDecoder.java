@@ -91,7 +91,7 @@ public final class PageDecoder {
     }
 
     /** Decodes a record. Returns false if its bytes are not a valid page in that encoding. */
-    static boolean decode(final int encoding, final long record, final int length, final long page, final int pageSize) {
+    public static boolean decode(final int encoding, final long record, final int length, final long page, final int pageSize) {
         if (encoding == PageRecord.RAW) {
             if (record != page) {
                 UnsafeApi.copyMemory(record, page, pageSize);

@@ -2,6 +2,8 @@ package io.cairn.snapshot.format;
 
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.Arrays;
+
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
@@ -44,6 +46,11 @@ public record PageHeader(
     /** Returns true if the page index holds an encoding and a length for each stored page, as it does from format 3 on. */
     public boolean hasRecords() {
         return version >= SnapshotLayout.RECORDS_VERSION;
+    }
+
+    /** Returns true if the bytes begin with the header of this snapshot's page index. */
+    public boolean startsIndex(final byte[] bytes) {
+        return Arrays.equals(bytes, 0, LENGTH, encode(INDEX_MAGIC).byteArray(), 0, LENGTH);
     }
 
     /** Encodes the header for the file type identified by {@code magic}. */
