@@ -82,7 +82,16 @@ record JudgedLog(
     private static JudgedLog judge(final StorageIo storageIo, final Path dir, final long coveredIndex) {
         final SegmentDirectory directory = new SegmentDirectory(storageIo, dir, LogIdentity.read(storageIo, dir).clusterId(), false);
         // The metadata is read before the names, because a writer records a segment there only after it has named it.
-        final LogMetadata metadata = metadata(storageIo, dir);
+        return judge(storageIo, dir, directory, metadata(storageIo, dir), coveredIndex);
+    }
+
+    /** Judges a stopped log whose small files may be damaged. */
+    static JudgedLog of(final StorageIo storageIo, final Path dir, final SalvagedFiles files, final long coveredIndex) {
+        return judge(storageIo, dir, new SegmentDirectory(storageIo, dir, files.clusterId, false), files.metadata, coveredIndex);
+    }
+
+    private static JudgedLog judge(
+        final StorageIo storageIo, final Path dir, final SegmentDirectory directory, final LogMetadata metadata, final long coveredIndex) {
         final RecoveredLog log = new RecoveredLog(metadata, directory);
         try {
             log.addFiles(storageIo.list(dir));

@@ -61,6 +61,14 @@ final class LogMetadata {
         nextSegmentId = record.getLong(SEGMENT_ID_LIMIT_OFFSET);
     }
 
+    /** Creates metadata that is stored nowhere, and claims nothing about the end of the log. It cannot be updated. */
+    LogMetadata(final long firstIndex, final long generation) {
+        file = null;
+        record.putBytes(0, newRecord(firstIndex), 0, USED_LENGTH);
+        record.putLong(GENERATION_OFFSET, generation);
+        record.putInt(OPEN_STATE_OFFSET, IN_USE);
+    }
+
     /** Reads the metadata of a log that is not opened, and refuses the stable file if a writer would. The result cannot be updated. */
     static LogMetadata read(final StorageIo storageIo, final Path dir) {
         try (StableFile file = StableFile.open(storageIo, dir, null)) {

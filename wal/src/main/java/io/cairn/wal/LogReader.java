@@ -30,6 +30,8 @@ public final class LogReader implements EntryReader {
     private final long clusterId;
     private final LogMetadata metadata;
     private final long firstIndex;
+    /** Null unless the reader does without a damaged identity or stable file. */
+    private final SalvagedFiles salvaged;
     private boolean isSalvaging;
 
     /** The judgement of the last {@link #seek}, or null before the first. */
@@ -56,10 +58,20 @@ public final class LogReader implements EntryReader {
      * @throws WalException if the directory is not a log, its stable file is damaged, or it has an unfinished reset that recovery must complete.
      */
     public LogReader(final StorageIo storageIo, final Path dir) {
+        this(storageIo, dir, null);
+    }
+
+    /** Returns a reader of a stopped log that {@linkplain #salvage salvages}, even if the identity or the stable file is damaged or missing. */
+    public static LogReader forSalvage(final StorageIo storageIo, final Path dir) {
+        return new LogReader(storageIo, dir, new SalvagedFiles(storageIo, dir)).salvage(true);
+    }
+
+    private LogReader(final StorageIo storageIo, final Path dir, final SalvagedFiles salvaged) {
+        this.salvaged = salvaged;
         this.storageIo = storageIo;
         this.dir = dir;
-        clusterId = LogIdentity.read(storageIo, dir).clusterId();
-        metadata = JudgedLog.metadata(storageIo, dir);
+        clusterId = salvaged == null ? LogIdentity.read(storageIo, dir).clusterId() : salvaged.clusterId;
+        metadata = salvaged == null ? JudgedLog.metadata(storageIo, dir) : salvaged.metadata;
         final long firstBase = storageIo.list(dir).stream().filter(SegmentNames::isActive).mapToLong(SegmentNames::baseIndex).min().orElse(0);
         firstIndex = Math.max(metadata.firstIndex(), firstBase);
     }
@@ -100,12 +112,13 @@ public final class LogReader implements EntryReader {
     public void seek(final long fromIndex) {
         close();
         reader = null;
-        judged = JudgedLog.of(storageIo, dir, fromIndex - 1);
+        judged = salvaged == null ? JudgedLog.of(storageIo, dir, fromIndex - 1) : JudgedLog.of(storageIo, dir, salvaged, fromIndex - 1);
         if (fromIndex < judged.firstIndex()) {
             throw new WalException(
                 WalException.Kind.USAGE, dir + ": entry " + fromIndex + " is no longer here, the log begins at " + judged.firstIndex());
         }
         warnings.clear();
+        warnings.addAll(salvaged == null ? List.of() : salvaged.warnings);
         judged.warnings().forEach(warning -> warnings.add(warning.toString()));
         end = null;
         isStoppedAtDamage = false;
@@ -279,6 +292,9 @@ public final class LogReader implements EntryReader {
 
     /** Returns true if entries that were acknowledged may follow the last one that this reader can deliver. */
     public boolean mayLackEntries() {
+        if (salvaged != null && salvaged.isEndUnknown) {
+            return true;
+        }
         return isStoppedAtDamage || judged != null && judged.warnings().stream().anyMatch(warning -> warning.index() > judged.lastIndex());
     }
 
