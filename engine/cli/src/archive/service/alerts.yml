@@ -66,6 +66,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has repaired a damaged snapshot file since its start; check its disk"
+      - alert: CairnPagesLost
+        expr: cairn_pages_lost > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has lost pages and refuses writes; restore a backup, or salvage its rows"
       - alert: CairnWritesStalled
         expr: rate(cairn_write_stall_seconds_total[5m]) > 0.25
         for: 15m

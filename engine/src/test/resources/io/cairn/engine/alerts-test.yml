@@ -84,6 +84,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a0}
             exp_annotations: {summary: a0 has repaired a damaged snapshot file since its start; check its disk}
+  - name: one node has lost pages
+    interval: 1m
+    input_series:
+      - {series: 'cairn_pages_lost{instance="a0"}', values: '1+0x10'}
+      - {series: 'cairn_pages_lost{instance="b0"}', values: '0+0x10'}
+    alert_rule_test:
+      - alertname: CairnPagesLost
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a0}
+            exp_annotations: {summary: "a0 has lost pages and refuses writes; restore a backup, or salvage its rows"}
   - name: one certificate is about to expire, one is not, and one member has none
     interval: 1m
     input_series:

@@ -102,9 +102,10 @@ public final class Cairn implements KeyValueStore {
     }
 
     /**
-     * Like {@link #openReadOnly(EngineContext)}, but reads a damaged log up to the damage. The store may lack acknowledged writes.
+     * Like {@link #openReadOnly(EngineContext)}, but reads as much of a damaged directory as it can verify. The store may lack acknowledged
+     * writes. A read of a lost key throws, and {@link KeyValueStore#exportTo} leaves those keys out.
      *
-     * @param onWarning receives one line for each piece of damage; that of the log names the entries that may be missing.
+     * @param onWarning receives one line for each piece of damage, each lost range of keys, and each run of entries that is missing or not applied.
      */
     public static KeyValueStore salvage(final EngineContext context, final Consumer<String> onWarning) {
         return openReadOnly(context, true, Objects.requireNonNull(onWarning, "onWarning"), null);

@@ -2,19 +2,33 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.status.EngineCounter;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** The commands that read a directory whose log has a damaged entry, without and with {@code --salvage}. */
@@ -46,5 +60,55 @@ final class SalvageTest {
             final CliRun run = CliRun.of(command.subList(1, command.size()).toArray(String[]::new));
             assertTrue(run.out.contains(command.get(0)) && run.err.contains(warning), command + ": " + run.out + run.err);
         }
+    }
+
+    @Test
+    @Tag("full")
+    @Timeout(120)
+    void shouldLeadFromTheAlertToAWorkingStoreAsTheManualSays(@TempDir final Path dir) throws IOException {
+        final Map<String, String> paths = Map.of("DIR", dir + "/data", "NEW", dir + "/new", "salvaged.export", dir + "/salvaged.export");
+        final NavigableMap<byte[], byte[]> source = fillAndDamage(dir.resolve("data"));
+        try (Cairn cairn = Cairn.open(dir.resolve("data"))) {
+            while (cairn.engine().status().counters().stream().noneMatch(each -> each.counter() == EngineCounter.PAGES_LOST && each.value() == 1)) {
+                assertFalse(Thread.interrupted(), "the alert is not raised");
+            }
+        }
+        assertTrue(CliRun.of("kv", "--data-dir", paths.get("DIR"), "put", "k", "v").err.contains("export --salvage"));
+        final CliRun plain = CliRun.of("export", "--data-dir", paths.get("DIR"), paths.get("salvaged.export"));
+        assertTrue(plain.code == 1 && plain.err.contains("export --salvage"), plain.err);
+
+        final String section = Files.readString(Path.of("../../docs/operations.md")).split("### Pages are lost")[1];
+        final List<CliRun> runs = section.split("```")[1].lines().map(String::strip).filter(line -> line.startsWith("cairn "))
+            .map(line -> CliRun.of(Stream.of(line.split(" ")).skip(1).map(word -> paths.getOrDefault(word, word)).toArray(String[]::new))).toList();
+        runs.forEach(run -> assertTrue(run.code == 0 && run.out.contains("salvaged=true"), run.out + run.err));
+        assertTrue(runs.get(0).err.contains("lost in table 'default': the keys from 'row"), runs.get(0).err);
+        assertTrue(runs.get(0).err.contains("not applied: entr"), runs.get(0).err);
+
+        final String json = CliRun.of("--json", "export", "--salvage", "--data-dir", paths.get("DIR"), dir + "/again").out;
+        try (Cairn cairn = Cairn.open(dir.resolve("new"))) {
+            assertTrue(cairn.count() < source.size() && cairn.count() > source.size() * 0.9);
+            Pattern.compile("fromHex\\W+(\\w+)\\W+toHex\\W+(\\w+)").matcher(json).results()
+                .forEach(lost -> cairn.putAll(source.subMap(HexFormat.of().parseHex(lost.group(1)), HexFormat.of().parseHex(lost.group(2)))));
+            source.forEach((key, value) -> assertArrayEquals(value, cairn.get(key)));
+        }
+    }
+
+    private static NavigableMap<byte[], byte[]> fillAndDamage(final Path data) throws IOException {
+        final NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
+        for (int i = 10_000; i < 20_000; i++) {
+            new SplittableRandom(i).nextBytes(rows.computeIfAbsent(("row" + i).getBytes(US_ASCII), key -> new byte[500]));
+        }
+        final Path pages;
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(data).set("snapshot.trigger.ratio", "0"))) {
+            cairn.putAll(rows);
+            cairn.engine().compact().join();
+            pages = data.resolve("snapshots").resolve(cairn.engine().takeSnapshot().join().name()).resolve("pages.dat");
+            rows.keySet().forEach(key -> cairn.putIfAbsentAsync(key, key, Duration.ofDays(1)));
+        }
+        try (RandomAccessFile file = new RandomAccessFile(pages.toFile(), "rw")) {
+            file.seek(file.length() / 2);
+            file.write(new byte[128 << 10]);
+        }
+        return rows;
     }
 }

@@ -13,7 +13,8 @@ final class CodecRecord {
     private static final int ATTEMPTS_MAX = 8;
     /** The refusals of a store that still serves reads. An existing table must stay readable there. */
     private static final Set<Integer> NO_WRITES =
-        Set.of(ReplyStatus.READ_ONLY, ReplyStatus.PERMISSION_DENIED, ReplyStatus.NO_SPACE, ReplyStatus.NOT_LEADER, ApplyStatus.STATE_FULL);
+        Set.of(ReplyStatus.READ_ONLY, ReplyStatus.PERMISSION_DENIED, ReplyStatus.NO_SPACE, ReplyStatus.NOT_LEADER, ApplyStatus.STATE_FULL,
+            ReplyStatus.DAMAGED);
 
     private final KeyValueStore store;
     private final String name;

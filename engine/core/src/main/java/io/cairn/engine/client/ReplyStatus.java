@@ -35,6 +35,8 @@ public final class ReplyStatus {
     public static final int UNSUPPORTED = -74;
     /** The client's certificate lacks the role for this operation. The request had no effect. */
     public static final int PERMISSION_DENIED = -75;
+    /** The store has lost pages on disk. It refuses commands, and reads that need those pages. The request had no effect. */
+    public static final int DAMAGED = -76;
 
     private ReplyStatus() {
     }
@@ -54,6 +56,7 @@ public final class ReplyStatus {
             case MACHINE_FAILED -> "MACHINE_FAILED";
             case UNSUPPORTED -> "UNSUPPORTED";
             case PERMISSION_DENIED -> "PERMISSION_DENIED";
+            case DAMAGED -> "DAMAGED";
             default -> ApplyStatus.name(status);
         };
     }
@@ -76,6 +79,7 @@ public final class ReplyStatus {
             case MACHINE_FAILED -> "the state machine threw an exception at this request, nothing was done; the error log of the node has it";
             case UNSUPPORTED -> "not every member is known to understand this command, nothing was done; upgrade and start all members";
             case PERMISSION_DENIED -> "the client's certificate lacks the role for this, nothing was done; commands need OU=write or OU=admin";
+            case DAMAGED -> "the store has lost pages, so it refuses writes and some reads; restore a backup, or use 'cairn export --salvage'";
             default -> status <= ApplyStatus.USER_ERROR_FIRST ? "the state machine refused it, with a status of its own" :
                 ApplyStatus.explain(status);
         };

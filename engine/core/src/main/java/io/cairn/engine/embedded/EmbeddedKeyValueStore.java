@@ -103,7 +103,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         try {
             return await(createTable(true, name));
         } catch (final KeyValueException refusal) {
-            if (!isRefusedAsFull(refusal)) {
+            if (!isGrowthRefused(refusal)) {
                 throw refusal;
             }
             try {
@@ -118,7 +118,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     public CompletableFuture<KeyValueTable> createTableAsync(final String name) {
         final CompletableFuture<KeyValueTable> result = new CompletableFuture<>();
         createTable(false, name).whenComplete((created, failure) -> {
-            if (isRefusedAsFull(failure)) {
+            if (isGrowthRefused(failure)) {
                 table(false, name).whenComplete((found, notFound) -> complete(result, found, failure));
             } else {
                 complete(result, created, failure);
@@ -135,10 +135,10 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         }
     }
 
-    /** A full store logs no command that may add data, so a table that exists must be looked up instead. */
-    private static boolean isRefusedAsFull(final Throwable failure) {
+    /** A full or damaged store logs no command that may add data, so a table that exists must be looked up instead. */
+    private static boolean isGrowthRefused(final Throwable failure) {
         return failure instanceof KeyValueException refused &&
-            (refused.status() == ReplyStatus.NO_SPACE || refused.status() == ApplyStatus.STATE_FULL);
+            (refused.status() == ReplyStatus.NO_SPACE || refused.status() == ApplyStatus.STATE_FULL || refused.status() == ReplyStatus.DAMAGED);
     }
 
     private CompletableFuture<KeyValueTable> createTable(final boolean isAwaited, final String name) {

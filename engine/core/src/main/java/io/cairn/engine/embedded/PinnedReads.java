@@ -16,6 +16,7 @@ import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.KeyValueLookup;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.Limits;
+import io.cairn.fsm.page.DamagedPageException;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -166,7 +167,8 @@ final class PinnedReads implements AutoCloseable {
         if (ex instanceof HistoryChangedException) {
             return ex;
         }
-        return Thread.currentThread().isInterrupted() ? interrupted() : new KeyValueException(ReplyStatus.UNAVAILABLE, ex.getMessage());
+        final int status = ex.getCause() instanceof DamagedPageException ? ReplyStatus.DAMAGED : ReplyStatus.UNAVAILABLE;
+        return Thread.currentThread().isInterrupted() ? interrupted() : new KeyValueException(status, ex.getMessage());
     }
 
     private static KeyValueException interrupted() {

@@ -109,7 +109,8 @@ public final class ExportReader {
         }
         final long index = in.readLong();
         if (version == ExportWriter.SALVAGED_VERSION) {
-            salvageWarning = name + ": was salvaged from a damaged store, so acknowledged writes after its entry " + index + " may be missing";
+            salvageWarning = name + ": was salvaged from a damaged store, so acknowledged writes after its entry " + index +
+                " may be missing, and so are the keys that its export named as lost";
         }
     }
 

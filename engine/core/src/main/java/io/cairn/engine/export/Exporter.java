@@ -8,8 +8,11 @@ import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.ScanRange;
+import io.cairn.fsm.key.RangeBounds;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.lease.LeaseRules;
+import io.cairn.fsm.salvage.KeySpan;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,6 +23,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -45,7 +49,7 @@ public final class Exporter {
             for (final String name : names) {
                 writer.table(name);
                 final boolean isCodecs = KeyValueStore.CODECS_TABLE.equals(name);
-                VersionScan.rows(version, tables.get(name), new ScanRange(), row -> {
+                scanIntact(version, name, tables.get(name), row -> {
                     if ((!isCodecs || !belongsToDroppedTable(row, tables)) && !belongsToLease(row, version, leases)) {
                         write(writer, row);
                         onRow.run();
@@ -58,6 +62,20 @@ public final class Exporter {
         }
         writer.finish();
         return new ExportSummary(names.size(), writer.rows(), version.index());
+    }
+
+    private static void scanIntact(final Version version, final String name, final int tableId, final Predicate<Row> rows) {
+        for (final KeySpan keys : version.losses().intactRanges(name)) {
+            final byte[] from = RangeBounds.shortened(keys.from());
+            final byte[] to = keys.to() == null ? new byte[0] : RangeBounds.shortened(keys.to());
+            final boolean isAfterAllKeys = from.length == 0 && keys.from().length > 0;
+            if (!isAfterAllKeys) {
+                final ScanRange range = new ScanRange();
+                range.from().wrap(new UnsafeBuffer(from), 0, from.length);
+                range.to().wrap(new UnsafeBuffer(to), 0, to.length);
+                VersionScan.rows(version, tableId, range, rows);
+            }
+        }
     }
 
     private static boolean belongsToDroppedTable(final Row row, final Map<String, Integer> tables) {

@@ -252,6 +252,7 @@ public final class EngineMonitor implements AutoCloseable {
         sampleHistograms(pipeline.counts());
         sampleStateUsage();
         sampleCache(storage.cache());
+        set(EngineCounter.PAGES_LOST, storage.state().hasLostPages() ? 1 : 0);
         storageMetrics.sample(counters.counter(EngineCounter.STATE_LIVE).get(), System.nanoTime());
         volumeWatch.tick(System.nanoTime(), pipeline.positions().space);
         sampleFallbacks();

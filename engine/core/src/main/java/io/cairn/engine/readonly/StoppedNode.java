@@ -22,8 +22,10 @@ import io.cairn.engine.storage.StoredMachine;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.salvage.Losses;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.threads.Threads;
 import io.cairn.wal.LogFormat;
 import io.cairn.wal.io.StorageIo;
@@ -52,6 +54,9 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
     private final EpochClock clock;
     private LogReplay replay;
+    /** What a salvage has found to be unknown, and whether the log may end with entries that were never committed. */
+    private Losses losses = Losses.NONE;
+    private boolean isMember;
     private long clockOffsetMs;
     /** The latest time of any version, so that an expired key does not return if the wall clock is set back. Guarded by this object's monitor. */
     private long logTimeMs;
@@ -82,7 +87,7 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         // An interrupt would close the file channels.
         final boolean isInterrupted = Thread.interrupted();
         try {
-            final LogReplayContext context = new LogReplayContext()
+            final LogReplayContext context = new LogReplayContext().allowLostPages()
                 .dataDirectory(dir).configuration(configuration).storageIo(io).from(LogReplayContext.FROM_LATEST).salvage(isSalvaging);
             if (BackupDirectory.isBackup(io, dir)) {
                 checkMachine(dir, StoredMachine.nameOf(io, dir, dir));
@@ -92,11 +97,12 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
             } else if (until != null) {
                 throw new EngineException(dir + ": only a backup can be read at an earlier point; take one with 'cairn backup --log', and name it");
             } else {
-                node.lock(dir, configuration, io);
+                node.lock(dir, configuration, io, isSalvaging);
                 node.replay(dir, configuration, context, "open the store for writing and take a snapshot");
                 final long offsetMs = new ClockFile(io, dir).read();
                 node.clockOffsetMs = offsetMs == ClockFile.UNKNOWN ? 0 : offsetMs;
             }
+            node.losses = isSalvaging ? node.replay.findLosses() : Losses.NONE;
             return node;
         } catch (final RuntimeException | Error ex) {
             CloseHelper.quietCloseAll(node.open);
@@ -106,20 +112,27 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         }
     }
 
-    private void lock(final Path dir, final EffectiveConfiguration configuration, final StorageIo io) {
+    private void lock(final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final boolean isSalvaging) {
         final Path wal = configuration.directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY));
         RestoreMarker.check(io, dir);
-        LogLocation.check(io, dir, wal, configuration.directory(ConfigKeys.SNAPSHOT_DIR, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY)));
-        if (LogFormat.isBlank(io, wal)) {
-            throw new EngineException(dir + ": there is no store to read; name the data directory of a stopped node");
+        final Path snapshots = configuration.directory(ConfigKeys.SNAPSHOT_DIR, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
+        // A salvage needs no log if there is a snapshot, and then compares the two by their history.
+        if (!isSalvaging || !io.exists(wal) || new SnapshotVerifier(io).names(snapshots).isEmpty()) {
+            LogLocation.check(io, dir, wal, snapshots);
+            if (LogFormat.isBlank(io, wal)) {
+                throw new EngineException(dir + ": there is no store to read; name the data directory of a stopped node");
+            }
         }
         open.push(io.lockShared(dir));
-        open.push(io.lockShared(wal));
-        if (io.exists(dir.resolve(BootstrapFile.FILE_NAME))) {
+        if (!io.list(wal).isEmpty()) {
+            open.push(io.lockShared(wal));
+        }
+        isMember = io.exists(dir.resolve(BootstrapFile.FILE_NAME));
+        if (isMember && !isSalvaging) {
             throw new EngineException(dir + ": belongs to a cluster member, whose log does not tell what is committed; read from the cluster, or " +
                 "restore a backup");
         }
-        checkMachine(dir, MachineIdentity.nameOf(io, dir));
+        checkMachine(dir, isSalvaging ? MachineIdentity.nameIfIntact(io, dir) : MachineIdentity.nameOf(io, dir));
     }
 
     private static void checkMachine(final Path dir, final String name) {
@@ -144,6 +157,10 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         onWarning = listener;
         reported.clear();
         reportWarnings();
+        losses.describe().forEach(listener);
+        if (isMember) {
+            listener.accept("this is a cluster member: if it had peers, it may lack their newest entries, and its own last ones may be uncommitted");
+        }
     }
 
     private synchronized void reportWarnings() {
@@ -183,6 +200,8 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
     private final class RetryingVersion implements Version {
         private final long timeMs;
         private Version pinned;
+        /** True if the pinned state lacks pages, so that there is no better one. */
+        private boolean isPartial;
 
         RetryingVersion(final long timeMs) {
             this.timeMs = timeMs;
@@ -196,7 +215,12 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
 
         @Override
         public boolean isSalvaged() {
-            return replay.isSalvaged();
+            return replay.isSalvaged() || isMember || !losses.equals(Losses.NONE);
+        }
+
+        @Override
+        public Losses losses() {
+            return losses;
         }
 
         @Override
@@ -205,10 +229,12 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
                 try {
                     return pinned.query(query);
                 } catch (final DamagedPageException ex) {
-                    if (retries == RETRIES_MAX) {
-                        throw ex;
+                    if (retries == RETRIES_MAX || isPartial) {
+                        throw new EngineException(ex.getMessage(), ex);
                     }
                     final Version damaged = pinned;
+                    // Read first: another thread may rebuild the state after the pin.
+                    isPartial = replay.hasLostPages();
                     pinned = pin(timeMs);
                     damaged.close();
                 } finally {

@@ -24,12 +24,16 @@ import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StateMachineContext;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.salvage.Losses;
+import io.cairn.fsm.salvage.PartialState;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.LogReader;
+import io.cairn.wal.WalException;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.EntryReader;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -73,6 +77,11 @@ public final class LogReplay implements AutoCloseable {
     private final Path dataDirectory;
     private final boolean isSalvaging;
     private final boolean isBackup;
+    private final boolean allowsLostPages;
+    /** The checks of the directory that a salvage has passed over. */
+    private final List<String> doubts = new ArrayList<>();
+    /** Null unless the state lacks pages. */
+    private DamagedStart damaged;
     private long to;
     private String machineName;
     private Supplier<StateMachine> supplier;
@@ -103,6 +112,7 @@ public final class LogReplay implements AutoCloseable {
         dataDirectory = context.dataDirectory();
         to = context.to();
         isSalvaging = context.isSalvaging();
+        allowsLostPages = context.allowsLostPages();
         isBackup = BackupDirectory.isBackup(storageIo, dataDirectory);
     }
 
@@ -126,9 +136,9 @@ public final class LogReplay implements AutoCloseable {
         final Path snapshots =
             isBackup ? dataDirectory : configuration.directory(ConfigKeys.SNAPSHOT_DIR, dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
         if (!isBackup) {
-            new StoreDirectories(storageIo, dataDirectory, walDirectory, snapshots).check();
+            checkDirectories(new StoreDirectories(storageIo, dataDirectory, walDirectory, snapshots));
         }
-        reader = isBackup ? openBackup() : new LogReader(storageIo, walDirectory).salvage(isSalvaging);
+        reader = isBackup ? openBackup() : openLog();
         open.push(reader);
         open.push(this::closeState);
         archive = new SnapshotArchive(new SnapshotContext().dir(snapshots).storageIo(storageIo).conclude());
@@ -138,10 +148,72 @@ public final class LogReplay implements AutoCloseable {
         origin = new ReplayStart(archive, walDirectory, reader.firstIndex(), CacheSize.automaticBytes(configuration));
         sum = new StateSum(KEY_VALUE.equals(machineName));
         answer = new UnsafeBuffer(new byte[(int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE) / 8]);
-        while (!attempt(() -> startFrom(origin.load(context.from(), to)))) {
+        if (salvagesPages()) {
+            // What is lost must be known before the first row is exported.
+            archive.newestVerified();
+        }
+        while (!attempt(() -> startAt(context.from(), to))) {
             // Each failed attempt rejects a snapshot, so the loop ends.
         }
         isIncomplete = false;
+    }
+
+    private boolean salvagesPages() {
+        return isSalvaging && allowsLostPages;
+    }
+
+    private void checkDirectories(final StoreDirectories directories) {
+        try {
+            directories.check();
+        } catch (final EngineException | WalException | StorageException refusal) {
+            if (!isSalvaging || directories.areMarksIntact()) {
+                throw refusal;
+            }
+            doubts.add(refusal.getMessage());
+        }
+    }
+
+    private EntryReader openLog() {
+        final boolean hasLogDirectory = !walDirectory.equals(dataDirectory);
+        return isSalvaging && hasLogDirectory ? LogReader.forSalvage(storageIo, walDirectory) :
+            new LogReader(storageIo, walDirectory).salvage(isSalvaging);
+    }
+
+    private void startAt(final long from, final long indexMax) {
+        final LoadedSnapshot loaded;
+        try {
+            loaded = origin.load(from, indexMax);
+        } catch (final EngineException gap) {
+            if (!allowsLostPages || !startFromDamaged(indexMax, isSalvaging && tables == null)) {
+                throw gap;
+            }
+            return;
+        }
+        startFrom(loaded);
+    }
+
+    /** @param takesAny true to accept a snapshot that the log cannot be applied to, and to search for the pages below lost branches. */
+    private boolean startFromDamaged(final long indexMax, final boolean takesAny) {
+        damaged = takesAny ? DamagedStart.forSalvage(archive, reader.firstIndex(), indexMax) :
+            DamagedStart.continued(archive, reader.firstIndex(), indexMax);
+        if (damaged != null) {
+            open.push(damaged.trees());
+            if (takesAny) {
+                damaged.trees().adoptOrphans();
+            }
+            final Tables overlay = new Tables(origin.newArena(damaged.manifest().pages().pageSize()));
+            startFrom(new LoadedSnapshot(damaged.manifest(), overlay, SnapshotSource.EMPTY, 0));
+        }
+        return damaged != null;
+    }
+
+    /** If a damaged log has ended before a damaged snapshot, a salvage goes on from that snapshot. */
+    private boolean skipToDamaged() {
+        final boolean isBehind = salvagesPages() && damaged == null &&
+            DamagedStart.candidates(archive, to).stream().anyMatch(manifest -> manifest.index() > applied);
+        final boolean hasSkipped = isBehind && startFromDamaged(to, true);
+        isIncomplete = false;
+        return hasSkipped;
     }
 
     private EntryReader openBackup() {
@@ -162,11 +234,21 @@ public final class LogReplay implements AutoCloseable {
         term = start == null ? 0 : start.term();
         timestampMs = start == null ? 0 : start.timestampMs();
         frozenIndex = -1;
-        seek();
+        if (isContinued()) {
+            seek();
+        }
         views = new ReadViews(tables);
+        if (damaged != null) {
+            final StateMachine partial = views.partialMachine(damaged.trees());
+            supplier = () -> partial;
+        }
         sessions = new SessionTable(tables);
         openMachine(loaded == null ? SnapshotSource.EMPTY : loaded.source());
         application.useState(machine, sessions, tables.arena());
+    }
+
+    private boolean isContinued() {
+        return damaged == null || damaged.isContinued();
     }
 
     private void closeState() {
@@ -199,7 +281,7 @@ public final class LogReplay implements AutoCloseable {
     }
 
     private void catchUp(final long lastIndex) {
-        startFrom(origin.load(LogReplayContext.FROM_LATEST, lastIndex));
+        startAt(LogReplayContext.FROM_LATEST, lastIndex);
         while (applied < lastIndex) {
             if (!reader.next() || isCacheFull()) {
                 throw new EngineException(archive.findings().get(0) + "; the state cannot be rebuilt from an older snapshot: " +
@@ -210,7 +292,7 @@ public final class LogReplay implements AutoCloseable {
     }
 
     private Supplier<StateMachine> supplierFor(final LogReplayContext context) {
-        machineName = MachineIdentity.nameOf(storageIo, dataDirectory);
+        machineName = isSalvaging ? MachineIdentity.nameIfIntact(storageIo, dataDirectory) : MachineIdentity.nameOf(storageIo, dataDirectory);
         if (machineName == null) {
             machineName = archive.list().isEmpty() ? KEY_VALUE : archive.list().get(0).machineName();
         }
@@ -271,8 +353,8 @@ public final class LogReplay implements AutoCloseable {
         checkOpen();
         final long index = applied + 1;
         while (applied < index) {
-            if (applied >= to || !reader.next()) {
-                return false;
+            if (applied >= to || !isContinued() || !reader.next()) {
+                return skipToDamaged();
             }
             isIncomplete = true;
             if (!attempt(this::apply)) {
@@ -383,12 +465,14 @@ public final class LogReplay implements AutoCloseable {
 
     /** Returns what a node would warn of when it opens the directory, as far as it has been read, and what a salvage has lost; one line each. */
     public synchronized List<String> warnings() {
-        final List<String> warnings = new ArrayList<>(reader.warnings());
+        final List<String> warnings = new ArrayList<>(doubts);
+        warnings.addAll(reader.warnings());
         if (endsBeforeSnapshot()) {
             warnings.add("the log ends before the snapshot " + start.name() + ": entries from " + (start.index() + 1) + " on may be missing");
         }
         archive.findings().forEach(finding -> warnings.add(finding.toString()));
         archive.repairs().forEach(finding -> warnings.add(finding + "; check the disk, and run cairn compact or cairn backup --repair"));
+        warnings.addAll(damaged == null ? List.of() : damaged.warnings());
         return warnings;
     }
 
@@ -401,13 +485,40 @@ public final class LogReplay implements AutoCloseable {
         return archive.takeNewRepairs();
     }
 
+    /**
+     * Returns what is unknown because of lost pages. Call it once, after the last entry. It reads all rows if there are such pages.
+     *
+     * @hidden
+     */
+    public synchronized Losses findLosses() {
+        final Losses losses = machine instanceof PartialState partial ? partial.losses() : Losses.NONE;
+        if (isContinued()) {
+            return losses;
+        }
+        reader.seek(reader.firstIndex());
+        long lastIndex = reader.floor();
+        while (reader.next()) {
+            lastIndex = Math.max(lastIndex, reader.index());
+        }
+        return new Losses(losses.keys(), lastIndex > applied ? List.of(new Losses.Entries(applied + 1, lastIndex)) : List.of());
+    }
+
     private boolean endsBeforeSnapshot() {
-        return start != null && reader.index() < start.index();
+        return start != null && isContinued() && reader.index() < start.index();
     }
 
     /** Returns true if acknowledged writes may have followed the end of this replay, because of damage that {@link #warnings()} names. */
     public synchronized boolean isSalvaged() {
-        return reader.mayLackEntries() || endsBeforeSnapshot();
+        return reader.mayLackEntries() || endsBeforeSnapshot() || !isContinued() || !doubts.isEmpty();
+    }
+
+    /**
+     * Returns true if the state lacks pages; see {@link LogReplayContext#allowLostPages}.
+     *
+     * @hidden
+     */
+    public synchronized boolean hasLostPages() {
+        return damaged != null;
     }
 
     /** Returns the name of the state machine that the directory belongs to. */

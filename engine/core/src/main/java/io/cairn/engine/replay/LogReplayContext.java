@@ -29,6 +29,7 @@ public final class LogReplayContext {
     private long from = FROM_EARLIEST;
     private long to = Long.MAX_VALUE;
     private boolean isSalvaging;
+    private boolean allowsLostPages;
 
     /** Creates a context that replays the entire log through the built-in state machine. */
     public LogReplayContext() {
@@ -111,5 +112,19 @@ public final class LogReplayContext {
 
     boolean isSalvaging() {
         return isSalvaging;
+    }
+
+    /**
+     * Lets a key-value replay go on with a snapshot that has lost pages, if there is no other. Its views then throw for the lost keys.
+     *
+     * @hidden
+     */
+    public LogReplayContext allowLostPages() {
+        allowsLostPages = true;
+        return this;
+    }
+
+    boolean allowsLostPages() {
+        return allowsLostPages;
     }
 }

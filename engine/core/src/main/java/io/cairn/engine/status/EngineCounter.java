@@ -292,7 +292,9 @@ public enum EngineCounter {
     /** Each file counts once, however often it is read before it is replaced. */
     SNAPSHOT_REPAIRS(1250, Kind.COUNTER, Unit.NONE, "Damaged snapshot files that were repaired from their parity."),
     /** A pass reads the log, the snapshots and their parity. */
-    SCRUBS(1251, Kind.COUNTER, Unit.NONE, "Passes of the scrub that have ended.");
+    SCRUBS(1251, Kind.COUNTER, Unit.NONE, "Passes of the scrub that have ended."),
+    /** Only a node without peers can be in this state. It stays there until it is restarted with intact files. */
+    PAGES_LOST(1260, Kind.GAUGE, Unit.NONE, "1 if pages are lost, so that the node refuses writes and the reads that need them.");
 
     /** Value of {@link #NODE_STATE}: recovering. */
     public static final long STATE_STARTING = 0;

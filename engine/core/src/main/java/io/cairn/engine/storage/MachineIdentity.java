@@ -1,6 +1,7 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
@@ -40,6 +41,15 @@ public final class MachineIdentity {
                     " are sure which it is");
         }
         return name;
+    }
+
+    /** Like {@link #nameOf}, but returns null if the file is damaged or unreadable. */
+    public static String nameIfIntact(final StorageIo storageIo, final Path dir) {
+        try {
+            return new CheckedLine(storageIo, dir, FILE_NAME, TITLE).read();
+        } catch (final StorageException unreadable) {
+            return null;
+        }
     }
 
     /** Throws if the directory belongs to a different state machine. A directory without the file is accepted. */

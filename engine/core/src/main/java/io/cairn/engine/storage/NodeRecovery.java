@@ -59,6 +59,8 @@ final class NodeRecovery {
     private long appliedIndex;
     private long appliedTerm;
     private boolean needsSnapshot;
+    /** The refusal of the start if the restored snapshot has a damaged page, and nothing else can replace it; otherwise null. */
+    private EngineException lostPage;
 
     /**
      * @param state receives the restored state, before its state machine is opened.
@@ -123,15 +125,37 @@ final class NodeRecovery {
             restoreState();
         }
         finishInstallation(settings.dataDirectory());
+        if (lostPage != null || log.firstIndex() > appliedIndex + 1) {
+            restoreWithLostPages();
+        }
         checkLogMeetsSnapshot();
-        compactLogIfDiskFull();
+        if (!state.get().hasLostPages()) {
+            compactLogIfDiskFull();
+        }
+    }
+
+    /** Takes over what an earlier attempt to open the node has learned. */
+    void continueAfter(final NodeRecovery failed) {
+        lostPage = failed == null ? null : failed.lostPage;
+    }
+
+    private void restoreWithLostPages() {
+        final String damage = damageLines().isEmpty() ? "see 'cairn snapshot verify'" : damageLines().get(0);
+        final NodeState partial = new LostPages(settings, states, log).restore(log.lastIndex(), damage);
+        if (partial != null) {
+            state.getAndSet(partial).close();
+            appliedIndex = partial.index();
+            appliedTerm = partial.term();
+        } else if (lostPage != null) {
+            throw lostPage;
+        }
     }
 
     /**
      * Called after a failed start. If a damaged page caused the failure, sets its snapshot aside, provided that the node can recover without it.
      *
      * @param lines receives a description of the damage.
-     * @return true if a snapshot was set aside, so that the start should be retried.
+     * @return true if the start should be retried: without that snapshot, or with its pages counted as lost.
      */
     boolean quarantineDamagedSnapshot(final List<String> lines) {
         final List<SnapshotFinding> found = state.get() == null ? List.of() : snapshots.takeDamage(state.get().tables().arena());
@@ -142,7 +166,9 @@ final class NodeRecovery {
         lines.add(finding.toString());
         final long leftIndex = snapshots.newestIndexWithout(finding.snapshot());
         if (!settings.member() && log != null && leftIndex + 1 < log.firstIndex()) {
-            throw new EngineException(gapText(leftIndex) + "bring back a damaged snapshot directory or a backup (" + finding + ")");
+            final boolean isFirst = lostPage == null;
+            lostPage = new EngineException(gapText(leftIndex) + damageRemedy() + " (" + finding + ")");
+            return isFirst;
         }
         snapshots.setAside(finding);
         return !storageIo.exists(snapshotDirectory.resolve(finding.snapshot()));
@@ -362,7 +388,11 @@ final class NodeRecovery {
     private String missingSnapshots() {
         return snapshots.list().isEmpty() && damageLines().isEmpty() ?
             "there is no snapshot in " + snapshotDirectory + ": mount its disk, set snapshot.dir to where they are, or restore a backup" :
-            "bring back a damaged snapshot directory or a backup" + damagedSnapshots();
+            damageRemedy() + damagedSnapshots();
+    }
+
+    private String damageRemedy() {
+        return "bring back a damaged snapshot directory or a backup" + (settings.isKeyValue() ? ", or try 'cairn export --salvage'" : "");
     }
 
     private String damagedSnapshots() {

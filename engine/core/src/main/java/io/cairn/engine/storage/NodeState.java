@@ -25,6 +25,7 @@ public final class NodeState implements AutoCloseable {
     private SessionTable sessions;
     private StateMachine machine;
     private PageCache cache;
+    private String loss;
 
     /** Creates an empty state that has no snapshot. */
     NodeState(final Tables tables) {
@@ -50,6 +51,20 @@ public final class NodeState implements AutoCloseable {
         cache = pageCache;
         sessions = openedSessions;
         machine = restoredMachine;
+    }
+
+    void onPagesLost(final String description) {
+        loss = description;
+    }
+
+    /** Returns true if this state only serves reads; see {@link LostPages}. */
+    public boolean hasLostPages() {
+        return loss != null;
+    }
+
+    /** Returns the damage and the remedy, if pages are lost. */
+    public String describeLoss() {
+        return loss;
     }
 
     SnapshotSource source() {

@@ -82,8 +82,11 @@ public final class NodeStorage implements AutoCloseable {
         ForeignFiles.check(settings);
         final List<String> damage = new ArrayList<>();
         final List<String> notes = new ArrayList<>();
+        NodeRecovery previous = null;
         for (boolean isFirst = true; ; isFirst = false) {
             final NodeStorage storage = new NodeStorage(settings, damage);
+            storage.recovery.continueAfter(previous);
+            previous = storage.recovery;
             try {
                 final List<String> takenBack = storage.openFiles(isFirst);
                 if (takenBack.isEmpty()) {
@@ -94,7 +97,7 @@ public final class NodeStorage implements AutoCloseable {
                 takenBack.forEach(name -> notes.add("the snapshot " + name + " had been set aside as damaged; it is intact and was taken back"));
             } catch (final Throwable ex) {
                 try (storage) {
-                    // Each retry sets another snapshot aside, so the loop terminates.
+                    // Each retry but the last sets another snapshot aside, so the loop terminates.
                     if (!(ex instanceof RuntimeException) || !storage.recovery.quarantineDamagedSnapshot(damage)) {
                         throw ex;
                     }
@@ -133,7 +136,9 @@ public final class NodeStorage implements AutoCloseable {
         log = recovery.log();
         snapshots = recovery.snapshots();
         appliedIndex = state().index();
-        openMachine();
+        if (!state().hasLostPages()) {
+            openMachine();
+        }
         positionCursor();
         MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
         StoreDirectories.of(settings).bind(log);
@@ -268,6 +273,11 @@ public final class NodeStorage implements AutoCloseable {
         }
         snapshots.onStateBlank();
         return states.complete(new NodeState(states.newTables()));
+    }
+
+    /** Like {@link #restoreAtMost}, if no intact snapshot is left; see {@link LostPages}. Returns null if not even reads can be served. */
+    public NodeState restoreWithLostPages(final long indexMax, final String damage) {
+        return new LostPages(settings, states, log).restore(indexMax, damage);
     }
 
     private SnapshotManifest newestAtMost(final long indexMax) {

@@ -23,6 +23,7 @@ import org.agrona.CloseHelper;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * Creates arenas and state machines, at startup and for each snapshot installed while the node runs. Used first by the thread that opens the node,
@@ -137,8 +138,12 @@ public final class StateFactory {
 
     /** Attaches a session table and a new state machine to a state whose pages are ready, and returns that state. */
     NodeState complete(final NodeState state) {
+        return complete(state, this::newMachine);
+    }
+
+    NodeState complete(final NodeState state, final Supplier<StateMachine> machines) {
         final SessionTable sessions = new SessionTable(state.tables());
-        final StateMachine machine = newMachine();
+        final StateMachine machine = machines.get();
         boolean isRestored = false;
         try {
             MachineVersions.check(machine, sessions.machineVersion(), "the snapshot at entry " + state.index() + " has state machine");

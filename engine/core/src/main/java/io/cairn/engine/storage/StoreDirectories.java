@@ -88,6 +88,15 @@ public final class StoreDirectories {
         }
     }
 
+    /** Returns true if all three directories name their owner, so that a refusal is not the result of damage. */
+    public boolean areMarksIntact() {
+        try {
+            return Stream.of(dir, wal, snapshots).allMatch(place -> OwnerFile.read(io, place) != null);
+        } catch (final StorageException unreadable) {
+            return false;
+        }
+    }
+
     private void check(final Path place, final String defaultName, final String setting) {
         if (!io.exists(place) || isSame(place, dir)) {
             return;

@@ -1,5 +1,6 @@
 package io.cairn.engine.versions;
 
+import io.cairn.fsm.salvage.Losses;
 import org.agrona.DirectBuffer;
 
 /** A pinned, read-only version of the state, held by this process or by a cluster member. Not thread-safe. */
@@ -25,6 +26,11 @@ public interface Version extends AutoCloseable {
     /** Returns true if this state is what was left of a damaged log, so that acknowledged writes may be missing. */
     default boolean isSalvaged() {
         return false;
+    }
+
+    /** Returns what a salvage has given up. A query that needs those keys throws, and an export leaves them out. */
+    default Losses losses() {
+        return Losses.NONE;
     }
 
     /** Runs an encoded query against this version. */

@@ -390,6 +390,7 @@ final class EngineFaultTest {
                 engine.doWork();
             }
         }
+        disk.files().stream().filter(path -> path.endsWith("PARITY")).toList().forEach(disk::delete);
         disk.files().stream()
             .filter(path -> path.toString().contains("/snapshots/"))
             .forEach(path -> disk.damage(path, 16, (byte)(disk.byteAt(path, 16) ^ 0x10)));

@@ -10,6 +10,7 @@ import io.cairn.engine.cli.store.StoreOptions;
 import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.export.Exporter;
 import io.cairn.engine.versions.Version;
+import io.cairn.fsm.salvage.Losses;
 import io.cairn.wal.io.MappedStorageIo;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,6 +23,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.HexFormat;
 
 /**
  * Implements {@code cairn export}, which writes all tables of one consistent state to a file or a pipe. A file gets its final name only after it is
@@ -55,18 +57,36 @@ public final class ExportCommand extends Subcommand implements Runnable {
                     version.index() + "; leave the option out for a current one");
             }
             // A pipe may be standard output under another name.
-            (isStream ? root.console().err() : root.console().out()).println(describe(summary, version.isSalvaged(), root.isJson()));
+            (isStream ? root.console().err() : root.console().out()).println(
+                describe(summary, version.isSalvaged(), version.losses(), root.isJson()));
         } catch (final IOException | UncheckedIOException ex) {
             throw new CliFailure((isStandardOutput ? "standard output" : file) + ": cannot be written: " + ErrorMessages.describe(ex));
         }
     }
 
     static String describe(final ExportSummary summary, final boolean isSalvaged, final boolean isJson) {
+        return describe(summary, isSalvaged, Losses.NONE, isJson);
+    }
+
+    private static String describe(final ExportSummary summary, final boolean isSalvaged, final Losses losses, final boolean isJson) {
         if (!isJson) {
             return "OK tables=" + summary.tables() + " rows=" + summary.rows() + " index=" + summary.index() + (isSalvaged ? " salvaged=true" : "");
         }
         final Json json = new Json().object().put("tables", summary.tables()).put("rows", summary.rows()).put("index", summary.index());
+        if (!losses.equals(Losses.NONE)) {
+            putLosses(json, losses);
+        }
         return (isSalvaged ? json.put("salvaged", true) : json).endObject().toString();
+    }
+
+    private static void putLosses(final Json json, final Losses losses) {
+        final HexFormat hex = HexFormat.of();
+        json.array("lost");
+        losses.keys().forEach((table, ranges) -> ranges.forEach(keys -> json.object().put("table", table)
+            .put("fromHex", hex.formatHex(keys.from())).put("toHex", keys.to() == null ? "" : hex.formatHex(keys.to())).endObject()));
+        json.endArray().array("notApplied");
+        losses.entries().forEach(run -> json.object().put("first", run.first()).put("last", run.last()).endObject());
+        json.endArray();
     }
 
     private static boolean isPipeOrDevice(final Path path) {

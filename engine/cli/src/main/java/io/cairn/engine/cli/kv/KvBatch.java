@@ -306,7 +306,7 @@ final class KvBatch implements AutoCloseable, ReplyHandler {
      * hit a gap.
      */
     private void onRejected(final BatchLine line, final int status) {
-        if (status == ReplyStatus.NO_SPACE || status == ReplyStatus.CLOSED) {
+        if (status == ReplyStatus.NO_SPACE || status == ReplyStatus.CLOSED || status == ReplyStatus.DAMAGED) {
             fatalStatus = status;
         }
         final boolean isFinal = line.isSequenceOnly() || !line.isWrite() || session == null || fatalStatus != 0;

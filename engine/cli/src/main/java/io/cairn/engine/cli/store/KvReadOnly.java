@@ -42,7 +42,7 @@ record KvReadOnly(StoppedNode node, Interruption interruption) implements KvSour
             node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, isSalvaging, until);
         } catch (final EngineException | WalException | SnapshotException | StorageException ex) {
             if (!isSalvaging && ex instanceof WalException refusal && DAMAGE.contains(refusal.kind())) {
-                throw new CliFailure(ex.getMessage() + "; if only a segment is damaged, --salvage reads the entries before it", ex);
+                throw new CliFailure(ex.getMessage() + "; or use --salvage to read what is intact", ex);
             }
             if (!isSalvaging && until == null && Files.isWritable(dir) && !BackupDirectory.isBackup(new MappedStorageIo(), dir)) {
                 return null;

@@ -18,7 +18,7 @@ import java.nio.file.Path;
 
 /** The options that select a data directory or a cluster, shared by the commands that read and write keys. */
 public final class StoreOptions {
-    public static final String SALVAGE = "Reads a data directory's damaged log up to the damage, and names the entries that may be missing.";
+    public static final String SALVAGE = "Reads what is intact in a damaged directory, and names the log entries and keys that may be missing.";
 
     @Option(names = "--data-dir", scope = ScopeType.INHERIT, paramLabel = "DIR", description = "Data directory, or a backup to read.")
     private Path dataDir;

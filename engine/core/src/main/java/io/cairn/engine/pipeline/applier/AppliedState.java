@@ -16,6 +16,7 @@ final class AppliedState {
     Tables tables;
     PageMemory memory;
     ReadViews views;
+    boolean hasLostPages;
     /** The last entry in the current state. It is committed, and decreases only when a damaged state is replaced. */
     long index;
     /** The highest index ever applied and answered. It never decreases, and exceeds {@link #index} only while a rebuilt state catches up. */
@@ -40,6 +41,7 @@ final class AppliedState {
         tables = next.tables();
         memory = tables.arena().memory();
         views = next.views();
+        hasLostPages = next.hasLostPages();
         index = appliedIndex;
         indexMax = Math.max(index, indexMax);
         term = next.term();

@@ -214,17 +214,23 @@ public final class ApplierAgent implements Agent {
         if (!state.memory.isDamaged()) {
             throw ex;
         }
+        if (state.hasLostPages) {
+            throw new EngineException("entry " + (state.index + 1) + " needs a lost page (" + ex.getMessage() + "): restore a backup", ex);
+        }
     }
 
     /** Waits for a replacement of the damaged state. That state may hold a partly applied entry, so it must not be updated, read or frozen. */
     private int awaitReplacement() {
+        if (state.hasLostPages) {
+            throw new DamagedPageException("the state machine has ignored the error");
+        }
         positions.applied.set(state.indexMax);
         captures.refuseSnapshots("a page of the state is damaged");
         return replacement.installIfOffered() > 0 ? 1 : replacement.rebuildIfOffered();
     }
 
     private int serve(final boolean isIdle) {
-        int work = space.takeCensusIfWanted();
+        int work = state.hasLostPages ? 0 : space.takeCensusIfWanted();
         if (isIdle && (!state.views.hasBufferedPuts() || !throttle.hasMissedLately())) {
             cursor.releaseIfDone();
             work += (int)Outlined.call(FREE_WHEN_IDLE, this, 0);
@@ -257,7 +263,8 @@ public final class ApplierAgent implements Agent {
     }
 
     private int freePages() {
-        final int work = state.tables.arena().reclaim();
+        // Freeing a dropped subtree reads it.
+        final int work = state.hasLostPages ? 0 : state.tables.arena().reclaim();
         if (work > 0) {
             counts.livePages.set(state.tables.arena().livePages());
         }
@@ -281,6 +288,9 @@ public final class ApplierAgent implements Agent {
     }
 
     private void useState(final NodeState next) {
+        if (next.hasLostPages()) {
+            throttle.disable();
+        }
         space.useState(next);
         application.useState(state.machine, state.sessions, state.tables.arena());
         divergence.useState(next);
@@ -442,8 +452,7 @@ public final class ApplierAgent implements Agent {
             enableLocalReads();
             return;
         }
-        final ChangeDetails details = application.details();
-        positions.outcomes.record(index, type != RecordDescriptor.COMMAND || application.tookEffect(), details.buffer(), details.length());
+        recordOutcome(index, type);
         final boolean isMark = type == RecordDescriptor.TICK && (cursor.flags() & EntryDescriptor.FLAG_DIGEST) != 0;
         state.views.publish(index, state.timestampMs);
         state.index = index;
@@ -463,6 +472,16 @@ public final class ApplierAgent implements Agent {
             replies.send(
                 clientId, pending.correlationId(index), application.replyIndex(), reply.status(), body, reply.offset(), reply.length(),
                 ReplyStatus.RESULT_DROPPED);
+        }
+    }
+
+    /** A machine that lacks some rows cannot tell what an entry did, so change streams get a gap. */
+    private void recordOutcome(final long index, final int type) {
+        if (application.isPartial()) {
+            positions.outcomes.skipTo(index);
+        } else {
+            final ChangeDetails details = application.details();
+            positions.outcomes.record(index, type != RecordDescriptor.COMMAND || application.tookEffect(), details.buffer(), details.length());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.applier;
 
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
@@ -16,6 +17,7 @@ import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageFormat;
+import io.cairn.fsm.salvage.PartialState;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
@@ -31,6 +33,8 @@ public final class EntryApplication {
     private StateMachine machine;
     private SessionTable sessions;
     private PageArena arena;
+    /** The machine, if it runs on a snapshot that has lost pages; otherwise null. */
+    private PartialState partial;
     /** The index that the reply to the last entry reports. */
     private long replyIndex;
     private long duplicateCount;
@@ -41,6 +45,7 @@ public final class EntryApplication {
     public void useState(final StateMachine appliedMachine, final SessionTable appliedSessions, final PageArena appliedArena) {
         arena = appliedArena;
         machine = appliedMachine;
+        partial = appliedMachine instanceof PartialState state ? state : null;
         sessions = appliedSessions;
         entry.rules(sessions.featureLevel(), sessions.machineVersion());
     }
@@ -120,6 +125,11 @@ public final class EntryApplication {
             reply.only(ApplyStatus.BAD_COMMAND);
             return;
         }
+        if (partial != null && partial.doubtsSessionCommand()) {
+            execute(payload, offset + EntryDescriptor.SESSION_HEADER_LENGTH, length - EntryDescriptor.SESSION_HEADER_LENGTH, reply);
+            return;
+        }
+
         final long sessionId = EntryDescriptor.sessionId(payload, offset);
         final long serial = EntryDescriptor.sequenceNumber(payload, offset);
         final long acknowledged = EntryDescriptor.acknowledgedSequenceNumber(payload, offset);
@@ -143,6 +153,13 @@ public final class EntryApplication {
         if (reply.hasOverflowed()) {
             reply.only(tookEffect ? ApplyStatus.RESULT_TOO_LONG : ApplyStatus.REPLY_TOO_LONG);
         }
+        if (partial != null) {
+            reply.only(ReplyStatus.UNKNOWN);
+        }
+    }
+
+    boolean isPartial() {
+        return partial != null;
     }
 
     private void applySession(final int flags, final DirectBuffer payload, final int offset, final int length, final Reply reply) {

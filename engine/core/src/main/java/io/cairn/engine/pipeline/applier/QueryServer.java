@@ -14,6 +14,7 @@ import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;
 import org.agrona.BitUtil;
@@ -41,6 +42,7 @@ final class QueryServer implements ControlledMessageHandler {
     /** With {@link #memory}, belongs to the current state. */
     private StateMachine machine;
     private PageMemory memory;
+    private boolean hasLostPages;
     /** The index and the log time of the state that answers the queries. Valid only during {@link #serve}. */
     private long applied;
     private long timestampMs;
@@ -66,6 +68,7 @@ final class QueryServer implements ControlledMessageHandler {
 
     void useState(final NodeState state) {
         machine = state.machine();
+        hasLostPages = state.hasLostPages();
         memory = state.tables().arena().memory();
     }
 
@@ -103,15 +106,19 @@ final class QueryServer implements ControlledMessageHandler {
                 reply.only(ApplyStatus.REPLY_TOO_LONG);
             }
         } catch (final RuntimeException ex) {
-            if (memory.isDamaged()) {
-                return Action.ABORT;
-            }
             // A query modifies nothing, so the state is intact. Report the failure to this client and keep serving the others.
-            reply.only(ReplyStatus.MACHINE_FAILED);
-            reports.statistics().onError(ex);
+            final boolean isDamage = memory.isDamaged() || ex instanceof DamagedPageException;
+            reply.only(isDamage ? ReplyStatus.DAMAGED : ReplyStatus.MACHINE_FAILED);
+            if (!isDamage) {
+                reports.statistics().onError(ex);
+            }
         }
         if (memory.isDamaged()) {
-            return Action.ABORT;
+            if (!hasLostPages) {
+                return Action.ABORT;
+            }
+            memory.tolerateDamage();
+            reply.only(ReplyStatus.DAMAGED);
         }
         replies.send(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length(), ReplyStatus.BACK_PRESSURED);
         reports.counts().queries.set(++queryCount);

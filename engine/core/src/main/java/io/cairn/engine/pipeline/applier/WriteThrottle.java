@@ -37,6 +37,8 @@ final class WriteThrottle {
     private final Span stallSpan = new Span(Operation.WRITE_STALL);
     /** Null while the state is rebuilt from an empty one, which no snapshot can relieve. */
     private PageCache cache;
+    /** Never cleared. */
+    private boolean isDisabled;
     /** The cache's dirty bytes when the current batch began. */
     private long dirtyBytesBefore;
     /** The batch ends once the cache's dirty bytes or its miss count exceed these. */
@@ -72,8 +74,15 @@ final class WriteThrottle {
     }
 
     void useCache(final PageCache value) {
-        cache = value;
+        cache = isDisabled ? null : value;
         isPacing = false;
+    }
+
+    /** Ends all waiting for snapshots, because the node will take none. */
+    void disable() {
+        isDisabled = true;
+        positions.writeLimit.isDisabled = true;
+        useCache(null);
     }
 
     /**

@@ -222,6 +222,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (payloadLength < headerLength) {
             return ApplyStatus.MALFORMED;
         }
+        if (storage.state().hasLostPages()) {
+            return ReplyStatus.DAMAGED;
+        }
         if (upgrades.isPending()) {
             return WAIT;
         }

@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.client.CompactionStatus;
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.transfer.TransferSettings;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
@@ -222,6 +223,9 @@ public final class SnapshotterAgent implements Agent {
      * with different code and should have nothing to replay. Any thread may call this.
      */
     public boolean isWorthASnapshot() {
+        if (hasLostPages()) {
+            return false;
+        }
         return !hasLogGap && (hasCustomMachine ? positions.applied.get() > store.newestIndex() : schedule.isWorthASnapshot());
     }
 
@@ -241,12 +245,12 @@ public final class SnapshotterAgent implements Agent {
     public boolean shrinkLog() {
         isClosing = true;
         wakeup.signal();
-        return isLogShrunk;
+        return isLogShrunk || hasLostPages();
     }
 
     /** Has a closing node deal with the snapshot files that another program has deleted. Any thread may call this. */
     public CompletableFuture<Void> replaceDeletedFiles() {
-        if (!deletions.isAnythingMissing()) {
+        if (hasLostPages() || !deletions.isAnythingMissing()) {
             return CompletableFuture.completedFuture(null);
         }
         isClosing = true;
@@ -256,7 +260,7 @@ public final class SnapshotterAgent implements Agent {
     /** Returns true if the state is whole, but a restart could not restore it from the snapshots and the log. Any thread may call this. */
     public boolean isStateUnsaved() {
         return log.firstIndex() > store.newestIndex() + 1 && !hasLogGap && !storage.state().tables().arena().memory().isDamaged() &&
-            !storage.snapshotLocation().isStoreGone();
+            !hasLostPages() && !storage.snapshotLocation().isStoreGone();
     }
 
     /** Returns the bytes written to snapshot files since the start. Any thread may call this. */
@@ -271,6 +275,9 @@ public final class SnapshotterAgent implements Agent {
 
     /** Returns how long this agent's thread may park after a duty cycle without work. */
     public long parkNs() {
+        if (hasLostPages()) {
+            return PARK_IDLE_NS;
+        }
         final boolean isBusy = !isIdle() || isExchangingSnapshots() || isReclaimingSpace() || store.damage().isScrubbing();
         hasTransferred = false;
         final long parkNs = park.nextNs(isBusy);
@@ -290,7 +297,34 @@ public final class SnapshotterAgent implements Agent {
 
     @Override
     public void onStart() {
-        compaction.ofLog.compact(store.newestIndex());
+        if (hasLostPages()) {
+            statistics.onDamage(new EngineException(storage.state().describeLoss()));
+        } else {
+            compaction.ofLog.compact(store.newestIndex());
+        }
+    }
+
+    private boolean hasLostPages() {
+        return storage.state().hasLostPages();
+    }
+
+    /** Leaves the snapshots and the log as they are, because a salvage needs them. */
+    private int workWithLostPages() {
+        if (isRebuilding) {
+            readAhead.close();
+            isRebuilding = !rebuild.tryFinish();
+        }
+        deletions.requests.accept();
+        deletions.requests.complete(null);
+        localSnapshots.requests.accept();
+        compaction.requests.accept();
+        if (localSnapshots.requests.isWaiting() || compaction.requests.isWaiting()) {
+            final SnapshotException refusal = new SnapshotException(storage.state().describeLoss());
+            localSnapshots.requests.fail(refusal);
+            compaction.fail(refusal);
+            compaction.requests.fail(refusal);
+        }
+        return outcomes.doWork(log.firstIndex());
     }
 
     @Override
@@ -298,6 +332,9 @@ public final class SnapshotterAgent implements Agent {
         final long nowNs = nanoClock.nanoTime();
         if (suspendDetector != null) {
             suspendDetector.doWork(nowNs);
+        }
+        if (hasLostPages()) {
+            return workWithLostPages();
         }
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, hasLogGap || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
@@ -493,7 +530,7 @@ public final class SnapshotterAgent implements Agent {
             received.dropAssembly();
             CloseHelper.close(transfers);
             localSnapshots.cancel();
-            if (failure.cause() == null) {
+            if (failure.cause() == null && !hasLostPages()) {
                 store.damage().finishRepairs();
             }
         } finally {

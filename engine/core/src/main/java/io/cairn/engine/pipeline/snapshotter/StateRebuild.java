@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>To rebuild, it quarantines the damaged snapshot and restores the newest remaining one. The Applier then replays the log without sending replies.
  * A member whose log does not reach back far enough requests a snapshot from its peers. After a transient read error nothing is quarantined, and the
- * same snapshot is restored once it is readable.
+ * same snapshot is restored once it is readable. A node without peers whose log does not reach back goes on with a state that only serves reads.
  *
  * <p>A crash during a rebuild is harmless, because the quarantine is the only change on disk and a restart would make it too. Runs on the
  * Snapshotter.
@@ -116,7 +116,8 @@ final class StateRebuild {
         final long firstIndex = Math.max(storage.log().firstIndex(), syncer.compactBelow());
         final boolean hasPeers = positions.hasPeers.get() != 0;
         if (isDamage && !hasPeers && store.newestIndexWithout(finding.snapshot()) + 1 < storage.log().firstIndex()) {
-            throw unrecoverable(finding);
+            continueWithLostPages(finding);
+            return;
         }
         if (isDamage) {
             store.setAside(finding);
@@ -127,7 +128,8 @@ final class StateRebuild {
         final boolean isContinued = restored.index() + 1 >= (hasPeers ? firstIndex : storage.log().firstIndex());
         if (!isContinued && !hasPeers) {
             restored.close();
-            throw unrecoverable(finding);
+            continueWithLostPages(finding);
+            return;
         }
         final String outcome = ", and the state is rebuilt from " +
             (isContinued ? "entry " + restored.index() + " and the log" : "a snapshot of another member");
@@ -162,9 +164,16 @@ final class StateRebuild {
         applier.rebuild().finish();
     }
 
-    private EngineException unrecoverable(final SnapshotFinding finding) {
+    private void continueWithLostPages(final SnapshotFinding finding) {
         final Path file = storage.snapshotDirectory().resolve(finding.snapshot()).resolve(finding.file());
-        return new EngineException("page " + finding.page() + " in " + file + " is damaged (" + finding.message() +
-            "), and the log does not reach back to an intact snapshot: restore a backup");
+        final String damage = "page " + finding.page() + " in " + file + " is damaged";
+        final NodeState partial = storage.restoreWithLostPages(positions.applied.get(), damage + ": " + finding.message());
+        if (partial == null) {
+            throw new EngineException(
+                damage + " (" + finding.message() + "), and the log does not reach back to an intact snapshot: restore a backup");
+        }
+        statistics.onDamage(new EngineException(partial.describeLoss()));
+        applier.rebuild().offer(partial, true);
+        applier.wakeup().signal();
     }
 }

@@ -1,0 +1,103 @@
+package io.cairn.engine.storage;
+
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.raft.ClusterConfiguration;
+import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.page.PageMemory;
+import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.salvage.StoredTrees;
+import io.cairn.snapshot.LoadedSnapshot;
+import io.cairn.snapshot.SnapshotArchive;
+import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.wal.LogCursor;
+import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.CloseHelper;
+
+/**
+ * Restores a state for reads from a damaged snapshot, on a node that has no other snapshot and no peer. The key-value machine then knows which keys
+ * are lost. A custom machine runs on the snapshot as it is, until a command needs a lost page.
+ *
+ * <p>Crash argument: such a node logs no command, and neither writes nor deletes a snapshot or a part of the log. So a restart finds the same
+ * damage, a salvage finds every entry, and the store is whole again if the files are brought back.
+ */
+record LostPages(NodeSettings settings, StateFactory states, WriteAheadLog log) {
+    /**
+     * Returns a complete state that the log continues, or null if too little is left.
+     *
+     * @param indexMax the last entry that the state may include.
+     * @param damage describes the damage.
+     */
+    NodeState restore(final long indexMax, final String damage) {
+        final SnapshotArchive archive = new SnapshotArchive(new SnapshotContext()
+            .dir(NodeStorage.snapshotDirectory(settings)).storageIo(settings.storageIo()).preloadBytes(0).conclude());
+        for (final SnapshotManifest top : archive.listWithDamaged()) {
+            final boolean isContinued = top.index() + 1 >= log.firstIndex() && top.index() <= indexMax;
+            if (isContinued && top.machineName().equals(settings.stateMachineName()) && isAloneSince(top)) {
+                final NodeState state = settings.isKeyValue() ? restoreRows(archive, top) : restoreMachine(archive, top);
+                if (state != null) {
+                    state.onPagesLost("the store has lost pages (" + damage + "); it refuses writes, and reads that need them: " +
+                        (settings.isKeyValue() ? "restore a backup, or save the other rows with 'cairn export --salvage'" : "restore a backup"));
+                    return state;
+                }
+            }
+        }
+        return null;
+    }
+
+    private boolean isAloneSince(final SnapshotManifest top) {
+        if (!settings.member()) {
+            return true;
+        }
+        boolean isAlone = hasOneMember(ConfigurationCodec.decode(top.configuration()));
+        try (LogCursor entry = log.newCursor()) {
+            isAlone = isAlone && entry.seek(top.index() + 1);
+            while (isAlone && entry.next()) {
+                isAlone = entry.type() != RecordDescriptor.CONFIGURATION;
+            }
+            return isAlone && !entry.isFaulty();
+        }
+    }
+
+    private static boolean hasOneMember(final ClusterConfiguration configuration) {
+        return Long.bitCount(configuration.membership().members()) == 1;
+    }
+
+    private NodeState restoreRows(final SnapshotArchive archive, final SnapshotManifest top) {
+        final StoredTrees stored = archive.openDamaged(top);
+        if (!stored.hasCatalog()) {
+            stored.close();
+            return null;
+        }
+        final NodeState state = new NodeState(new Tables(states.newArena(top.pages().pageSize())), top);
+        try {
+            final StateMachine machine = state.views().partialMachine(stored);
+            return states.complete(state, () -> machine);
+        } catch (final RuntimeException failure) {
+            CloseHelper.quietCloseAll(stored, state);
+            throw failure;
+        }
+    }
+
+    private NodeState restoreMachine(final SnapshotArchive archive, final SnapshotManifest top) {
+        final LoadedSnapshot loaded =
+            archive.restore(each -> each.name().equals(top.name()), false, (pageSize, pageCount) -> states.newArena(pageSize));
+        if (loaded == null) {
+            return null;
+        }
+        final NodeState state = new NodeState(states.withFormat(loaded));
+        final PageMemory memory = state.tables().arena().memory();
+        try {
+            states.complete(state);
+            memory.tolerateDamage();
+            return state;
+        } catch (final RuntimeException failure) {
+            state.close();
+            if (!memory.isDamaged()) {
+                throw failure;
+            }
+            return null;
+        }
+    }
+}
