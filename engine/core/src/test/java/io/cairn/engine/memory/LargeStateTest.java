@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -201,7 +202,10 @@ final class LargeStateTest {
                 }
             });
 
-            assertTrue(engine.failure().getMessage().matches("page \\d+ in \\Q" + file + "\\E is damaged .*"), engine.failure().getMessage());
+            // The node stops if the list of tables is lost too, and otherwise only serves reads.
+            final Throwable refusal = assertThrows(ExecutionException.class, () -> engine.takeSnapshot().get());
+            final String message = (engine.failure() == null ? refusal : engine.failure()).getMessage();
+            assertTrue(message.matches(".*page \\d+ in \\Q" + file + "\\E is damaged.*"), message);
             assertTrue(Files.exists(file));
         }
     }
