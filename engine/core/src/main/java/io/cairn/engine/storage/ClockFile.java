@@ -1,7 +1,5 @@
 package io.cairn.engine.storage;
 
-import io.cairn.wal.io.ReadRetry;
-import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -39,15 +37,8 @@ public final class ClockFile {
 
     /** Returns log time minus wall-clock time in milliseconds, or {@link #UNKNOWN}. */
     public long read() {
-        try {
-            final UnsafeBuffer buffer = file.readChecked(MAGIC, LENGTH);
-            return buffer == null ? UNKNOWN : buffer.getLong(OFFSET_OFFSET, LITTLE_ENDIAN);
-        } catch (final StorageException failure) {
-            if (ReadRetry.startsOnBadSector(file.io(), file.path(), file.dir().resolve(MachineIdentity.FILE_NAME))) {
-                return UNKNOWN;
-            }
-            throw failure;
-        }
+        final UnsafeBuffer buffer = file.readChecked(MAGIC, LENGTH);
+        return buffer == null ? UNKNOWN : buffer.getLong(OFFSET_OFFSET, LITTLE_ENDIAN);
     }
 
     /** Atomically and durably stores the offset: log time minus wall-clock time, in milliseconds. */

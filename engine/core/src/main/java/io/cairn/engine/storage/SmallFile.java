@@ -2,6 +2,8 @@ package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.ReadRetry;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.Crc32c;
@@ -26,7 +28,10 @@ record SmallFile(StorageIo io, Path dir, String name) {
         return io.exists(path());
     }
 
-    /** Returns the first bytes of the file, at most {@code lengthMax} of them, or null if the file does not exist. */
+    /**
+     * Returns the first bytes of the file, at most {@code lengthMax} of them, or null if the file does not exist. A file of a data directory that
+     * lies on a bad sector reads as empty, so that it is handled like any damaged one.
+     */
     UnsafeBuffer read(final int lengthMax) {
         if (!exists()) {
             return null;
@@ -34,6 +39,11 @@ record SmallFile(StorageIo io, Path dir, String name) {
         try (StorageFile file = io.open(path(), OpenMode.READ)) {
             final UnsafeBuffer buffer = new UnsafeBuffer(new byte[(int)Math.min(lengthMax, file.size() + 1)]);
             return new UnsafeBuffer(buffer.byteArray(), 0, Math.max(0, file.read(0, buffer, 0, buffer.capacity())));
+        } catch (final StorageException failure) {
+            if (ReadRetry.startsOnBadSector(io, path(), dir.resolve(MachineIdentity.FILE_NAME))) {
+                return new UnsafeBuffer(new byte[0]);
+            }
+            throw failure;
         }
     }
 
@@ -61,13 +71,8 @@ record SmallFile(StorageIo io, Path dir, String name) {
 
     /** Returns the record that {@link #writeChecked} wrote, or null if the file is missing, damaged or of another length. */
     UnsafeBuffer readChecked(final long magic, final int length) {
-        if (!exists()) {
-            return null;
-        }
-        final UnsafeBuffer record = new UnsafeBuffer(new byte[length]);
-        try (StorageFile file = io.open(path(), OpenMode.READ)) {
-            return file.size() == length && file.read(0, record, 0, length) == length && isIntact(magic, record) ? record : null;
-        }
+        final UnsafeBuffer record = read(length + 1);
+        return record != null && record.capacity() == length && isIntact(magic, record) ? record : null;
     }
 
     /** Returns true if a record of at least twelve bytes has the magic and the checksum that {@link #writeChecked} stores. */
