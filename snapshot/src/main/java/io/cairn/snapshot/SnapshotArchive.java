@@ -112,8 +112,8 @@ public final class SnapshotArchive {
     public SnapshotManifest newestVerified() {
         final SnapshotVerifier verifier = new SnapshotVerifier(context.storageIo());
         for (SnapshotManifest top = catalog.newest(); top != null; top = catalog.newest()) {
-            final List<SnapshotFinding> found =
-                catalog.chain(top).stream().flatMap(element -> verifier.findDamage(context.dir(), element.name()).stream().limit(1)).toList();
+            final List<SnapshotFinding> found = catalog.chain(top).stream()
+                .flatMap(element -> verifier.findDamage(context.dir(), new Findings(element.name(), context.repairs)).stream().limit(1)).toList();
             if (found.isEmpty()) {
                 return top;
             }
