@@ -169,6 +169,9 @@ public final class LogReplay implements AutoCloseable {
             if (!isSalvaging || directories.areMarksIntact()) {
                 throw refusal;
             }
+            if (!(refusal instanceof StorageException)) {
+                directories.checkLogIsCurrent();
+            }
             doubts.add(refusal.getMessage());
         }
     }

@@ -55,6 +55,7 @@ final class MixedDirectoriesTest {
         final Map<Path, Long> before = BackupRig.fingerprints(rig.io, file -> true);
         assertRefused("older copy of the log", () -> digestWith(log));
         assertRefused("older copy of the log", () -> Cairn.openReadOnly(rig.context(rig.io, DATA)));
+        assertRefused("older copy of the log", () -> Cairn.salvage(rig.context(rig.io, DATA), warning -> { }));
         assertEquals(before, BackupRig.fingerprints(rig.io, file -> true));
     }
 
