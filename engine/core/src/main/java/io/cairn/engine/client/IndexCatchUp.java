@@ -5,7 +5,6 @@ import io.cairn.fsm.key.IndexKeys;
 
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,8 +24,6 @@ final class IndexCatchUp<V> {
     private final Goal goal;
     /** The rows that keep their notes, by the key that their entry would have. It may also name rows that have changed since. */
     private final Map<byte[], Set<byte[]>> leftovers = new TreeMap<>(Arrays::compareUnsigned);
-    /** The indexes whose rows it has handled. */
-    private final Map<Recorded, Handled> handled = new LinkedHashMap<>();
     private int batchCount;
     /** The least size of the table's list so far, as estimated. */
     private long fewestNotes = Long.MAX_VALUE;
@@ -35,6 +32,8 @@ final class IndexCatchUp<V> {
     enum Goal {
         /** Gives up if notes arrive faster than it removes them, as during a load. A lookup then filters the rest, which is much faster. */
         FEWER_NOTES,
+        /** The same, but leaves the sweep to a later catch-up, because an outdated entry may be a condition of the commit. */
+        FEWER_NOTES_FOR_COMMIT,
         ALL_NOTES,
         /** Throws for a duplicate, or another row that cannot have an entry. */
         ALL_ENTRIES;
@@ -42,10 +41,6 @@ final class IndexCatchUp<V> {
         static Goal of(final boolean throwsIfUnfit) {
             return throwsIfUnfit ? ALL_ENTRIES : ALL_NOTES;
         }
-    }
-
-    /** @param entry that of the first row; null if it has none. */
-    private record Handled(long noteCount, byte[] entry) {
     }
 
     IndexCatchUp(final IndexCatalog<V> catalog, final Recorded index, final Goal goal) {
@@ -58,14 +53,16 @@ final class IndexCatchUp<V> {
     IndexCatchUp<V> run() {
         hasGivenUp = !pass(catalog.notes().tableHeader()).runWhile(this::goesOn, this::distribute, this::onSkipped);
         pass(index.notesHeader()).run(this::resolve, this::onSkipped);
-        handled.forEach((each, rows) -> new IndexSweep<>(catalog, each).advance(rows.noteCount(), rows.entry()));
+        if (goal != Goal.FEWER_NOTES_FOR_COMMIT) {
+            catalog.findings().drainSweeps(due -> new IndexSweep<>(catalog, due.index()).advance(due.noteCount(), due.start()));
+        }
         return this;
     }
 
     /** Returns true if another caller with this goal needs no catch-up of its own. */
     boolean hasReached(final Goal wanted) {
         return switch (wanted) {
-            case FEWER_NOTES -> true;
+            case FEWER_NOTES, FEWER_NOTES_FOR_COMMIT -> true;
             case ALL_NOTES -> !hasGivenUp;
             case ALL_ENTRIES -> goal == wanted;
         };
@@ -73,7 +70,8 @@ final class IndexCatchUp<V> {
 
     /** The margin of a quarter allows for the error of the estimates. */
     private boolean goesOn() {
-        if (goal != Goal.FEWER_NOTES || ++batchCount % BATCHES_PER_ESTIMATE != 0) {
+        final boolean mayGiveUp = goal == Goal.FEWER_NOTES || goal == Goal.FEWER_NOTES_FOR_COMMIT;
+        if (!mayGiveUp || ++batchCount % BATCHES_PER_ESTIMATE != 0) {
             return true;
         }
         final long notes = catalog.entries().estimateSize(NoteLists.notesOf(catalog.notes().tableHeader())).rows();
@@ -83,8 +81,7 @@ final class IndexCatchUp<V> {
 
     private void onHandled(final IndexEntries<V> state, final Recorded each, final List<byte[]> keys) {
         if (each.isComplete() && !keys.isEmpty()) {
-            handled.compute(each, (same, before) -> before != null ? new Handled(before.noteCount() + keys.size(), before.entry()) :
-                new Handled(keys.size(), catalog.entryKeyIfAny(each, keys.get(0), state.rows().get(keys.get(0)))));
+            catalog.findings().addSweep(each, keys.size(), catalog.entryKeyIfAny(each, keys.get(0), state.rows().get(keys.get(0))));
         }
     }
 

@@ -3,10 +3,15 @@ package io.cairn.engine.client;
 import io.cairn.engine.client.IndexRecord.Recorded;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 
 /** What one table object has found out about its recorded indexes, by their numbers. Nothing of it is stored. Thread-safe. */
 final class IndexFindings {
@@ -16,6 +21,11 @@ final class IndexFindings {
     /** The table's setting under which each index was compared with all rows. It stands in for the header on a store that takes no writes. */
     private final Map<Integer, Optional<byte[]>> comparedUnder = new ConcurrentHashMap<>();
     private final Map<Integer, byte[]> sweptUpTo = new ConcurrentHashMap<>();
+    private final NavigableMap<Integer, DueSweep> dueSweeps = new ConcurrentSkipListMap<>();
+
+    /** The arguments of {@link IndexSweep#advance}. */
+    record DueSweep(Recorded index, long noteCount, byte[] start) {
+    }
 
     /** @param isOtherFunction false if a write without a note may be the cause. */
     record Mismatch(String message, boolean isOtherFunction) {
@@ -63,5 +73,13 @@ final class IndexFindings {
     /** Returns the entry after which the {@link IndexSweep} of each index continues. The caller updates the map. */
     Map<Integer, byte[]> sweptUpTo() {
         return sweptUpTo;
+    }
+
+    void addSweep(final Recorded index, final long noteCount, final byte[] start) {
+        dueSweeps.compute(index.number(), (number, due) -> new DueSweep(index, noteCount + (due == null ? 0 : due.noteCount()), start));
+    }
+
+    void drainSweeps(final Consumer<DueSweep> sweep) {
+        List.copyOf(dueSweeps.keySet()).stream().map(dueSweeps::remove).filter(Objects::nonNull).forEach(sweep);
     }
 }

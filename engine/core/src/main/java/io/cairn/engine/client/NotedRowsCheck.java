@@ -73,7 +73,7 @@ final class NotedRowsCheck<V> implements CommitCheck {
     @Override
     public void prepareRetry() {
         try {
-            new IndexMaintenance<>(catalog, index.name()).tryCatchUp();
+            CodecRecord.tryWrite(() -> new IndexMaintenance<>(catalog, index.name()).catchUp(IndexCatchUp.Goal.FEWER_NOTES_FOR_COMMIT));
         } catch (final IllegalStateException | IllegalArgumentException dropped) {
             // The record is a condition of the attempt, so the next try ends it.
         }

@@ -138,6 +138,26 @@ final class IndexProgressTest {
         assertEquals("saw 1", raw.get(1L));
     }
 
+    @Test
+    void shouldNotSweepAnEntryThatItsOwnCommitHasAsACondition() {
+        final Index<String, String> byOwner = Index.unique("owner", KeyCodec.STRING, state -> state.startsWith("by ") ? state : null);
+        final TypedTable<Long, String> owned = cairn.table("jobs", KeyCodec.LONG, Codec.STRING, List.of(byState, byOwner));
+        owned.putAll(Map.of(1L, "by ada", 2L, "pending"));
+        raw.delete(1L);
+        onFunction = seen -> {
+            if ("held".equals(seen)) {
+                onFunction = later -> { };
+                asAnotherCaller(() -> raw.put(4L, "done"));
+            }
+        };
+        cairn.runTransaction(tx -> {
+            attempts++;
+            owned.in(tx).put(owned.by(byState).in(tx).scan(firstPending).get(0).getKey(), "by ada");
+            asAnotherCaller(() -> raw.put(3L, "held"));
+        });
+        assertEquals(1, attempts);
+    }
+
     /** The first thread stays in the function until each other one waits or has reached the function too. */
     @Test
     void shouldShareACatchUpBetweenWaitingLookups() throws InterruptedException, ExecutionException {
