@@ -50,6 +50,8 @@ final class DerivedCatalog {
                 committedIndex = snapshot.index();
             }
         }
+        // The empty snapshot alone was never a backup.
+        points.removeIf(point -> point.index() == 0);
         return new CatalogFile(known.floorIndex(), committedIndex, known.hasSeenFork(), known.sourceId(), points, spans);
     }
 }

@@ -240,4 +240,13 @@ final class BackupRetentionTest {
         assertEquals(hasParity, rig.take(rig.backup(), Source.ENGINE).warnings().isEmpty());
         assertKeepsNewest(hasParity || suffix.equals(".log") ? 3 : 2);
     }
+
+    @Test
+    void shouldNotListTheEmptySnapshotAsABackupAfterTheCatalogueIsLost() {
+        rig.put(1);
+        rig.take(rig.backup(), Source.DIRECTORY);
+        backUpDaily(rig.backup(), 1);
+        rig.io.delete(BACKUP.resolve(CatalogFile.FILE_NAME));
+        assertKeepsNewest(1);
+    }
 }
