@@ -55,8 +55,8 @@ final class Report {
                 continue;
             }
             final List<String> fields = List.of(lines.get(i).split("\\s*\\|\\s*"));
-            if (fields.size() != 4 || fields.contains("") || !fields.get(3).matches("(internals|wrong result): .+")) {
-                System.err.println(file + ":" + (i + 1) + ": write COMMITS | CLASS#METHOD | FAILURE | internals: WHY, or | wrong result: WHY");
+            if (fields.size() != 4 || fields.contains("") || !fields.get(3).matches("(internals|wrong result|new default): .+")) {
+                System.err.println(file + ":" + (i + 1) + ": write COMMITS | CLASS#METHOD | FAILURE | KIND: WHY, as the top of the file shows");
                 System.exit(1);
             }
             if (fields.get(0).contains(commit)) {
