@@ -35,6 +35,8 @@ public final class RepairingFile implements StorageFile {
     /** The position of the intact block in {@link #block}, or -1. */
     private long blockPosition = -1;
     private UnsafeBuffer block;
+    /** True once a repair has lacked a second block, despite retries. Those take a second, which a long bad run must not cost for each block. */
+    private boolean isBeyondRepair;
 
     /**
      * A file of a snapshot.
@@ -177,7 +179,7 @@ public final class RepairingFile implements StorageFile {
         }
         for (long other = groupStart + column; other < groupEnd; other += layout.rowLength()) {
             if (other != start) {
-                final UnsafeBuffer bytes = Blocks.readOrNull(stored, other, Math.min(length, lengthOf(other)));
+                final UnsafeBuffer bytes = readForRepair(other, Math.min(length, lengthOf(other)));
                 if (bytes == null) {
                     return false;
                 }
@@ -190,6 +192,17 @@ public final class RepairingFile implements StorageFile {
         block.putBytes(0, sum, 0, length);
         origin.onRepair.accept(new Repair(origin.snapshot, origin.name, start));
         return true;
+    }
+
+    /** Returns null if the range is unreadable or cut off. */
+    private UnsafeBuffer readForRepair(final long position, final int length) {
+        if (isBeyondRepair) {
+            final UnsafeBuffer bytes = new UnsafeBuffer(new byte[length]);
+            return tryRead(position, bytes, 0, length) == length ? bytes : null;
+        }
+        final UnsafeBuffer bytes = Blocks.readOrNull(stored, position, length);
+        isBeyondRepair = bytes == null;
+        return bytes;
     }
 
     private boolean matches(final long start, final DirectBuffer bytes, final int offset) {
