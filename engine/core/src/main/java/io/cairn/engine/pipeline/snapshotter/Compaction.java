@@ -180,7 +180,7 @@ final class Compaction {
             return 1;
         }
         if (store.errorCount() != errorsBefore) {
-            fail(new SnapshotException("the compaction failed, and no data was lost: " + store.lastError()));
+            fail(new SnapshotException("the compaction failed: " + store.lastError()));
             return 1;
         }
         if (store.newestIndex() < targetIndex) {
