@@ -295,9 +295,8 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
 
     /** Returns true if the log has a configuration entry or the snapshot has a cluster id. A single node's directory has neither. */
     private static boolean belongsToCluster(final NodeStorage storage) {
-        return storage.log().configurationAtOrBelow(storage.log().lastIndex()) > 0 || storage.restoreReport().loaded()
-            .map(loaded -> ConfigurationCodec.decode(loaded.manifest().configuration()).clusterId() != 0)
-            .orElse(false);
+        return storage.log().configurationAtOrBelow(storage.log().lastIndex()) > 0 ||
+            storage.snapshotConfiguration().filter(configuration -> configuration.clusterId() != 0).isPresent();
     }
 
     /** Returns true if the directory neither belongs to a cluster nor has started to join one. */

@@ -90,8 +90,7 @@ public final class ClusterRecovery {
             }
         }
         final byte[] founding = storage.bootstrapFile().read();
-        final ClusterConfiguration found = storage.restoreReport().loaded()
-            .map(loaded -> ConfigurationCodec.decode(loaded.manifest().configuration()))
+        final ClusterConfiguration found = storage.snapshotConfiguration()
             .filter(ofSnapshot -> ofSnapshot.clusterId() != 0)
             .orElse(founding == null ? null : ConfigurationCodec.decode(founding));
         if (found == null || found.clusterId() == 0) {
@@ -127,7 +126,7 @@ public final class ClusterRecovery {
             throw new EngineException("the directory matches the incarnation of no member of " + oldConfiguration.membership() +
                 ": choose its member id with --id N");
         }
-        if (storage.log().repairs().count() > 0 || storage.needsSnapshot()) {
+        if (storage.log().repairs().count() > 0 || storage.needsSnapshot() || storage.state().hasLostPages()) {
             throw new EngineException(
                 "entries are missing or damaged in this directory: recover the member with the longest intact log (check with 'cairn wal verify "
                     + "DIR')");

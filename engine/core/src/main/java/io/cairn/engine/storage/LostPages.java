@@ -34,7 +34,7 @@ record LostPages(NodeSettings settings, StateFactory states, WriteAheadLog log) 
             .dir(NodeStorage.snapshotDirectory(settings)).storageIo(settings.storageIo()).preloadBytes(0).conclude());
         for (final SnapshotManifest top : archive.listWithDamaged()) {
             final boolean isContinued = top.index() + 1 >= log.firstIndex() && top.index() <= indexMax;
-            if (isContinued && top.machineName().equals(settings.stateMachineName()) && isAloneSince(top)) {
+            if (isContinued && top.machineName().equals(settings.stateMachineName()) && isAlone(top)) {
                 final NodeState state = settings.isKeyValue() ? restoreRows(archive, top) : restoreMachine(archive, top);
                 if (state != null) {
                     state.onPagesLost("the store has lost pages (" + damage + "); it refuses writes, and reads that need them: " +
@@ -46,22 +46,27 @@ record LostPages(NodeSettings settings, StateFactory states, WriteAheadLog log) 
         return null;
     }
 
-    private boolean isAloneSince(final SnapshotManifest top) {
+    /** The newest configuration decides, as it does in Raft. A joining member's may still list only the member that it joins. */
+    private boolean isAlone(final SnapshotManifest top) {
         if (!settings.member()) {
             return true;
         }
-        boolean isAlone = hasOneMember(ConfigurationCodec.decode(top.configuration()));
+        boolean isAlone = listsOnlyThisMember(ConfigurationCodec.decode(top.configuration()));
         try (LogCursor entry = log.newCursor()) {
-            isAlone = isAlone && entry.seek(top.index() + 1);
-            while (isAlone && entry.next()) {
-                isAlone = entry.type() != RecordDescriptor.CONFIGURATION;
+            final boolean isContinued = entry.seek(top.index() + 1);
+            while (isContinued && entry.next()) {
+                if (entry.type() == RecordDescriptor.CONFIGURATION) {
+                    isAlone = entry.verifyPayload() &&
+                        listsOnlyThisMember(ConfigurationCodec.decode(entry.buffer(), entry.payloadOffset(), entry.payloadLength()));
+                }
             }
-            return isAlone && !entry.isFaulty();
+            return isAlone && isContinued && !entry.isFaulty();
         }
     }
 
-    private static boolean hasOneMember(final ClusterConfiguration configuration) {
-        return Long.bitCount(configuration.membership().members()) == 1;
+    private boolean listsOnlyThisMember(final ClusterConfiguration configuration) {
+        final long members = configuration.membership().members();
+        return Long.bitCount(members) == 1 && configuration.membership().incarnation(Long.numberOfTrailingZeros(members)) == log.incarnation();
     }
 
     private NodeState restoreRows(final SnapshotArchive archive, final SnapshotManifest top) {

@@ -1,10 +1,12 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.ForceChoice;
+import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
@@ -30,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -429,6 +432,11 @@ public final class NodeStorage implements AutoCloseable {
 
     public SnapshotStore snapshots() {
         return snapshots;
+    }
+
+    /** Returns the configuration in the snapshot that the state was restored from, even if that has lost pages. */
+    public Optional<ClusterConfiguration> snapshotConfiguration() {
+        return Optional.ofNullable(state().manifest()).map(manifest -> ConfigurationCodec.decode(manifest.configuration()));
     }
 
     /** Returns the report on which snapshot was restored at startup and what damage was found. */

@@ -115,8 +115,7 @@ public final class MemberCore {
      * such as a single node's. The first configuration is then in the bootstrap file, or the cluster is not bootstrapped yet.
      */
     private ClusterConfiguration snapshotConfiguration() {
-        return storage.restoreReport().loaded()
-            .map(loaded -> ConfigurationCodec.decode(loaded.manifest().configuration()))
+        return storage.snapshotConfiguration()
             .filter(configuration -> configuration.clusterId() != 0 || settings.incarnation() == 0)
             .orElse(null);
     }

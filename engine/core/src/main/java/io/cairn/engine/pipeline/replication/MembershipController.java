@@ -18,6 +18,7 @@ import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.PeerProgress;
 import io.cairn.engine.raft.Proposal;
 import io.cairn.engine.raft.RaftCore;
+import io.cairn.engine.storage.NodeStorage;
 
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -42,6 +43,7 @@ final class MembershipController {
     private static final long RESPONSE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
 
     private final RaftCore core;
+    private final NodeStorage storage;
     private final Configurations configurations;
     private final Transport transport;
     private final PeerRoutes routes;
@@ -91,6 +93,7 @@ final class MembershipController {
         this.statistics = statistics;
         routes = member.routes;
         core = member.core;
+        storage = member.storage;
         configurations = member.configurations;
         transport = member.settings.transport();
         syncerRequests = syncer;
@@ -397,6 +400,9 @@ final class MembershipController {
     }
 
     private String additionRefusal(final PendingChange.Edit edit, final PendingChange change) {
+        if (storage.state().hasLostPages()) {
+            return "the store has lost pages, so it has no snapshot for a new member: restore a backup or salvage it first";
+        }
         final String unfit = machines.incompatibility(edit.id(), nowNs);
         if (unfit != null) {
             return unfit;

@@ -1,0 +1,96 @@
+package io.cairn.engine.damage;
+
+import io.cairn.engine.EngineAccess;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.cluster.membership.MemberChange;
+import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.pipeline.replication.PendingChange;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+import static io.cairn.engine.fixture.ReleaseFixture.bytes;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** A cluster of one member serves what is left of its snapshot, however it has come to be alone. */
+@Tag("full")
+@Timeout(120)
+final class SoleMemberLostPagesTest {
+    @TempDir(factory = MemoryDirectory.class)
+    private Path dir;
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldServeReadsAfterItsPeerWasRemoved(final boolean isRemovalInSnapshot) throws IOException {
+        try (HandDrivenCluster cluster = newCluster(2)) {
+            cluster.launch(0);
+            cluster.launch(1);
+            cluster.lead(0);
+            fill(cluster);
+            cluster.change(MemberChange.REMOVE, 1);
+            cluster.stop(1);
+            if (isRemovalInSnapshot) {
+                fill(cluster);
+            }
+            assertServesAfterDamage(cluster);
+        }
+    }
+
+    @Test
+    void shouldRefuseAMemberThatItCannotSendASnapshot() throws IOException {
+        try (HandDrivenCluster cluster = newCluster(1)) {
+            cluster.launch(0);
+            fill(cluster);
+            assertServesAfterDamage(cluster);
+            cluster.launch(1);
+            cluster.driveFor(2_000);
+
+            final CompletableFuture<String> answer = new CompletableFuture<>();
+            final List<PendingChange.Edit> edits = List.of(new PendingChange.Edit(MemberChange.ADD, 1, "127.0.0.1:20010"));
+            EngineAccess.control(cluster.member(0)).changeMembership(new PendingChange(edits, true, (text, code) -> answer.complete(text)));
+            cluster.driveUntil("the change is answered", answer::isDone);
+
+            assertTrue(answer.join().contains("lost pages"), answer.join());
+            assertEquals(1, cluster.status(0).configuration().membership().members());
+        }
+    }
+
+    private HandDrivenCluster newCluster(final int founders) {
+        return new HandDrivenCluster(dir, founders, 2)
+            .set("snapshot.fallback", "false").set("log.trailing.entries", "0").set("snapshot.close.timeout", "0");
+    }
+
+    private static void fill(final HandDrivenCluster cluster) {
+        IntStream.range(0, 150).forEach(i -> cluster.put(bytes("key/" + i), new byte[900]));
+        final CompletableFuture<?> compacted = cluster.member(0).compact();
+        cluster.driveUntil("the log is compacted", compacted::isDone);
+        compacted.join();
+    }
+
+    private static void assertServesAfterDamage(final HandDrivenCluster cluster) throws IOException {
+        cluster.put(bytes("logged"), bytes("value"));
+        cluster.stop(0);
+        new ChainDamage(cluster.directory(0), 0).hitRoot(cluster.directory(0), "default");
+        cluster.launch(0);
+        assertEquals(0, cluster.leader());
+        try (KeyValueStore store = cluster.member(0).keyValueStore()) {
+            assertArrayEquals(bytes("value"), store.get(bytes("logged")));
+            assertEquals(ReplyStatus.DAMAGED, assertThrows(KeyValueException.class, () -> store.get(bytes("key/1"))).status());
+        }
+    }
+}
