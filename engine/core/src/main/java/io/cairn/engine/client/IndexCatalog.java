@@ -132,7 +132,14 @@ final class IndexCatalog<V> {
     }
 
     private boolean hasRows() {
-        return !table().pageKeys(KeyRange.all().atMost(1)).rows().isEmpty();
+        try {
+            return !table().pageKeys(KeyRange.all().atMost(1)).rows().isEmpty();
+        } catch (final KeyValueException refused) {
+            if (refused.status() != ReplyStatus.DAMAGED) {
+                throw refused;
+            }
+            return true;
+        }
     }
 
     IndexRecord parse(final byte[] stored) {

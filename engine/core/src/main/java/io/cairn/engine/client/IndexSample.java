@@ -16,9 +16,29 @@ record IndexSample<V>(IndexCatalog<V> catalog, Recorded index) {
     void test() {
         final Set<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
         for (final KeyRange end : List.of(KeyRange.all().atMost(ROWS_PER_END), KeyRange.all().reversed().atMost(ROWS_PER_END))) {
-            catalog.table().pageKeys(end).rows().forEach(row -> keys.add(row.key()));
-            catalog.entries().page(index.entries(end)).rows().forEach(entry -> keys.add(entry.value()));
+            tryRead(() -> catalog.table().pageKeys(end).rows().forEach(row -> keys.add(row.key())));
+            tryRead(() -> catalog.entries().page(index.entries(end)).rows().forEach(entry -> keys.add(entry.value())));
         }
+        if (!tryRead(() -> test(keys))) {
+            keys.removeIf(key -> !tryRead(() -> test(Set.of(key))));
+            test(keys);
+        }
+    }
+
+    /** Returns false if the read needs a lost page. A sample does without those rows, so that the others can still be looked up. */
+    private static boolean tryRead(final Runnable read) {
+        try {
+            read.run();
+            return true;
+        } catch (final KeyValueException refused) {
+            if (refused.status() != ReplyStatus.DAMAGED) {
+                throw refused;
+            }
+            return false;
+        }
+    }
+
+    private void test(final Set<byte[]> keys) {
         // Only the last attempt counts, because an earlier one may have read several versions.
         final List<IndexFindings.Mismatch> outcome = new ArrayList<>();
         Transactions.tryRun(catalog.table(), transaction -> {

@@ -109,6 +109,13 @@ final class ChainDamage implements AutoCloseable {
         }
     }
 
+    /** Destroys all overflow pages, and nothing else. */
+    void hitLargeValues() throws IOException {
+        for (final Place place : places.values().stream().filter(each -> each.type == PageDescriptor.TYPE_OVERFLOW).toList()) {
+            zeroOnly(place);
+        }
+    }
+
     /** Destroys the root of one table, and nothing else. */
     void hitRoot(final Path dataDirectory, final String table) throws IOException {
         final SnapshotArchive archive = archive(dataDirectory);

@@ -12,6 +12,10 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.TypedTable;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.lease.Lease;
+import io.cairn.engine.lease.Leases;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.LogEntry;
@@ -35,6 +39,7 @@ import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -42,6 +47,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -236,6 +242,82 @@ final class LostPagesTest {
         try (Cairn store = Cairn.open(ModelledStore.context(dir))) {
             assertRefusesWrites(store);
             assertEquals(2, store.table("users", KeyCodec.LONG, Codec.STRING, List.of(byName)).by(byName).findAll("Ada").size());
+        }
+    }
+
+    @Test
+    void shouldNotServeTheKeyOfARevokedLease() throws IOException {
+        fill(smallCache());
+        try (Cairn store = Cairn.open(smallCache()); Leases leases = Leases.of(store.engine()); Lease lease = leases.grant(Duration.ofHours(1))) {
+            lease.put(store, key(1), value(-1));
+            store.engine().takeSnapshot().join();
+        }
+        zeroPages();
+        try (Cairn store = Cairn.open(ModelledStore.context(dir))) {
+            assertFalse(isAnswered(() -> store.get(key(1))));
+            assertArrayEquals(value(2), store.get(key(2)));
+        }
+    }
+
+    @Test
+    void shouldNotAnswerFromAnIndexThatMayLackASkippedWrite() throws IOException {
+        final Index<String, String> byName = Index.of("name", KeyCodec.STRING, name -> name);
+        fill(smallCache());
+        try (Cairn store = Cairn.open(smallCache())) {
+            store.table("users", KeyCodec.LONG, Codec.STRING, List.of(byName)).put(1L, "Ada");
+            store.engine().takeSnapshot().join();
+            store.write(new WriteBatch().ifEqual(store.id(), key(1), value(1))
+                .put(store.table("users").id(), KeyCodec.LONG.encode(2L), Codec.STRING.encode("Ada")));
+        }
+        new ChainDamage(dir, 0).hitRoot(dir, "default");
+        try (Cairn store = Cairn.open(ModelledStore.context(dir))) {
+            final TypedTable<Long, String> users = store.table("users", KeyCodec.LONG, Codec.STRING, List.of(byName));
+            assertEquals("Ada", users.get(1L));
+            assertFalse(isAnswered(() -> users.by(byName).findAll("Ada")));
+        }
+    }
+
+    @Test
+    void shouldUseTheIndexOfATableThatHasLostItsFirstAndLastRows() throws IOException {
+        final Index<String, String> byName = Index.of("name", KeyCodec.STRING, text -> text.substring(0, 3));
+        fill(smallCache());
+        try (Cairn store = Cairn.open(smallCache())) {
+            final TypedTable<Long, String> users = store.table("users", KeyCodec.LONG, Codec.STRING, List.of(byName));
+            users.put(1L, "Ada" + " ".repeat(5_000));
+            users.put(2L, "Bob");
+            users.put(3L, "Eve" + " ".repeat(5_000));
+            store.engine().compact().join();
+        }
+        new ChainDamage(dir, 0).hitLargeValues();
+        try (Cairn store = Cairn.open(ModelledStore.context(dir))) {
+            final TypedTable<Long, String> users = store.table("users", KeyCodec.LONG, Codec.STRING, List.of(byName));
+            assertEquals(1, users.by(byName).findAll("Bob").size());
+            assertFalse(isAnswered(() -> users.by(byName).findAll("Eve")));
+        }
+    }
+
+    /** Page ids are reused, so the older files of a chain hold other pages under the ids that the newest has lost. */
+    @Test
+    void shouldNotReadAnOlderPageInPlaceOfOneThatIsNoLongerListed() throws IOException {
+        fill(smallCache());
+        final int changed = ROWS / 3;
+        final NavigableMap<Long, byte[]> valuesByIndex = new TreeMap<>();
+        Path newest = null;
+        try (Cairn store = Cairn.open(ModelledStore.context(dir))) {
+            for (final byte[] value : List.of(value(-3), value(-2), value(-1))) {
+                IntStream.range(0, changed).forEach(row -> store.putAsync(key(row), value));
+                valuesByIndex.put(store.sync(), value);
+                newest = dir.resolve("snapshots").resolve(store.engine().takeSnapshot().join().name());
+            }
+        }
+        Files.delete(newest.resolve("PARITY"));
+        Files.write(newest.resolve("pages.idx"), new byte[4096], StandardOpenOption.WRITE);
+        Files.write(newest.resolve("pages.dat"), new byte[8192], StandardOpenOption.WRITE);
+        try (KeyValueStore store = Cairn.salvage(ModelledStore.context(dir), warning -> { })) {
+            final byte[] expected = valuesByIndex.floorEntry(store.exportTo(OutputStream.nullOutputStream()).index()).getValue();
+            final long answered = IntStream.range(0, ROWS)
+                .filter(row -> isAnswered(() -> assertArrayEquals(row < changed ? expected : value(row), store.get(key(row))))).count();
+            assertTrue(answered > ROWS / 2, answered + " rows were read");
         }
     }
 
