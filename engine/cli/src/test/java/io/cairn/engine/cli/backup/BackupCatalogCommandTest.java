@@ -190,4 +190,15 @@ final class BackupCatalogCommandTest {
         }
         assertEquals("Turin\n", CliRun.success("kv", "get", "city", "--data-dir", path("bare")).out);
     }
+
+    @Test
+    void shouldCheckpointAStoreThatHasOnlyAMovedLog() throws IOException {
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir.resolve("data")).profile("small").set("wal.dir", path("former")))) {
+            cairn.put(bytes("city"), bytes("Turin"));
+        }
+        assertEquals(List.of(), files("data/snapshots").stream().filter(Files::isDirectory).toList());
+        Files.move(dir.resolve("former"), dir.resolve("moved"));
+        CliRun.success("checkpoint", path("data"), "--to", path("checkpoint"), "--profile", "small", "--set", "wal.dir=" + path("moved"));
+        assertEquals("Turin\n", CliRun.success("kv", "get", "city", "--data-dir", path("checkpoint")).out);
+    }
 }

@@ -2,7 +2,6 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.engine.storage.LogLocation;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
@@ -122,7 +121,7 @@ public final class CheckpointWriter {
     }
 
     private void writeLog(final SnapshotManifest snapshot, final LogPoint start, final LogPoint end) {
-        final long logId = snapshot != null ? snapshot.clusterId() : WriteAheadLog.clusterIdOf(io, LogLocation.find(io, settings.dataDirectory()));
+        final long logId = snapshot != null ? snapshot.clusterId() : WriteAheadLog.clusterIdOf(io, source.directory().logDirectory());
         try (NewLog log = new NewLog(settings, target.wal(), logId, options.progress())) {
             log.begin(start, end.index());
             final EntryCursor entries = new EntryCursor(start);
