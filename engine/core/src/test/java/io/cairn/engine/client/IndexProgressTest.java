@@ -112,6 +112,33 @@ final class IndexProgressTest {
         assertEquals(2, attempts);
     }
 
+    @Test
+    void shouldConflictWithANotedRowBeforeTheLastPageOfALookup() {
+        jobs.putAll(rows(10, 20 + IndexReader.ROWS_MAX, "pending"));
+        assertEquals(1, claim(byState.equalTo("pending"), () -> raw.put(1L, "pending")));
+    }
+
+    @Test
+    void shouldConflictWithARowThatIsNotedOnlyForTheIndex() {
+        jobs.put(10L, "pending");
+        final TypedTable<Long, String> lacking = cairn.table("jobs", KeyCodec.LONG, Codec.STRING);
+        assertEquals(1, claim(firstPending, () -> lacking.put(1L, "pending")));
+    }
+
+    @Test
+    void shouldNotSeeARowThatAnEarlierLookupMissedInATransactionThatOnlyReads() {
+        final Index<String, String> byOwner = Index.unique("owner", KeyCodec.STRING, state -> state);
+        final TypedTable<Long, String> owned = cairn.table("jobs", KeyCodec.LONG, Codec.STRING, List.of(byState, byOwner));
+        final List<Boolean> seen = cairn.transaction(tx -> {
+            final boolean isFound = owned.by(byOwner).in(tx).get("by ada") != null;
+            if (++attempts == 1) {
+                asAnotherCaller(() -> raw.put(1L, "by ada"));
+            }
+            return List.of(isFound, owned.in(tx).get(1L) != null);
+        });
+        assertEquals(seen.get(0), seen.get(1));
+    }
+
     @ParameterizedTest
     @CsvSource({"2, done, 10, 1", "1, done, 10, 1", "2, pending, 2, 2", "1, pending, 1, 2"})
     void shouldJudgeAWriteBetweenTheCheckAndTheCommit(final long id, final String state, final long claimed, final int expectedAttempts) {
