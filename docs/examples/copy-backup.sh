@@ -1,12 +1,21 @@
 #!/bin/sh
 # Copies a backup, which may be written meanwhile, to a directory of its own that rsync can reach. See docs/backup.md.
 set -eu
-[ $# = 2 ] || { echo "usage: $0 BACKUP [HOST:]DIRECTORY" >&2; exit 2; }
+[ $# = 2 ] && [ -n "$1" ] && [ -n "${2##*:}" ] || { echo "usage: $0 BACKUP [HOST:]DIRECTORY" >&2; exit 2; }
 backup=$(cd "$1" && pwd -P)
 work=$(mktemp -d "${STAGING:-$backup/..}/.cairn-copy.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
 staged=$work/backup
+
+# The last step deletes, so the destination must be empty or have the mark of an earlier copy. The first rsync only creates it.
+mark=.copy-of-$(sed -n 's/.* history=\([0-9a-f]*\) .*/\1/p' "$backup/backup.info")
+rsync --dirs "$work/" "$2/"
+found=$(rsync --list-only --exclude=/lost+found "$2/")
+if printf '%s\n' "$found" | grep -qv ' \.$' && ! printf '%s\n' "$found" | grep -q " $mark\$"; then
+    echo "$0: $2 has other files than a copy of this backup; name a new or empty directory" >&2
+    exit 1
+fi
 
 # The two records come first, so that they name only what is already there. Other files never change in place, and are hard-linked.
 stage() {
@@ -23,7 +32,10 @@ until stage; do
     attempt=$((attempt + 1))
 done
 
+touch "$staged/$mark"
+rsync -a "$staged/$mark" "$2/"
+
 # New files, then the records, then deletions: an interruption leaves the previous copy restorable.
 rsync -a --delay-updates --exclude=/backup.info --exclude=/.catalog "$staged/" "$2/"
 rsync -a --ignore-times "$staged/.catalog" "$staged/backup.info" "$2/"
-rsync -a --delete "$staged/" "$2/"
+rsync -a --delete --exclude=/lost+found "$staged/" "$2/"

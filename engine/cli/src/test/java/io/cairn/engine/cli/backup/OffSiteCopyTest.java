@@ -6,6 +6,7 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.cli.CairnProcess;
 import io.cairn.engine.client.KeyValueStore;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,9 +27,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 /** Runs the manual's script while a follower appends, merges and prunes. {@code -Dcairn.backup.copies=40} makes more copies. */
 @Tag("full")
 final class OffSiteCopyTest {
+    @BeforeEach
+    void requireRsync() throws Exception {
+        assumeTrue(new ProcessBuilder("sh", "-c", "command -v rsync").start().waitFor() == 0, "rsync is not installed");
+    }
+
     @Test
     void shouldCopyAllThatAFollowerHadReported(@TempDir final Path dir) throws Exception {
-        assumeTrue(new ProcessBuilder("sh", "-c", "command -v rsync").start().waitFor() == 0, "rsync is not installed");
         final Path copy = dir.resolve("off site");
         final ProcessBuilder script = new ProcessBuilder("../../docs/examples/copy-backup.sh", dir.resolve("backup").toString(), copy.toString())
             .redirectErrorStream(true).redirectOutput(dir.resolve("out").toFile());
@@ -59,5 +64,32 @@ final class OffSiteCopyTest {
             }
             assertEquals(List.of(), follower.status().warnings());
         }
+    }
+
+    @Test
+    void shouldRefuseADestinationThatIsNotItsOwnCopy(@TempDir final Path dir) throws Exception {
+        for (final String name : List.of("backup", "other")) {
+            try (Cairn cairn = Cairn.temporary()) {
+                cairn.put(name.getBytes(UTF_8), new byte[1]);
+                cairn.engine().backup(dir.resolve(name)).join();
+            }
+        }
+        final Path unrelated = Files.createFile(Files.createDirectory(dir.resolve("vault")).resolve("payroll"));
+        assertEquals(1, copyUnverified(dir, "backup", "vault"));
+        assertTrue(Files.exists(unrelated));
+        assertEquals(0, copyUnverified(dir, "backup", "vault/copy"));
+        assertEquals(1, copyUnverified(dir, "vault/copy", "backup"));
+        assertEquals(1, copyUnverified(dir, "other", "vault/copy"));
+        assertEquals(new Backup(dir.resolve("backup")).points(), new Backup(dir.resolve("vault/copy")).points());
+        // The source is absent, so that nothing is sent even without the check.
+        copyUnverified(dir, "absent", "");
+        assertTrue(Files.readString(dir.resolve("out")).startsWith("usage:"));
+    }
+
+    private static int copyUnverified(final Path dir, final String from, final String to) throws Exception {
+        final ProcessBuilder script = new ProcessBuilder(Path.of("../../docs/examples/copy-backup.sh").toAbsolutePath().toString(), from, to)
+            .directory(dir.toFile()).redirectErrorStream(true).redirectOutput(dir.resolve("out").toFile());
+        script.environment().put("CAIRN", "true");
+        return script.start().onExit().get(2, TimeUnit.MINUTES).exitValue();
     }
 }
