@@ -466,7 +466,7 @@ public final class Backup {
         BackupDirectory.checkIsBackup(storageIo, directory);
         final BackupLock lock = BackupLock.forWriter(options(null), CopyPermissions.OWNER_ONLY);
         try (lock) {
-            return points(new BackupPruner(options(null)).verifyAndPrune(false));
+            return points(new BackupPruner(options(null)).asNewRun().verifyAndPrune(false));
         }
     }
 

@@ -119,7 +119,8 @@ public final class BackupCatalog {
     CatalogFile deliverable(final CatalogFile earlier) {
         final List<BackupPoint> points = earlier.points().stream().filter(point -> covers(point.index()))
             .map(point -> point.withSnapshot(snapshots.floorEntry(point.index()).getValue().name())).toList();
-        return new CatalogFile(floorIndex(), earlier.committedIndex(), earlier.hasSeenFork(), earlier.sourceId(), points, spans());
+        return new CatalogFile(floorIndex(), earlier.committedIndex(), earlier.hasSeenFork(), earlier.sourceId(), earlier.prunedMs(),
+            points, spans());
     }
 
     /** Returns the backups that can be restored, oldest first. */

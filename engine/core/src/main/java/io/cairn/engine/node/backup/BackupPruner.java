@@ -35,6 +35,8 @@ public final class BackupPruner {
     private final Path dir;
     private final BackupFiles files;
     private boolean hasWarnedOfClock;
+    /** The time of a separate, earlier run; or 0. */
+    private long earlierRunMs;
 
     public BackupPruner(final BackupOptions options) {
         this(options, new BackupFiles(options.io(), options.directory(), options.throttle()));
@@ -45,6 +47,36 @@ public final class BackupPruner {
         this.files = files;
         io = options.io();
         dir = options.directory();
+    }
+
+    /**
+     * Records the time of this run, and lets it confirm that of an earlier one. So backups also expire if no new ones are added. Call it once for a
+     * backup or a requested pruning. A crash after it only delays deletions.
+     */
+    public BackupPruner asNewRun() {
+        if (options.retention().ageMs() == 0) {
+            return this;
+        }
+        synchronized (files) {
+            final BackupCatalog catalog = files.catalog();
+            final long nowMs = options.clock().time();
+            final long recordedMs = catalog.promised().prunedMs();
+            if (Math.abs(nowMs - recordedMs) >= Retention.UNCONFIRMED_STEP_MIN_MS && catalog.catalogDamage().isEmpty()) {
+                earlierRunMs = recordedMs < nowMs ? recordedMs : 0;
+                recordIfRoom(catalog.promised().withPrunedMs(nowMs));
+            }
+        }
+        return this;
+    }
+
+    private void recordIfRoom(final CatalogFile catalog) {
+        try {
+            files.record(catalog);
+        } catch (final StorageException failure) {
+            if (failure.kind() != StorageException.Kind.NO_SPACE) {
+                throw failure;
+            }
+        }
     }
 
     /**
@@ -128,18 +160,20 @@ public final class BackupPruner {
         promised.missingFrom(catalog.spans()).stream().filter(lost -> lost.firstIndex() > floorIndex)
             .forEach(lost -> spans.add(new BackupCatalog.Span(lost.firstIndex(), 0, lost.lastIndex(), 0)));
         spans.sort(Comparator.comparingLong(BackupCatalog.Span::firstIndex));
-        final CatalogFile next = new CatalogFile(floorIndex, promised.committedIndex(), promised.hasSeenFork(), promised.sourceId(), kept, spans);
+        final CatalogFile next =
+            new CatalogFile(floorIndex, promised.committedIndex(), promised.hasSeenFork(), promised.sourceId(), promised.prunedMs(), kept, spans);
         return new Plan(next, own.subList(0, first), snapshots, leftovers, log);
     }
 
     private int firstKept(final List<BackupPoint> points, final boolean makesRoom) {
         final long nowMs = options.clock().time();
-        final long confirmedMs = Retention.confirmedTimeMs(points, nowMs, makesRoom);
+        final long confirmedMs = Retention.confirmedTimeMs(points, earlierRunMs, nowMs, makesRoom);
         final int first = options.retention().firstKept(points, confirmedMs, makesRoom);
         if (!hasWarnedOfClock && first < options.retention().firstKept(points, nowMs, makesRoom)) {
             hasWarnedOfClock = true;
             options.onWarning().accept(dir + ": the time between " + Instant.ofEpochMilli(confirmedMs) + " and " + Instant.ofEpochMilli(nowMs) +
-                " does not count towards the age of backups until two newer ones confirm it; check the clock, or prune with --keep alone");
+                " does not count towards the age of backups until a run at least an hour later confirms it; check the clock, " +
+                "or prune with --keep alone");
         }
         return first;
     }
@@ -163,13 +197,7 @@ public final class BackupPruner {
 
     /** Deletes all that it can, and returns one line for each failure. */
     private List<String> carryOut(final Plan plan, final Consumer<Path> deletion) {
-        try {
-            files.record(plan.catalog());
-        } catch (final StorageException failure) {
-            if (failure.kind() != StorageException.Kind.NO_SPACE) {
-                throw failure;
-            }
-        }
+        recordIfRoom(plan.catalog());
         final SnapshotCopy.Removal removal = new SnapshotCopy.Removal(io, deletion, dir);
         final List<String> failures = new ArrayList<>();
         plan.leftovers().stream().map(removal::removeLeftover).filter(Objects::nonNull).forEach(failures::add);

@@ -89,7 +89,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
         try (lock) {
             final Outcome outcome = copyMakingRoom();
             try {
-                new BackupPruner(options, files).prune(false);
+                new BackupPruner(options, files).asNewRun().prune(false);
             } catch (final BackupPruner.UndeletedException remaining) {
                 options.onWarning().accept(remaining.getMessage());
             } catch (final EngineException notPruned) {

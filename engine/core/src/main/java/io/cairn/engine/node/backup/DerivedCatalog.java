@@ -52,6 +52,6 @@ final class DerivedCatalog {
         }
         // The empty snapshot alone was never a backup.
         points.removeIf(point -> point.index() == 0);
-        return new CatalogFile(known.floorIndex(), committedIndex, known.hasSeenFork(), known.sourceId(), points, spans);
+        return new CatalogFile(known.floorIndex(), committedIndex, known.hasSeenFork(), known.sourceId(), known.prunedMs(), points, spans);
     }
 }

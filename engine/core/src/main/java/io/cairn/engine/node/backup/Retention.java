@@ -12,9 +12,9 @@ import java.util.stream.IntStream;
  */
 public record Retention(int count, long ageMs) {
     public static final Retention ALL = new Retention(0, 0);
+    static final long UNCONFIRMED_STEP_MIN_MS = TimeUnit.HOURS.toMillis(1);
     /** So that a damaged backup has another to fall back to, even after a long pause or a jump of the clock. */
     private static final int COUNT_MIN = 2;
-    private static final long UNCONFIRMED_STEP_MIN_MS = TimeUnit.HOURS.toMillis(1);
 
     /** Returns true if a follower must add a backup however little is written, because old entries expire only together with a backup. */
     boolean isBackupDue(final BackupPoint last, final long nowMs) {
@@ -23,21 +23,22 @@ public record Retention(int count, long ageMs) {
 
     /**
      * Returns the time from which ages are measured. A clock that is ahead looks like a pause, so a step of more than twice the usual interval counts
-     * only once two backups have been taken after it.
+     * only once two backups, or two separate runs, have followed it.
      *
      * @param points oldest first; at least one.
+     * @param earlierRunMs the time of a separate run before this one, or 0.
      * @param countsNext true to count such a step as one usual interval, so that a full volume gets room for the next backup.
      */
-    static long confirmedTimeMs(final List<BackupPoint> points, final long nowMs, final boolean countsNext) {
+    static long confirmedTimeMs(final List<BackupPoint> points, final long earlierRunMs, final long nowMs, final boolean countsNext) {
         final int newest = points.size() - 1;
         final long usualMs = IntStream.range(0, newest).mapToLong(i -> Math.max(0, points.get(i + 1).takenMs() - points.get(i).takenMs()))
             .sorted().skip((newest - 1) / 2).findFirst().orElse(0);
-        long confirmedMs = points.get(Math.max(0, newest - 1)).takenMs();
+        long confirmedMs = Math.max(earlierRunMs, points.get(Math.max(0, newest - 1)).takenMs());
         for (final long timeMs : new long[] {points.get(newest).takenMs(), nowMs}) {
             if (timeMs - confirmedMs > Math.max(2 * usualMs, UNCONFIRMED_STEP_MIN_MS)) {
                 return Math.min(nowMs, confirmedMs + (countsNext ? usualMs : 0));
             }
-            confirmedMs = timeMs;
+            confirmedMs = Math.max(earlierRunMs, timeMs);
         }
         return nowMs;
     }

@@ -202,8 +202,9 @@ final class BackupRetentionTest {
         final List<String> warnings = new ArrayList<>();
         final Backup wrong = EngineInternals.clock(rig.backup(), () -> rig.timeMs + errorDays * DAY_MS).retainFor(age).onWarning(warnings::add);
         backUpDaily(rig.backup().retainFor(age), 5);
-        assertEquals(List.of(), wrong.prune());
         backUpDaily(wrong, 1);
+        rig.timeMs += TimeUnit.MINUTES.toMillis(30);
+        assertEquals(List.of(), wrong.prune());
         assertKeepsNewest(6);
         assertEquals(errorDays > 0 ? 2 : 0, warnings.size());
         for (int day = 0; day < 7; day++) {
@@ -211,6 +212,36 @@ final class BackupRetentionTest {
             assertTrue(rig.backup().points().size() >= 5);
         }
         assertKeepsNewest(5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldExpireBackupsOnTimeAlthoughNoneIsAdded(final boolean onlyPrunes) {
+        final List<String> warnings = new ArrayList<>();
+        final Backup backup = rig.backup().retainFor(Duration.ofHours(156)).onWarning(warnings::add);
+        backUpDaily(backup, 5);
+        for (final int kept : new int[] {5, 5, 5, 4, 3, 2}) {
+            rig.timeMs += DAY_MS;
+            if (onlyPrunes) {
+                backup.prune();
+            } else {
+                backup.take(DATA);
+            }
+            assertKeepsNewest(kept);
+        }
+        assertEquals(List.of(), warnings);
+    }
+
+    @Test
+    void shouldCountAPauseOnceASeparatePruningConfirmsIt() {
+        final Backup backup = rig.backup().retainFor(Duration.ofDays(7));
+        backUpDaily(backup, 4);
+        rig.timeMs += 30 * DAY_MS;
+        for (final int kept : new int[] {4, 4, 2}) {
+            backup.prune();
+            assertKeepsNewest(kept);
+            rig.timeMs += TimeUnit.MINUTES.toMillis(40);
+        }
     }
 
     @Test

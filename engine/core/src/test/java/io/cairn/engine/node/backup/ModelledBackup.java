@@ -61,10 +61,11 @@ final class ModelledBackup {
             .includeLog(includesLog).onWarning(warning -> counter.accept("warnings"));
     }
 
-    /** Runs one job with a clock that is off by a month, and by more than two intervals. Does nothing while an earlier one's backup is listed. */
+    /** Runs one job with a clock that is off by a month, and by more than two intervals. Does nothing while an earlier one's time is recorded. */
     void withWrongClock(final int sign, final Consumer<Backup> job) {
         final List<Instant> times = open().points().stream().map(Backup.Point::takenAt).toList();
-        if (times.stream().noneMatch(trueTimesMs::containsKey)) {
+        final boolean wasPrunedAhead = new BackupCatalog(store.disk, dir, ReadPace.NONE).promised().prunedMs() > store.timeMs;
+        if (!wasPrunedAhead && times.stream().noneMatch(trueTimesMs::containsKey)) {
             final long errorMs = sign * IntStream.range(1, times.size()).mapToLong(i -> Duration.between(times.get(i - 1), times.get(i)).toMillis())
                 .reduce(Duration.ofDays(30).toMillis(), (mostMs, intervalMs) -> Math.max(mostMs, 2 * intervalMs + 1));
             counter.accept("runs with a wrong clock");
