@@ -78,8 +78,7 @@ public final class LogLocation {
             throw new EngineException(logDirectory + ": there is no log here, and " + dataDirectory + " was used with one" + describeLastLocation() +
                 ": mount its disk, or set wal.dir to where it is; if it is permanently lost, " +
                 (isMember ? "move aside " + dataDirectory + " and start the member again, and the others send it everything" :
-                    "restore both from a copy, create it empty and run 'cairn export --salvage', or move aside " + dataDirectory +
-                    " to begin with nothing"));
+                    "restore both from a copy, or move aside " + dataDirectory + " to begin with nothing"));
         }
     }
 

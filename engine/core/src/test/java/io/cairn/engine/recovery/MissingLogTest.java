@@ -92,8 +92,7 @@ final class MissingLogTest {
         use(LOG.toString());
         assertEquals(
             "/data/wal: there is no log here, and /data was used with one, last at /log-disk/wal: mount its disk, or set wal.dir to where it is; if "
-                + "it is permanently lost, restore both from a copy, create it empty and run 'cairn export --salvage', "
-                + "or move aside /data to begin with nothing", refusal(""));
+                + "it is permanently lost, restore both from a copy, or move aside /data to begin with nothing", refusal(""));
         assertTrue(refusal("/log-disc/wal").startsWith("/log-disc/wal: there is no log here, "));
         disk.createDirectories(Path.of("/elsewhere"));
         disk.rename(LOG, Path.of("/elsewhere/wal"));
