@@ -5,7 +5,9 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.MemoryDirectory;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
@@ -255,13 +257,15 @@ final class ParityRepairTest {
         assertRefused(() -> readRows(Cairn.openReadOnly(context("live"))));
         assertRefused(() -> {
             final Cairn store = Cairn.open(context("live"));
-            assertThrows(RuntimeException.class, () -> readRows(store));
-            throw new IllegalStateException(store.engine().failure());
+            final RuntimeException refusal = assertThrows(RuntimeException.class, () -> readRows(store));
+            throw store.engine().failure() == null ? refusal : new IllegalStateException(store.engine().failure());
         });
     }
 
+    /** A store that still has its list of tables opens, and refuses only the reads of lost rows. */
     private static void assertRefused(final Runnable action) {
         final RuntimeException refusal = assertThrows(RuntimeException.class, action::run);
-        assertTrue(refusal.getMessage().contains("pages.dat"), refusal::toString);
+        final boolean isRowLost = refusal instanceof KeyValueException read && read.status() == ReplyStatus.DAMAGED;
+        assertTrue(isRowLost || refusal.getMessage().contains("pages.dat"), refusal::toString);
     }
 }
