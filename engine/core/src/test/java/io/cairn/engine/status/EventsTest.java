@@ -86,6 +86,7 @@ final class EventsTest {
             STARTING,
             "INFO recovery created a new data directory: " + data,
             "INFO snapshot took a snapshot at entry \\d+: " + AMOUNT + REQUESTED,
+            "WARN warning .*another program has deleted it.*",
             "WARN snapshot .*snapshots.*; the log is kept, and the snapshot is tried again",
             "INFO node shut down cleanly; the log ends with entry \\d+");
 
