@@ -73,10 +73,12 @@ class EngineCountersTest {
     @Test
     void shouldKeepFurtherCountersWhereOlderReadersIgnoreThem() throws IOException {
         final int errorLogLength = 4_001;
-        final int statedLength = CountersDescriptor.statedErrorLogLength(errorLogLength, 6);
+        final int further = EngineCounter.values().length - 1 + AgentKind.values().length - CountersDescriptor.COUNTERS_MAX;
+        final int statedLength = CountersDescriptor.statedErrorLogLength(errorLogLength, further);
         final Path file = dir.resolve("counters.dat");
         final UnsafeBuffer bytes = new UnsafeBuffer(IoUtil.mapNewFile(file.toFile(), CountersDescriptor.fileLength(statedLength)));
-        try (EngineCounters counters = new EngineCounters(bytes, errorLogLength, 6, NODE_ID, () -> 1L); CountersView view = CountersView.open(file)) {
+        try (EngineCounters counters = new EngineCounters(bytes, errorLogLength, further, NODE_ID, () -> 1L);
+            CountersView view = CountersView.open(file)) {
             for (int i = 0; i < 100; i++) {
                 final Exception error = new IllegalStateException("error " + i);
                 error.setStackTrace(new StackTraceElement[0]);
