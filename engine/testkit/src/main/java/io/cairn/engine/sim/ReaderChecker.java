@@ -9,6 +9,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.engine.versions.Version;
+import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.wal.WalException;
@@ -130,11 +131,11 @@ final class ReaderChecker {
         return reader.warnings.stream().anyMatch(own -> warning.startsWith(WAL.toString()) ? warning.startsWith(own) : own.startsWith(warning));
     }
 
-    /** Runs a reader on its own copy of a disk. */
+    /** Runs a reader on its own copy of a disk. A store with lost pages opens, and refuses only when its rows are read. */
     private Outcome attempt(final SimulatedStorageIo disk, final Function<StorageIo, Outcome> reader) {
         try (SimulatedStorageIo copy = disk.afterProcessCrash()) {
             return reader.apply(io(copy));
-        } catch (final EngineException | WalException | SnapshotException | StorageException refusal) {
+        } catch (final EngineException | WalException | SnapshotException | StorageException | DamagedPageException refusal) {
             return new Outcome(null, List.of(), refusal);
         }
     }
