@@ -19,9 +19,11 @@ public final class FeatureLevel {
     public static final int LEASES = 4;
     /** From this feature level on, the key-value machine notes the writes that bypass secondary indexes. */
     public static final int INDEX_NOTES = 5;
+    /** From this feature level on, a batch may have more than 4,096 operations or conditions. */
+    public static final int LARGE_BATCHES = 6;
 
     /** The highest feature level that this program supports. */
-    public static final int CURRENT = INDEX_NOTES;
+    public static final int CURRENT = LARGE_BATCHES;
 
     private FeatureLevel() {
     }
