@@ -50,6 +50,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -314,9 +315,11 @@ final class LostPagesTest {
         Files.write(newest.resolve("pages.idx"), new byte[4096], StandardOpenOption.WRITE);
         Files.write(newest.resolve("pages.dat"), new byte[8192], StandardOpenOption.WRITE);
         try (KeyValueStore store = Cairn.salvage(ModelledStore.context(dir), warning -> { })) {
-            final byte[] expected = valuesByIndex.floorEntry(store.exportTo(OutputStream.nullOutputStream()).index()).getValue();
+            // Null for the snapshot of the fill, which is all that remains if retention has deleted those in between.
+            final Map.Entry<Long, byte[]> last = valuesByIndex.floorEntry(store.exportTo(OutputStream.nullOutputStream()).index());
+            final IntFunction<byte[]> expected = row -> last != null && row < changed ? last.getValue() : value(row);
             final long answered = IntStream.range(0, ROWS)
-                .filter(row -> isAnswered(() -> assertArrayEquals(row < changed ? expected : value(row), store.get(key(row))))).count();
+                .filter(row -> isAnswered(() -> assertArrayEquals(expected.apply(row), store.get(key(row))))).count();
             assertTrue(answered > ROWS / 2, answered + " rows were read");
         }
     }
