@@ -1,6 +1,5 @@
 package io.cairn.fsm;
 
-import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.LookupBatch;
@@ -11,11 +10,9 @@ import io.cairn.fsm.page.PageMemory;
  * state. Owned by the Applier thread.
  */
 final class BatchOperations {
-    private static final int ABSENT = ConditionType.ABSENT.value();
-    private static final int PRESENT = ConditionType.PRESENT.value();
-    private static final int EQUAL = ConditionType.EQUAL.value();
     private static final int PREFETCHED_OPERATIONS_MIN = 4;
 
+    private final Conditions conditions = new Conditions();
     private final UserTables tables;
     private final KeyValueOperations operations;
     private final LeaseTable leases;
@@ -137,16 +134,6 @@ final class BatchOperations {
         if (batch.kind() == BatchReader.LEASE) {
             return leases.isAlive(batch.number());
         }
-        if (batch.kind() == BatchReader.COUNT) {
-            return operations.hasCount(tables.readTable(batch.tableId()).cursor(), batch.key(), batch.value(), batch.number(), timestampMs);
-        }
-        final BTree tree = tables.tree(batch.tableId());
-        if (batch.kind() == ABSENT || batch.kind() == PRESENT) {
-            return operations.isPresent(tree, batch.key(), timestampMs) == (batch.kind() == PRESENT);
-        }
-        if (batch.kind() == BatchReader.EQUAL_WITH_EXPIRY) {
-            return operations.isEqual(tree, batch.key(), batch.value(), timestampMs) && operations.expiresAt(tree, batch.key(), batch.number());
-        }
-        return operations.isEqual(tree, batch.key(), batch.value(), timestampMs) == (batch.kind() == EQUAL);
+        return conditions.isMet(tables.readTable(batch.tableId()), batch, timestampMs);
     }
 }

@@ -80,34 +80,6 @@ final class KeyValueOperations {
         return tree.find(key.buffer(), key.offset(), key.length(), view) && !StoredValue.isExpired(view.head(), 0, timestampMs);
     }
 
-    /** Returns true if the key exists, has not expired and has the expected value. */
-    boolean isEqual(final BTree tree, final Bytes key, final Bytes expected, final long timestampMs) {
-        if (!isPresent(tree, key, timestampMs)) {
-            return false;
-        }
-        final int header = StoredValue.headerLength(view.head(), 0);
-        if (view.length() - header != expected.length()) {
-            return false;
-        }
-        int compared = 0;
-        int skip = header;
-        do {
-            final DirectBuffer piece = view.piece();
-            final int length = piece.capacity() - skip;
-            if (!areBytesEqual(piece, skip, expected.buffer(), expected.offset() + compared, length)) {
-                return false;
-            }
-            compared += length;
-            skip = 0;
-        } while (view.nextPiece());
-        return true;
-    }
-
-    /** Returns true if the key is stored with the given expiry time. {@link Long#MAX_VALUE} matches a key that never expires. */
-    boolean expiresAt(final BTree tree, final Bytes key, final long expiryMs) {
-        return tree.find(key.buffer(), key.offset(), key.length(), view) && StoredValue.expiryMs(view.head(), 0) == expiryMs;
-    }
-
     /** Adds {@code delta} to a key's decimal value, and writes the sum or an error status to the reply. */
     void increment(final BTree tree, final Bytes key, final long delta, final LogEntry entry, final Reply reply) {
         long before = 0;
@@ -217,16 +189,6 @@ final class KeyValueOperations {
         return stopKey;
     }
 
-    /** Returns true if a range contains exactly {@code expected} unexpired keys. Stops scanning as soon as that count is exceeded. */
-    boolean hasCount(final BTreeCursor cursor, final Bytes from, final Bytes to, final long expected, final long timestampMs) {
-        long count = 0;
-        for (boolean isOn = seek(cursor, from); isOn && count <= expected && isBeforeEnd(cursor.key(), to); isOn = cursor.next()) {
-            cursor.value(view);
-            count += StoredValue.isExpired(view.head(), 0, timestampMs) ? 0 : 1;
-        }
-        return count == expected;
-    }
-
     private void putExpiring(final BTree tree, final Bytes key, final Bytes value, final long expiryMs, final long expiryId) {
         final int length = StoredValue.EXPIRING_HEADER + value.length();
         if (length > scratch.capacity()) {
@@ -253,26 +215,11 @@ final class KeyValueOperations {
         return tree.removeRange(from.buffer(), from.offset(), from.length(), end, to.offset(), to.length(), limit);
     }
 
-    private static boolean seek(final BTreeCursor cursor, final Bytes from) {
+    static boolean seek(final BTreeCursor cursor, final Bytes from) {
         return cursor.seek(from.buffer(), from.offset(), from.length());
     }
 
-    private static boolean isBeforeEnd(final DirectBuffer key, final Bytes to) {
+    static boolean isBeforeEnd(final DirectBuffer key, final Bytes to) {
         return to.isEmpty() || Bytes.compare(key, 0, key.capacity(), to.buffer(), to.offset(), to.length()) < 0;
-    }
-
-    private static boolean areBytesEqual(final DirectBuffer a, final int aOffset, final DirectBuffer b, final int bOffset, final int length) {
-        int i = 0;
-        for (; i + Long.BYTES <= length; i += Long.BYTES) {
-            if (a.getLong(aOffset + i) != b.getLong(bOffset + i)) {
-                return false;
-            }
-        }
-        for (; i < length; i++) {
-            if (a.getByte(aOffset + i) != b.getByte(bOffset + i)) {
-                return false;
-            }
-        }
-        return true;
     }
 }

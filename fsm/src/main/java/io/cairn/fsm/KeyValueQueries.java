@@ -1,6 +1,7 @@
 package io.cairn.fsm;
 
 import io.cairn.fsm.census.RangeSize;
+import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.CountDecoder;
 import io.cairn.fsm.codec.EstimateSizeDecoder;
 import io.cairn.fsm.codec.GetDecoder;
@@ -24,6 +25,7 @@ final class KeyValueQueries {
     private final ReadTableSource tables;
     private final CommandReader reader;
     private final ScanCursor cursor = new ScanCursor();
+    private final Conditions conditions = new Conditions();
 
     private final PageArena arena;
     private MultiGetQuery multiGet;
@@ -39,11 +41,34 @@ final class KeyValueQueries {
         switch (templateId) {
             case GetDecoder.TEMPLATE_ID, GetManyDecoder.TEMPLATE_ID, CountDecoder.TEMPLATE_ID, EstimateSizeDecoder.TEMPLATE_ID,
                 ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID -> queryTable(templateId, logTimeMs, reply);
+            case BatchDecoder.TEMPLATE_ID -> checkConditions(reader.batch(), logTimeMs, reply);
             case ListLeasesDecoder.TEMPLATE_ID -> LeaseQueries.list(tables, reader.lease().leaseId(), reader.lease().number(), reply);
             case LeaseKeysDecoder.TEMPLATE_ID -> LeaseQueries.keys(tables, reader.lease().leaseId(), reader.lease().number(), reply);
             case TableByNameDecoder.TEMPLATE_ID -> tableByName(reply);
             case ListTablesDecoder.TEMPLATE_ID -> listTables(reply);
             default -> reply.only(templateId < 0 ? templateId : ApplyStatus.MALFORMED);
+        }
+    }
+
+    /** A batch is a query if it has only conditions on rows. Whether a lease is alive is decided only in the log. */
+    private void checkConditions(final BatchReader batch, final long logTimeMs, final Reply reply) {
+        if (batch.operations() > 0 || batch.hasLeaseConditions()) {
+            reply.only(ApplyStatus.MALFORMED);
+            return;
+        }
+        batch.firstCondition();
+        for (int i = 0; i < batch.conditions(); i++) {
+            batch.nextCondition();
+            final ReadTable table = tables.readTable(batch.tableId());
+            if (table == null) {
+                reply.only(ApplyStatus.UNKNOWN_TABLE);
+                return;
+            }
+            if (!conditions.isMet(table, batch, logTimeMs)) {
+                reply.only(ApplyStatus.NOT_MATCHED);
+                reply.appendInt(i);
+                return;
+            }
         }
     }
 

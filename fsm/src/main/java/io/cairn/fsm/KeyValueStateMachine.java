@@ -40,6 +40,7 @@ public final class KeyValueStateMachine implements StateMachine {
     private static final int OVERLAPPING_COMMANDS_MIN = 3;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
+    private final Conditions conditions = new Conditions();
     private StateMachineContext context;
     private UserTables tables;
     private ExpiryIndex expiries;
@@ -336,7 +337,7 @@ public final class KeyValueStateMachine implements StateMachine {
                 }
             }
             case CompareAndSetDecoder.TEMPLATE_ID ->
-                putIf(operations.isEqual(tree, reader.key(), reader.second(), entry.timestampMs()), tree, entry, reply);
+                putIf(conditions.isEqual(tables.readTable(reader.tableId()), reader.key(), reader.second(), entry.timestampMs()), tree, entry, reply);
             case PutIfAbsentDecoder.TEMPLATE_ID -> putIf(!operations.isPresent(tree, reader.key(), entry.timestampMs()), tree, entry, reply);
             default -> deleteRange(tree, entry, reply);
         }

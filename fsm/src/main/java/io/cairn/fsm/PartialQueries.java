@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.CountDecoder;
 import io.cairn.fsm.codec.EstimateSizeDecoder;
 import io.cairn.fsm.codec.GetDecoder;
@@ -39,6 +40,7 @@ final class PartialQueries {
             case GetDecoder.TEMPLATE_ID, GetManyDecoder.TEMPLATE_ID, CountDecoder.TEMPLATE_ID, EstimateSizeDecoder.TEMPLATE_ID,
                 ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID -> queryTable(templateId, timeMs, reply);
             case ListLeasesDecoder.TEMPLATE_ID, LeaseKeysDecoder.TEMPLATE_ID -> throw unavailable("leases");
+            case BatchDecoder.TEMPLATE_ID -> throw unavailable("the rows of conditions");
             default -> overlayQueries.query(request, offset, length, timeMs, reply);
         }
     }

@@ -218,8 +218,17 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         return calls.command(
             isAwaited ? null : calls.pending.marksOfBatch(command, length),
             to -> to.copy(command, length),
-            (status, index, answer) -> status == ApplyStatus.OK ? new BatchResult(true, index, -1) :
-                new BatchResult(false, index, answer.failedCondition()));
+            EmbeddedKeyValueStore::batchResult);
+    }
+
+    /** Evaluates a batch of conditions as a query, blocking. It does not wait for this store's asynchronous writes. */
+    BatchResult check(final WriteBatch conditions) {
+        final int length = conditions.lengthBytes();
+        return await(calls.query(true, false, out -> out.client().query(conditions.buffer(), 0, length), EmbeddedKeyValueStore::batchResult));
+    }
+
+    private static BatchResult batchResult(final int status, final long index, final KeyValueReplies answer) {
+        return status == ApplyStatus.OK ? new BatchResult(true, index, -1) : new BatchResult(false, index, answer.failedCondition());
     }
 
     @Override
