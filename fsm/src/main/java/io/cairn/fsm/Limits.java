@@ -28,6 +28,10 @@ public final class Limits {
     public static final int EXPIRIES_PER_ENTRY_MAX = 64;
     /** A log entry stops evicting expired keys once their total length reaches this many bytes. */
     public static final int EXPIRED_KEY_BYTES_PER_ENTRY = EXPIRIES_PER_ENTRY_MAX * BASE_KEY_BYTES_MAX;
+    /** The most bytes of events that one log entry can emit. Each event counts with its key, its value and {@link #EVENT_OVERHEAD_BYTES}. */
+    public static final int EVENT_BYTES_PER_ENTRY = 60 * 1_024;
+    /** What an event takes of {@link #EVENT_BYTES_PER_ENTRY} beyond its key and value. */
+    public static final int EVENT_OVERHEAD_BYTES = 7;
     /** The maximum length of a session name in bytes. */
     public static final int SESSION_NAME_BYTES_MAX = 64;
     /** The maximum number of open sessions. Opening another one evicts the least recently active session. */

@@ -1,6 +1,10 @@
 package io.cairn.fsm;
 
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * A flyweight over one committed log entry: its index, term, timestamp and command bytes, which are not copied. Owned by the thread that wraps it,
@@ -8,6 +12,8 @@ import org.agrona.DirectBuffer;
  */
 public final class LogEntry {
     private final ChangeDetails details = new ChangeDetails();
+    private final UnsafeBuffer eventKey = new UnsafeBuffer(0, 0);
+    private final UnsafeBuffer eventValue = new UnsafeBuffer(0, 0);
     private DirectBuffer buffer;
     private int offset;
     private int length;
@@ -108,6 +114,46 @@ public final class LogEntry {
     /** Returns the length of the command in bytes. */
     public int length() {
         return length;
+    }
+
+    /**
+     * Emits an event, which subscribers receive once this entry is applied, whatever the status of its reply. Copies the bytes, and does not
+     * allocate. Like a write to a table, an event must be the same on every member and in every replay.
+     *
+     * @param key holds the bytes by whose prefix subscribers select events. Keys may be empty, and may repeat.
+     * @return false if the event exceeds {@link #eventBytesLeft()}. All subscribers then get an error instead of this entry's events.
+     */
+    public boolean emit(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength) {
+        return details.addEvent(key, keyOffset, keyLength, value, valueOffset, valueLength);
+    }
+
+    /** Like {@link #emit(DirectBuffer, int, int, DirectBuffer, int, int)}, for whole arrays. */
+    public boolean emit(final byte[] key, final byte[] value) {
+        eventKey.wrap(key);
+        eventValue.wrap(value);
+        return emit(eventKey, 0, key.length, eventValue, 0, value.length);
+    }
+
+    /** Returns what this entry has left of {@link Limits#EVENT_BYTES_PER_ENTRY}, which is the same on every member. */
+    public int eventBytesLeft() {
+        return details.eventBytesLeft();
+    }
+
+    /**
+     * Returns copies of the events emitted since {@link #wrap}, for a state machine's tests.
+     *
+     * @throws IllegalStateException if they have exceeded the limit.
+     */
+    public List<Event> events() {
+        final Bytes items = new Bytes().wrap(details.buffer(), 0, details.length());
+        if (ChangeDetails.hasLostEvents(items)) {
+            throw new IllegalStateException(
+                "entry " + index + " emitted more than " + Limits.EVENT_BYTES_PER_ENTRY + " bytes of events: check eventBytesLeft() first");
+        }
+        final List<Event> events = new ArrayList<>();
+        ChangeDetails.forEachEvent(items, new Bytes(), index, timestampMs, events::add);
+        return events;
     }
 
     /** Returns the side effects of this entry, such as expired keys, that the key-value machine has recorded for the change stream. */

@@ -24,6 +24,7 @@ import io.cairn.engine.rpc.client.RemoteSettings;
 import io.cairn.engine.rpc.protocol.AdminCodec;
 import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ClientMessage;
+import io.cairn.engine.rpc.protocol.KeyFilter;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.engine.versions.Version;
 import io.cairn.threads.Threads;
@@ -323,6 +324,16 @@ public final class CairnClient implements AutoCloseable {
         }
         requireOpen();
         return new ChangeStream(agent.watch(fromIndex, tableId, keyPrefix.clone(), this::doWork), stream -> { });
+    }
+
+    /**
+     * Subscribes to the events of a custom state machine, which any reachable member may serve.
+     *
+     * @param fromIndex the first entry whose events are delivered, at least 1.
+     * @param keyPrefix the prefix to match; empty for all events.
+     */
+    public EventStream subscribeEvents(final long fromIndex, final byte[] keyPrefix) {
+        return new EventStream(subscribe(fromIndex, KeyFilter.EVENTS, keyPrefix), keyPrefix);
     }
 
     /** Opens a session through which a backup reads a member's snapshots and log. */

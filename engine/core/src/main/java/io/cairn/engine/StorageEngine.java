@@ -363,6 +363,14 @@ public final class StorageEngine implements AutoCloseable {
         }
     }
 
+    /** Like {@link #subscribe}, but delivers a custom state machine's events whose keys start with the prefix, which may be empty. */
+    public EventStream subscribeEvents(final long fromIndex, final byte[] keyPrefix) {
+        if (NodeSettings.KEY_VALUE_NAME.equals(storage.machineName())) {
+            throw new EngineException(ChangeService.NO_EVENTS);
+        }
+        return new EventStream(subscribe(fromIndex), keyPrefix);
+    }
+
     /** Starts a snapshot in the background. The future completes with its manifest once the snapshot is published. */
     public CompletableFuture<SnapshotManifest> takeSnapshot() {
         return relayToCallbackThread(pipeline.takeSnapshot());

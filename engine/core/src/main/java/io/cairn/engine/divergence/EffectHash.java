@@ -1,5 +1,6 @@
 package io.cairn.engine.divergence;
 
+import io.cairn.fsm.ChangeDetails;
 import io.cairn.fsm.ContentHash;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.SessionTable;
@@ -7,15 +8,16 @@ import io.cairn.fsm.trace.WriteListener;
 import org.agrona.DirectBuffer;
 
 /**
- * Hashes the effects of the entries between two marks (the log entries at which members compare hashes). Effects are table writes and replies. Each
- * effect is hashed with its entry's index and the hashes are summed, so the order of writes within an entry does not matter. Tables are identified by
- * name, because their ids may differ between members. Writes to the session table, and writes outside an entry such as those of
+ * Hashes the effects of the entries between two marks (the log entries at which members compare hashes). Effects are table writes, events and
+ * replies. Each is hashed with its entry's index and the hashes are summed, so the order of writes within an entry does not matter. Tables are
+ * identified by name, because their ids may differ between members. Writes to the session table, and writes outside an entry such as those of
  * {@code StateMachine.open}, are excluded. Does not allocate. Owned by the Applier's thread.
  */
 public final class EffectHash implements WriteListener {
     private static final long PUT = 1L << 32;
     private static final long REMOVE = 2L << 32;
     private static final long REPLY = 3L << 32;
+    private static final long EVENTS = 4L << 32;
 
     private final ContentHash hash = new ContentHash();
     private final RangeHash range = new RangeHash();
@@ -39,6 +41,15 @@ public final class EffectHash implements WriteListener {
     /** Attributes all writes until {@link #endEntry} to the entry at {@code entryIndex}. */
     public void beginEntry(final long entryIndex) {
         index = entryIndex;
+    }
+
+    /** Adds the current entry's events as one effect, because their order matters. An entry without events adds nothing. */
+    public void addEvents(final ChangeDetails details) {
+        if (details.hasEvents()) {
+            begin(EVENTS);
+            addField(details.buffer(), 0, details.length());
+            end();
+        }
     }
 
     /** Ends the current entry and adds its reply to the hash. {@code reply} is null if the entry is not a command. */

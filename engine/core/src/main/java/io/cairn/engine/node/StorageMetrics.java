@@ -99,7 +99,7 @@ final class StorageMetrics {
         final Reason latest = waitedNs != spaceWaitedNs ? Reason.SPACE : addedNs > 0 ? positions.writeLimit.stallReason : Reason.NONE;
         spaceWaitedNs = waitedNs;
         stalledNs += addedNs;
-        stallReason = latest == Reason.NONE ? stallReason : latest;
+        stallReason = addedNs == 0 ? stallReason : latest;
         set(EngineCounter.WRITE_STALL, stalledNs);
         set(EngineCounter.WRITE_STALL_REASON, stallReason.ordinal());
         switch (stallReason) {

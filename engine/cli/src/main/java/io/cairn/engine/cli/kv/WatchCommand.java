@@ -2,12 +2,12 @@ package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.ChangeStream;
+import io.cairn.engine.EventStream;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.cli.command.Arguments;
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Escapes;
-import io.cairn.engine.cli.command.Interruption;
 import io.cairn.engine.cli.command.Json;
 import io.cairn.engine.cli.options.ClusterClientCommand;
 import io.cairn.engine.client.KeyValueChange;
@@ -15,6 +15,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.storage.History;
 import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.Event;
 import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.DirectBuffer;
 import picocli.CommandLine.Command;
@@ -27,6 +28,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongSupplier;
+import java.util.function.ToIntBiFunction;
 
 /** Implements {@code cairn watch}, which prints a cluster's changes as they are committed. */
 @Command(
@@ -36,7 +38,8 @@ import java.util.function.LongSupplier;
         "",
         "A line has the index, the change, the table, the key and the value, in the notation of 'cairn kv batch' and with tabs",
         "between them. With --json, each line is a document. To resume, pass the last index plus one to --from, and the history",
-        "(in each document of --all-events --json) to --history."
+        "(in each document of --all-events --json) to --history. With --events, a line has the index, 'event', the key and the",
+        "value, and every document has the history."
     })
 public final class WatchCommand extends ClusterClientCommand implements Runnable {
     private static final int POLL_LIMIT = 256;
@@ -58,6 +61,9 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
 
     @Option(names = "--all-events", description = "Also print keys that expire, and the time to live or lease of a put.")
     private boolean allEvents;
+
+    @Option(names = "--events", description = "Print the events that a custom state machine emits, instead of its commands.")
+    private boolean events;
 
     @Option(names = "--history", paramLabel = "ID", description = "Fail unless the cluster has this history; a restore starts a new one.")
     private String history;
@@ -81,30 +87,50 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
             }
             requiredHistoryId = Long.parseUnsignedLong(history.replaceFirst("(?i)^0x", ""), 16);
         }
-        final Interruption interruption = root.console().interruption();
-        interruption.expectSignal();
+        if (events && (table != null || allEvents)) {
+            throw usageError("--events takes neither --table nor --all-events, which are for keys and values; select events with --prefix");
+        }
+        root.console().interruption().expectSignal();
         try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
-            watch(client, store, interruption);
+            final byte[] keyPrefix = prefix == null ? new byte[0] : Arguments.encode(prefix);
+            if (events) {
+                watchEvents(client, keyPrefix);
+            } else {
+                watchChanges(client, store, keyPrefix);
+            }
         }
     }
 
-    private void watch(final CairnClient client, final KeyValueStore store, final Interruption interruption) {
-        final int tableId = table == null ? KeyValueChanges.ALL_TABLES : store.table(table).id();
-        final byte[] keyPrefix = prefix == null ? new byte[0] : Arguments.encode(prefix);
-        final KeyValueChanges changes = new KeyValueChanges(tableId, keyPrefix, change -> print(change, store));
-        final long from = fromIndex == null ? committedIndex(client) + 1 : fromIndex;
-        final ChangeStream.Handler handler = new Printer(changes);
-        try (ChangeStream stream = client.subscribe(from, tableId, keyPrefix).requireHistory(requiredHistoryId)) {
+    private void watchEvents(final CairnClient client, final byte[] keyPrefix) {
+        try (EventStream stream = client.subscribeEvents(firstIndex(client), keyPrefix).requireHistory(requiredHistoryId)) {
             historyId = stream::historyId;
-            int passed = 0;
-            while (!interruption.isRequested() && !root.console().hasOutputFailed() && printedCount < limit) {
-                // With --limit, poll one entry at a time and never stop inside one: resuming at the next index would skip its other changes.
-                passed = stream.poll(handler, limit == Long.MAX_VALUE ? POLL_LIMIT : 1, passed == 0 ? POLL_TIMEOUT : Duration.ZERO);
+            follow((entries, timeout) -> stream.poll(this::print, entries, timeout));
+        }
+    }
+
+    private void watchChanges(final CairnClient client, final KeyValueStore store, final byte[] keyPrefix) {
+        final int tableId = table == null ? KeyValueChanges.ALL_TABLES : store.table(table).id();
+        final ChangeStream.Handler handler = new Printer(new KeyValueChanges(tableId, keyPrefix, change -> print(change, store)));
+        try (ChangeStream stream = client.subscribe(firstIndex(client), tableId, keyPrefix).requireHistory(requiredHistoryId)) {
+            historyId = stream::historyId;
+            follow((entries, timeout) -> {
+                final int passed = stream.poll(handler, entries, timeout);
                 if (passed == ChangeStream.COMPACTED) {
                     throw new CliFailure("entry " + stream.nextIndex() +
                         " is no longer in the log of any member, or its outcome is not: " +
                         "read the state ('cairn kv scan' tells its index), and watch from there");
                 }
+                return passed;
+            });
+        }
+    }
+
+    private void follow(final ToIntBiFunction<Integer, Duration> poll) {
+        try {
+            int passed = 0;
+            while (!root.console().interruption().isRequested() && !root.console().hasOutputFailed() && printedCount < limit) {
+                // With --limit, poll one entry at a time and never stop inside one: resuming at the next index would skip its other changes.
+                passed = poll.applyAsInt(limit == Long.MAX_VALUE ? POLL_LIMIT : 1, passed == 0 ? POLL_TIMEOUT : Duration.ZERO);
                 if (passed == ChangeStream.CLOSED) {
                     throw new CliFailure("the connection to the cluster was closed");
                 }
@@ -112,8 +138,13 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
                     root.console().out().flush();
                 }
             }
+        } finally {
             root.console().out().flush();
         }
+    }
+
+    private long firstIndex(final CairnClient client) {
+        return fromIndex == null ? committedIndex(client) + 1 : fromIndex;
     }
 
     /** Returns the highest commit index reported by the members listed in {@code --cluster}. */
@@ -186,8 +217,21 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
         printedCount++;
     }
 
+    private void print(final Event event) {
+        if (root.isJson()) {
+            final Json json = new Json().object().put("index", event.index()).put("timestampMs", event.timestampMs()).put("change", "event");
+            KvCommands.putBytes(json, "key", event.key());
+            KvCommands.putBytes(json, "value", event.value());
+            print(json);
+        } else {
+            root.console().out().println(
+                event.index() + "\tevent\t" + Escapes.toEscapedString(event.key()) + "\t" + Escapes.toEscapedString(event.value()));
+        }
+        printedCount++;
+    }
+
     private void print(final Json json) {
-        if (allEvents) {
+        if (allEvents || events) {
             json.put("history", History.name(historyId.getAsLong()));
         }
         root.console().out().println(json.endObject());

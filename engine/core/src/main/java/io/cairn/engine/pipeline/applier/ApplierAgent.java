@@ -440,7 +440,7 @@ public final class ApplierAgent implements Agent {
             // Check the flag, because the state machine may have caught the exception.
             throw new DamagedPageException("a page was found damaged while entry " + index + " was applied");
         }
-        divergence.afterEntry(cursor, reply);
+        divergence.afterEntry(cursor, reply, application.details());
         if (type == RecordDescriptor.CONFIGURATION) {
             copyConfiguration();
         }
@@ -482,6 +482,9 @@ public final class ApplierAgent implements Agent {
         } else {
             final ChangeDetails details = application.details();
             positions.outcomes.record(index, type != RecordDescriptor.COMMAND || application.tookEffect(), details.buffer(), details.length());
+            if (details.hasEvents()) {
+                throttle.events.onEmitted();
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import io.cairn.engine.storage.DivergedMarker;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.ChangeDetails;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.Reply;
 import io.cairn.wal.LogCursor;
@@ -65,11 +66,12 @@ final class DivergenceCheck {
     }
 
     /** @throws io.cairn.engine.client.EngineException if this member has diverged. */
-    void afterEntry(final LogCursor entry, final Reply reply) {
+    void afterEntry(final LogCursor entry, final Reply reply, final ChangeDetails details) {
         if (!isActive) {
             return;
         }
         final int type = entry.type();
+        effects.addEvents(details);
         effects.endEntry(type == RecordDescriptor.COMMAND ? reply : null);
         if (mayBeShortened(reply)) {
             effects.restart(entry.index());

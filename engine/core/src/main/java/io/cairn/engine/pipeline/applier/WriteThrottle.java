@@ -32,6 +32,8 @@ final class WriteThrottle {
     /** Shorter pauses are accumulated, because a thread cannot sleep accurately for less than this. */
     private static final long DEBT_MAX_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    final EventBacklog events;
+
     private final PipelinePositions positions;
     private final NanoClock clock;
     private final Span stallSpan = new Span(Operation.WRITE_STALL);
@@ -71,6 +73,7 @@ final class WriteThrottle {
     WriteThrottle(final PipelinePositions positions, final NanoClock clock) {
         this.positions = positions;
         this.clock = clock;
+        events = new EventBacklog(positions, clock);
     }
 
     void useCache(final PageCache value) {
@@ -93,7 +96,7 @@ final class WriteThrottle {
      */
     boolean tryBeginBatch(final long logBytes, final boolean lacksSpace) {
         final WriteLimit limit = positions.writeLimit;
-        final Reason reason = lacksSpace ? Reason.SPACE : !isWithinLimit(limit, logBytes) ? Reason.REPLAY : mayDirtyPages() ? null : Reason.DIRTY;
+        final Reason reason = lacksSpace ? Reason.SPACE : reasonToPause(limit, logBytes);
         if (reason != null || isStalled) {
             final long nowNs = clock.nanoTime();
             limit.stalledNs += isStalled ? nowNs - stalledAtNs : 0;
@@ -103,10 +106,18 @@ final class WriteThrottle {
             if (isStalled) {
                 stallSpan.beginUnlessOpen();
             } else if (stallSpan.end()) {
-                stallSpan.commit(limit.stallReason.text());
+                stallSpan.commit(limit.stallReason == Reason.NONE ? "events wait for the disk" : limit.stallReason.text());
             }
         }
         return reason == null;
+    }
+
+    /** Returns null if there is none, and {@link Reason#NONE} for a backlog of events, which no snapshot relieves. */
+    private Reason reasonToPause(final WriteLimit limit, final long logBytes) {
+        if (events.mustWait()) {
+            return Reason.NONE;
+        }
+        return !isWithinLimit(limit, logBytes) ? Reason.REPLAY : mayDirtyPages() ? null : Reason.DIRTY;
     }
 
     private boolean isWithinLimit(final WriteLimit limit, final long logBytes) {
@@ -172,9 +183,9 @@ final class WriteThrottle {
         return isPacing;
     }
 
-    /** Returns true if the batch has reached its limit of log bytes, dirty pages or cache misses. Called after each entry. */
+    /** Returns true if the batch has reached its limit of log bytes, events, dirty pages or cache misses. Called after each entry. */
     boolean isBatchFull(final long logBytes) {
-        if (logBytes > logBytesMax) {
+        if (logBytes > logBytesMax || events.mustWait()) {
             return true;
         }
         return cache != null && (cache.dirtyBytes() > dirtyBytesMax || cache.missCount() > missesMax);

@@ -16,11 +16,14 @@ import java.util.concurrent.locks.LockSupport;
  * found in neither has an unknown outcome.
  *
  * <p>The Applier appends without locking and never waits. The monitor only stops the Snapshotter from recycling a block or replacing a file during a
- * read. If {@value #BUFFERED_BYTES_MAX} bytes await the disk, new outcomes are dropped and become unknown.
+ * read. If {@value #BUFFERED_BYTES_MAX} bytes await the disk, new outcomes are dropped and become unknown. A machine that emits events pauses
+ * well before that, while {@link #isBacklogged}.
  */
 public final class Outcomes {
     static final int BUFFERED_BYTES_MAX = 32 << 20;
-    private static final int FREE_BLOCKS_MAX = 32;
+    private static final int BACKLOG_BYTES = 8 << 20;
+    /** Enough for a whole backlog, so that a machine that emits at full speed allocates no more blocks. */
+    private static final int FREE_BLOCKS_MAX = BACKLOG_BYTES / OutcomeBlock.CAPACITY;
 
     private final Position recordedIndex;
     private final OneToOneConcurrentArrayQueue<OutcomeBlock> freeBlocks = new OneToOneConcurrentArrayQueue<>(FREE_BLOCKS_MAX);
@@ -75,6 +78,11 @@ public final class Outcomes {
         tail.next = block.begin(firstIndex);
         tail = block;
         return true;
+    }
+
+    /** Returns true if so much awaits the disk that the Applier should pause. */
+    public boolean isBacklogged() {
+        return bufferedBytes.get() >= BACKLOG_BYTES;
     }
 
     /** Returns the last recorded index. No client has received a reply for a later entry. Any thread may call this. */

@@ -34,8 +34,10 @@ final class MemberWatches {
     private final String target;
     private final Request tail = new Request(SharedChannel.Purpose.TAIL);
     private final Request catchUp = new Request(SharedChannel.Purpose.CATCH_UP);
-    /** The history in which the member has accepted a key filter, which shows that its commands have keys; 0 if there is none. */
+    /** The history in which the member has accepted a key filter, which shows that its commands or events have keys; 0 if there is none. */
     private long keyedHistoryId;
+    /** True if that filter was for events. A member accepts only one of the two kinds. */
+    private boolean isKeyedByEvents;
     private long round;
     private boolean hasWatches = true;
 
@@ -95,7 +97,8 @@ final class MemberWatches {
         if (!feed.filter().isSelective()) {
             return true;
         }
-        return keyedHistoryId != 0 && (feed.historyId() == 0 || feed.historyId() == keyedHistoryId);
+        final boolean isKindAccepted = keyedHistoryId != 0 && feed.filter().isForEvents() == isKeyedByEvents;
+        return isKindAccepted && (feed.historyId() == 0 || feed.historyId() == keyedHistoryId);
     }
 
     /** Delivers one slice of each pending reply to the watches. Returns the amount of work done. */
@@ -184,12 +187,15 @@ final class MemberWatches {
             final ChangesReply reply = ChangesReply.decode(bytes);
             if (reply == null) {
                 fail(refused("member " + target + " runs a version that does not support watching; upgrade it"), nowNs);
+            } else if (reply.code() == ChangesReply.REFUSED && sent.isForEvents() && reply.text().equals(ChangesReply.NO_KEYS)) {
+                fail(refused("member " + target + " runs a release without events; upgrade it"), nowNs);
             } else if (reply.code() != ChangesReply.OK) {
                 fail(new Refusal(Cause.of(reply), reply.text()), nowNs);
             } else if (sent.has(ChangesRequest.DETAILS) && !reply.hasDetails()) {
                 fail(refused("member " + target + " runs a release that does not report expired keys; upgrade it"), nowNs);
             } else {
                 keyedHistoryId = sent.isSelective() ? historyId : keyedHistoryId;
+                isKeyedByEvents = sent.isSelective() ? sent.isForEvents() : isKeyedByEvents;
                 watches.onServed(target);
                 delivery = new ReplyDelivery(reply, sent, activeFeeds());
             }

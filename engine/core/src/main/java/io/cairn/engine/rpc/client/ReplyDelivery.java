@@ -31,6 +31,7 @@ final class ReplyDelivery {
     private final boolean[] isSelectedByDetails;
     private final CommandChanges operations = new CommandChanges();
     private final Bytes bytes = new Bytes();
+    private final Bytes details = new Bytes();
     private int position;
 
     /** @param group the watches that shared the request. None may be at an index before the request's. */
@@ -88,7 +89,7 @@ final class ReplyDelivery {
             select(entry.command() == null ? null : operations.wrap(
                 new UnsafeBuffer(entry.command()), 0, entry.command().length), isSelectedByCommand);
             select(entry.details() == null ? null :
-                operations.wrap(bytes.clear(), new Bytes().wrap(new UnsafeBuffer(entry.details()), 0, entry.details().length)), isSelectedByDetails);
+                operations.wrap(bytes.clear(), details.wrap(new UnsafeBuffer(entry.details()), 0, entry.details().length)), isSelectedByDetails);
         }
         for (int i = 0; i < feeds.length; i++) {
             final ChangeFeed feed = feeds[i];
@@ -97,7 +98,8 @@ final class ReplyDelivery {
             }
             final boolean isAll = !feed.filter().isSelective();
             final boolean hasCommand = entry.command() != null && (isAll || isSelectedByCommand[i]);
-            final boolean hasDetails = entry.details() != null && (isAll || isSelectedByDetails[i]) && feed.wantsDetails();
+            final boolean hasDetails = entry.details() != null && feed.wantsDetails() &&
+                (isAll || isSelectedByDetails[i] || feed.filter().matchesEvents(details));
             if ((hasCommand || hasDetails) && !feed.offer(hasCommand ? entry : entry.withoutCommand())) {
                 feed.wakeReader();
                 feeds[i] = null;

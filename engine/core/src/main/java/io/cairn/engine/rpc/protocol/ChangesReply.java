@@ -35,6 +35,8 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
     public static final int REFUSED = 3;
     /** This member has not applied what the cluster has committed, and the text says why. Older clients get {@link #ELSEWHERE} instead. */
     public static final int LAGGING = 4;
+    /** The text that refuses a filter on a custom machine's commands. Releases without events refuse a request for events with it too. */
+    public static final String NO_KEYS = "the state machine of this cluster has no tables and keys: ask for all changes";
 
     private static final DirectBuffer NONE = new UnsafeBuffer(new byte[0]);
     private static final int SCRATCH_LENGTH = 256;

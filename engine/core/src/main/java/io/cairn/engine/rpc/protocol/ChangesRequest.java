@@ -60,6 +60,11 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
         return tableId != CommandChanges.NO_TABLE || prefix.length > 0 || !filters.isEmpty();
     }
 
+    /** Returns true if the request selects only events. One that is not selective gets them too, with the details. */
+    public boolean isForEvents() {
+        return tableId == KeyFilter.EVENTS;
+    }
+
     /** Returns the flags that ask for replies of about this length. Members of older releases ignore them. */
     public static int flagsOfReplyBytes(final long bytes) {
         return Long.numberOfTrailingZeros(Long.highestOneBit(Math.max(REPLY_BYTES_MIN, Math.min(REPLY_BYTES_MAX, bytes)))) << LENGTH_SHIFT;

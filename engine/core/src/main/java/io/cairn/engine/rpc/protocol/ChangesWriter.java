@@ -78,7 +78,7 @@ public final class ChangesWriter implements Changes.Handler {
     @Override
     public void onDetails(final long index, final long timestampMs, final DirectBuffer buffer, final int offset, final int detailsLength) {
         details.wrap(buffer, offset, detailsLength);
-        if (!request.isSelective() || isSelected(operations.wrap(command.clear(), details))) {
+        if (!request.isSelective() || hasSelectedEvents() || isSelected(operations.wrap(command.clear(), details))) {
             write(index, ChangesReply.Entry.DETAILS_TERM, timestampMs, details);
         } else {
             deferredDetailsIndex = index;
@@ -111,6 +111,15 @@ public final class ChangesWriter implements Changes.Handler {
             lastOffset = length;
         }
         length = ChangesReply.Entry.write(entries, length, index, term, timestampMs, changes, bytes.buffer(), bytes.offset(), bytes.length());
+    }
+
+    private boolean hasSelectedEvents() {
+        for (int i = 0; i < filters.size(); i++) {
+            if (filters.get(i).matchesEvents(details)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean isSelected(final CommandChanges each) {

@@ -1,19 +1,23 @@
 package io.cairn.engine.rpc.protocol;
 
 import io.cairn.fsm.Bytes;
+import io.cairn.fsm.ChangeDetails;
 import io.cairn.fsm.CommandChanges;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
 
-/** Selects the keys of one watch: those that start with a prefix, in one table or in all tables. Immutable. */
+/** Selects the keys of one watch: those that start with a prefix, in one table, in all tables or among events. Immutable. */
 public final class KeyFilter {
+    /** The table id that selects a custom state machine's events. Releases without events refuse it, like any filter for such a machine. */
+    public static final int EVENTS = Integer.MIN_VALUE + 1;
+
     private final int tableId;
     private final byte[] prefix;
     private final Bytes prefixBytes;
 
     /**
-     * @param tableId the table, or {@link CommandChanges#NO_TABLE} for all tables.
+     * @param tableId the table, {@link #EVENTS}, or {@link CommandChanges#NO_TABLE} for all tables.
      * @param prefix the key prefix, which the caller must not modify afterwards.
      */
     public KeyFilter(final int tableId, final byte[] prefix) {
@@ -37,7 +41,16 @@ public final class KeyFilter {
 
     /** Returns true if the filter selects the cursor's current operation. */
     public boolean matches(final CommandChanges operation) {
-        return operation.concerns(tableId, prefixBytes);
+        return !isForEvents() && operation.concerns(tableId, prefixBytes);
+    }
+
+    public boolean isForEvents() {
+        return tableId == EVENTS;
+    }
+
+    /** Returns true if the filter selects an event in an entry's details, or one that they have lost. */
+    public boolean matchesEvents(final Bytes details) {
+        return isForEvents() && ChangeDetails.concernsEvents(details, prefixBytes);
     }
 
     /** Returns the narrowest filter that selects everything that either filter selects. */

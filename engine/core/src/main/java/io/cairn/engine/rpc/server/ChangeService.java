@@ -32,6 +32,9 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 public final class ChangeService implements AutoCloseable {
+    /** Why a store with the key-value machine refuses a subscription to events. */
+    public static final String NO_EVENTS = "the key-value machine emits no events: subscribe to its changes instead";
+
     private static final int REQUESTS_MAX = 1_024;
     private static final int ENTRIES_LIMIT = 1 << 16;
     /** Limit on entries times filters that one request may evaluate before the next request gets a turn. */
@@ -102,8 +105,7 @@ public final class ChangeService implements AutoCloseable {
      * @param answer called once, on any thread.
      */
     void submit(final ChangesRequest request, final MemberControl control, final Consumer<byte[]> answer) {
-        final String refusal = request == null ? "malformed request" :
-            request.isSelective() && !hasKeys ? "the state machine of this cluster has no tables and keys: ask for all changes" : null;
+        final String refusal = request == null ? "malformed request" : refusalOf(request);
         if (refusal != null) {
             answer.accept(ChangesReply.empty(ChangesReply.REFUSED, 0, refusal).encode());
             return;
@@ -124,6 +126,14 @@ public final class ChangeService implements AutoCloseable {
             reason = isClosed ? "member is shutting down" : "too many watch requests (limit " + REQUESTS_MAX + ")";
         }
         answer.accept(ChangesReply.empty(ChangesReply.ELSEWHERE, request.fromIndex(), reason).encode());
+    }
+
+    /** Returns why this state machine cannot serve the request, or null if it can. */
+    private String refusalOf(final ChangesRequest request) {
+        if (request.isForEvents()) {
+            return hasKeys ? NO_EVENTS : null;
+        }
+        return request.isSelective() && !hasKeys ? ChangesReply.NO_KEYS : null;
     }
 
     private void run() {

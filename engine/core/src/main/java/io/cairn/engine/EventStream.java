@@ -1,0 +1,126 @@
+package io.cairn.engine;
+
+import io.cairn.engine.client.EventGapException;
+import io.cairn.fsm.Bytes;
+import io.cairn.fsm.ChangeDetails;
+import io.cairn.fsm.Event;
+import io.cairn.fsm.Limits;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/**
+ * Delivers the events that a custom state machine {@linkplain io.cairn.fsm.LogEntry#emit emits}, in order and once each, across failovers.
+ *
+ * <pre>{@code
+ * MachineClient.Answer state = machine.query(request);
+ * try (EventStream events = client.subscribeEvents(state.index() + 1, prefix)) {
+ *     while (events.poll(view::apply, 1_000, Duration.ofSeconds(1)) != EventStream.CLOSED) {
+ *         // The view has every event before events.nextIndex().
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>To resume after a restart, save {@link #nextIndex()} and {@link #historyId()} atomically with what you derived from the events. Use a stream
+ * from one thread at a time. It is built on a {@link ChangeStream}, and holds the same resources.
+ */
+public final class EventStream implements AutoCloseable {
+    /** Poll result: the stream, or its engine or client, is closed. */
+    public static final int CLOSED = ChangeStream.CLOSED;
+
+    private final ChangeStream changes;
+    private final Bytes prefix = new Bytes();
+    private final Decoder decoder = new Decoder();
+    /** The last entry whose events were all delivered. A change stream that is closed inside an entry does not move past it. */
+    private long deliveredIndex;
+
+    EventStream(final ChangeStream changes, final byte[] keyPrefix) {
+        this.changes = changes;
+        prefix.wrap(new UnsafeBuffer(keyPrefix.clone()), 0, keyPrefix.length);
+    }
+
+    /**
+     * Delivers the events of whole entries, without waiting. If the consumer throws, the next poll delivers all events of that entry again.
+     *
+     * @param limit the maximum number of entries to read.
+     * @return a positive number if the stream has advanced, even without events; 0 if there is no new entry; or {@link #CLOSED}.
+     * @throws EventGapException if the events of the next entry are not available. All earlier ones have been delivered.
+     * @throws io.cairn.engine.client.HistoryChangedException if the store was restored or replaced.
+     * @throws io.cairn.engine.client.EngineException if the log is damaged, or the cluster permanently refuses this stream.
+     */
+    public int poll(final Consumer<Event> consumer, final int limit) {
+        decoder.consumer = consumer;
+        return requireNoGap(changes.poll(decoder, limit));
+    }
+
+    /**
+     * Like {@link #poll(Consumer, int)}, but waits for a new entry. It does not drive an embedded engine that is in invoker mode.
+     *
+     * @return the same as the non-blocking form; 0 on timeout or interrupt. The interrupt status stays set.
+     */
+    public int poll(final Consumer<Event> consumer, final int limit, final Duration timeout) {
+        decoder.consumer = consumer;
+        return requireNoGap(changes.poll(decoder, limit, timeout));
+    }
+
+    private int requireNoGap(final int result) {
+        if (result == ChangeStream.COMPACTED) {
+            throw new EventGapException(changes.nextIndex(), "are no longer stored");
+        }
+        return result;
+    }
+
+    /** Returns the index from which to resume. The events of all earlier entries have been delivered. */
+    public long nextIndex() {
+        return Math.max(changes.nextIndex(), deliveredIndex + 1);
+    }
+
+    /** Returns the id of the history that this stream's indices refer to. May be 0 until the stream has advanced. */
+    public long historyId() {
+        return changes.historyId();
+    }
+
+    /**
+     * Makes polls throw {@link io.cairn.engine.client.HistoryChangedException} unless the store has the given history.
+     *
+     * @param historyId the id that was saved with the index; 0 accepts any history.
+     * @throws IllegalStateException if called after the first poll.
+     */
+    public EventStream requireHistory(final long historyId) {
+        changes.requireHistory(historyId);
+        return this;
+    }
+
+    /** Closes the stream, from any thread. A consumer that calls this still gets the remaining events of its entry. */
+    @Override
+    public void close() {
+        changes.close();
+    }
+
+    private final class Decoder implements ChangeStream.Handler {
+        private final Bytes items = new Bytes();
+        private Consumer<Event> consumer;
+
+        @Override
+        public boolean wantsDetails() {
+            return true;
+        }
+
+        @Override
+        public void onDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
+            if (ChangeDetails.hasLostEvents(items.wrap(details, offset, length))) {
+                throw new EventGapException(index, "exceeded the limit of " + Limits.EVENT_BYTES_PER_ENTRY + " bytes");
+            }
+            ChangeDetails.forEachEvent(items, prefix, index, timestampMs, consumer);
+            deliveredIndex = index;
+        }
+
+        @Override
+        public void onChange(
+            final long index, final long term, final long timestampMs, final DirectBuffer command, final int offset, final int length) {
+            // A command is no event.
+        }
+    }
+}
