@@ -78,8 +78,8 @@ public interface StateMachine extends AutoCloseable {
     }
 
     /**
-     * Advances log time for an entry that has no command, such as an idle leader's tick or a protocol entry. Expire items that are due here, a
-     * bounded number per call.
+     * Advances log time for an entry that has no command, such as a leader's tick or a protocol entry. Expire items that are due here, a
+     * bounded number per call. {@link TimedStateMachine} implements this method and the other hooks for timers.
      *
      * @param entry supplies the index, term and timestamp; it has no payload for the machine.
      */
@@ -94,14 +94,14 @@ public interface StateMachine extends AutoCloseable {
      */
     void query(DirectBuffer request, int offset, int length, long logTimeMs, Reply reply);
 
-    /** Returns true while the state contains items that will expire. An idle leader then logs ticks to advance log time. */
+    /** Returns true while the state contains items that will expire. The leader then logs ticks to advance log time. */
     default boolean hasTimers() {
         return false;
     }
 
     /**
-     * Returns the log time of the next expiry, so that an idle leader can log a tick at that time. An earlier time is also allowed. Called only while
-     * {@link #hasTimers()} is true.
+     * Returns the log time of the next expiry, so that the leader can log a tick at that time. An earlier time is also allowed. Called only while
+     * {@link #hasTimers()} is true. While the time stays in the past, the leader logs a tick every 50 ms, even if commands arrive.
      *
      * @return {@link Long#MAX_VALUE} if the time is unknown; the leader then logs a tick every {@code log.tick.interval}.
      */

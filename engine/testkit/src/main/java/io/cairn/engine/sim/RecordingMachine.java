@@ -3,6 +3,7 @@ package io.cairn.engine.sim;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.TimedStateMachine;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -28,7 +29,8 @@ final class RecordingMachine implements InvocationHandler {
 
     /** Returns the machine to give to the engine. */
     StateMachine newProxy() {
-        return (StateMachine)Proxy.newProxyInstance(StateMachine.class.getClassLoader(), new Class<?>[] {StateMachine.class}, this);
+        final Class<?> type = machine instanceof TimedStateMachine ? TimedStateMachine.class : StateMachine.class;
+        return (StateMachine)Proxy.newProxyInstance(StateMachine.class.getClassLoader(), new Class<?>[] {type}, this);
     }
 
     StateMachine machine() {

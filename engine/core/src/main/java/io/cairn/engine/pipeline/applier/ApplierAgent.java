@@ -503,16 +503,21 @@ public final class ApplierAgent implements Agent {
         positions.outcomes.signal();
     }
 
-    /** Publishes when the next session or key expires. The Sequencer logs a tick at that time, unless it logs another entry. */
+    /** Publishes when the next timer of a session or of the machine is due, so that the Sequencer can log a tick at that time. */
     private void publishTimers() {
-        final boolean active = state.sessions.hasTimers() || state.machine.hasTimers();
         final long timerPages = state.machine.timerPagesBound();
         admission.timerPages(timerPages);
         space.timerPages(timerPages);
         admission.ticksDue(state.machine.ticksDue(state.timestampMs, TICK_BURST_MAX));
-        final long dueMs = active ?
-            Math.min(PipelinePositions.NO_TIMER - 1, Math.min(state.sessions.nextDeadlineMs(), state.machine.nextTimerMs())) :
-            PipelinePositions.NO_TIMER;
+        final long machineMs =
+            state.machine.hasTimers() ? Math.min(PipelinePositions.UNKNOWN_TIMER, state.machine.nextTimerMs()) : PipelinePositions.NO_TIMER;
+        final long sessionMs =
+            state.sessions.hasTimers() ? Math.min(PipelinePositions.UNKNOWN_TIMER, state.sessions.nextDeadlineMs()) : PipelinePositions.NO_TIMER;
+        final boolean isCustom = !(state.machine instanceof KeyValueStateMachine) && !application.isPartial();
+        if (isCustom && machineMs != positions.customTimerMs.getPlain()) {
+            positions.customTimerMs.set(machineMs);
+        }
+        final long dueMs = Math.min(machineMs, sessionMs);
         if (dueMs != nextTimerMs) {
             nextTimerMs = dueMs;
             positions.nextTimerMs.set(dueMs);

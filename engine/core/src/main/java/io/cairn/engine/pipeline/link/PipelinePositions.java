@@ -10,6 +10,8 @@ import io.cairn.snapshot.plan.WriteLimit;
 public final class PipelinePositions {
     /** The value of {@link #nextTimerMs} when no timer is set. */
     public static final long NO_TIMER = Long.MAX_VALUE;
+    /** The value of {@link #nextTimerMs} when a timer is set whose time is unknown. */
+    public static final long UNKNOWN_TIMER = NO_TIMER - 1;
 
     /** The last entry published in the log. Writer: Sequencer. */
     public final Position appended;
@@ -67,10 +69,12 @@ public final class PipelinePositions {
     /** The size in the log of all entries applied since startup. Writer: Applier. */
     public final Position appliedBytes = new Position(0);
     /**
-     * A lower bound on the log time at which the next session or key expires. It is {@link #NO_TIMER} if no timer is set, and {@code NO_TIMER - 1} if
-     * the time is unknown. Writer: Applier.
+     * A lower bound on the log time at which the next session or key expires. It may also be {@link #NO_TIMER} or {@link #UNKNOWN_TIMER}.
+     * Writer: Applier.
      */
     public final Position nextTimerMs = new Position(NO_TIMER);
+    /** Like {@link #nextTimerMs}, but only for the timers of a custom state machine, which commands need not fire. Writer: Applier. */
+    public final Position customTimerMs = new Position(NO_TIMER);
 
     public PipelinePositions(final long lastIndex, final long appliedIndex) {
         appended = new Position(lastIndex);

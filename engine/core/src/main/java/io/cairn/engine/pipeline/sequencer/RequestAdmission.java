@@ -253,7 +253,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             appendEntry(RecordDescriptor.COMMAND, flags, clientId, correlationId, pages, growth, payloadCrc, buffer, payloadOffset, payloadLength);
         if (outcome == ADMITTED && pages >= 0) {
             ticks.endPageWait();
-            tail.appendTicks(tickCount);
+            tail.appendTicks(ticks.ticksAfterCommand(tickCount));
         }
         return outcome;
     }

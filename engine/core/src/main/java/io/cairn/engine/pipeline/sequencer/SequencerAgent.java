@@ -29,6 +29,7 @@ import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
+import io.cairn.fsm.TimedStateMachine;
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -133,7 +134,8 @@ public final class SequencerAgent implements Agent {
         nanoClock = settings.nanoClock();
         durability = settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class);
         ticks = new TickSchedule(
-            path, counts.leases, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)));
+            path, counts.leases, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)),
+            member.storage.state().machine() instanceof TimedStateMachine);
         final long storedOffsetMs = new ClockFile(settings.storageIo(), settings.dataDirectory()).read();
         offsetWriter = new ClockOffsetWriter(syncer, storedOffsetMs);
         logClock = new LogClock(member.storage.lastTimestampMs(), storedOffsetMs, settings.member());
@@ -304,8 +306,8 @@ public final class SequencerAgent implements Agent {
             work += appendNoOp();
         } else if (core.acceptsCommands() && control.isDigestMarkDue()) {
             work += appendDigestMark();
-        } else if (core.acceptsCommands() && ticks.isIdleTickDue(tail.timestampMs(), tail.lastEntryMs(), tail.lastIndex())) {
-            work += tail.appendControl(RecordDescriptor.TICK, 0);
+        } else if (core.acceptsCommands() && ticks.isTickDue(tail.timestampMs(), tail.lastEntryMs(), tail.lastIndex(), core.term())) {
+            work += appendTick();
         }
         return work + peers.appendDue(lastPollNs);
     }
@@ -322,6 +324,14 @@ public final class SequencerAgent implements Agent {
         final int work = isMember ? tail.appendControl(RecordDescriptor.NO_OP, 0) : upgrades.appendSingleNodeNoOp();
         if (work > 0) {
             counts.leaderSinceMs.set(lastPollMs);
+        }
+        return work;
+    }
+
+    private int appendTick() {
+        final int work = tail.appendControl(RecordDescriptor.TICK, 0);
+        if (work > 0) {
+            ticks.onTick(tail.lastIndex(), core.term(), tail.timestampMs());
         }
         return work;
     }
@@ -351,7 +361,7 @@ public final class SequencerAgent implements Agent {
 
     /**
      * The park timeout of a member whose Sequencer is woken by messages. Some work arrives without a signal, so an active member parks for one
-     * millisecond. An idle member parks for half the time since its last activity, but wakes for its next heartbeat or election timeout.
+     * millisecond. An idle member parks for half the time since its last activity, but wakes for its next heartbeat, election timeout or timer.
      */
     public long parkNs() {
         final long nowNs = nanoClock.nanoTime();
@@ -363,7 +373,9 @@ public final class SequencerAgent implements Agent {
             seenActivity = activity;
             lastActiveNs = nowNs;
         }
-        return Math.max(PARK_MIN_NS, Math.min(Math.min(PARK_MAX_NS, (nowNs - lastActiveNs) / 2), core.deadlineNs() - nowNs + PARK_MIN_NS));
+        final long idleNs = Math.min(PARK_MAX_NS, (nowNs - lastActiveNs) / 2);
+        final long untilTimerNs = core.acceptsCommands() ? TimeUnit.MILLISECONDS.toNanos(ticks.parkMaxMs(tail.timestampMs())) : Long.MAX_VALUE;
+        return Math.max(PARK_MIN_NS, Math.min(Math.min(idleNs, untilTimerNs), core.deadlineNs() - nowNs + PARK_MIN_NS));
     }
 
     /** Returns the interface for administrative requests to this member. */

@@ -12,6 +12,7 @@ import io.cairn.fsm.StateAdmission;
  * <li>While keys are due to expire, a command that sets many timers is followed by enough ticks to expire as many keys. So the number of stored keys
  * with a time to live grows only while none is known to be due.</li>
  * <li>A backlog is cleared in bursts of ticks. Each burst starts after the previous one is applied, so a command waits for at most one.</li>
+ * <li>A custom machine may fire its timers only in ticks, so it gets them even while commands arrive.</li>
  * </ul>
  * All times are log time. Owner: the Sequencer.
  */
@@ -21,12 +22,22 @@ final class TickSchedule {
     private static final long PAGE_WAIT_MS = 1_000;
     /** Longer than the interval at which a waiting command is offered again. */
     private static final long HOLD_MS = 100;
+    /** While a {@code TimedStateMachine} has a backlog, a tick follows this many commands. */
+    private static final int COMMANDS_PER_TICK = 8;
     private static final long NOT_WAITING = Long.MAX_VALUE;
 
     private final PipelinePositions positions;
     private final StateAdmission admission;
     private final Position leaseCount;
     private final long intervalMs;
+    /** True for a {@code TimedStateMachine}, whose deadlines are exact. Those of other machines are only lower bounds. */
+    private final boolean isTimed;
+    /** The index, term and time of the last tick that {@link #isTickDue} asked for; 0 if there was none. */
+    private long tickIndex;
+    private long tickTerm;
+    private long tickMs;
+    /** The commands logged during a backlog since a tick followed one; less than {@link #COMMANDS_PER_TICK}. */
+    private int backlogCommands;
     /** The last entry and the term of the latest burst of ticks; 0 if there was none. */
     private long burstIndex;
     private long burstTerm;
@@ -36,7 +47,8 @@ final class TickSchedule {
     private long spaceWaitedNs;
     private long heldUntilMs;
 
-    TickSchedule(final CommandPath path, final Position leaseCount, final long intervalMs) {
+    TickSchedule(final CommandPath path, final Position leaseCount, final long intervalMs, final boolean isTimed) {
+        this.isTimed = isTimed;
         this.leaseCount = leaseCount;
         this.intervalMs = intervalMs;
         positions = path.positions();
@@ -47,14 +59,59 @@ final class TickSchedule {
         return positions.nextTimerMs.get() <= nowMs;
     }
 
-    /**
-     * Returns true if a timer needs a tick. While any timer is set, a tick is also logged at every interval, because restarting members learn log
-     * time from entries.
-     */
-    boolean isIdleTickDue(final long nowMs, final long lastEntryMs, final long lastIndex) {
+    /** Returns true if a timer needs a tick, which the caller must report to {@link #onTick}. */
+    boolean isTickDue(final long nowMs, final long lastEntryMs, final long lastIndex, final long term) {
         if (areRenewalsBlocked(nowMs)) {
             return false;
         }
+        return isIdleTickDue(nowMs, lastEntryMs, lastIndex) || isCustomTickDue(nowMs, term);
+    }
+
+    void onTick(final long index, final long term, final long nowMs) {
+        tickIndex = index;
+        tickTerm = term;
+        tickMs = nowMs;
+    }
+
+    /**
+     * At most one such tick is unapplied, so a stalled Applier gets no more. Only an exact deadline that no tick has reached skips the spacing, so a
+     * timer that stays due cannot flood the log. A tick of an earlier term does not count, because it may have been truncated.
+     */
+    private boolean isCustomTickDue(final long nowMs, final long term) {
+        if (term != tickTerm) {
+            onTick(0, term, 0);
+        }
+        if (positions.applied.get() < tickIndex) {
+            return false;
+        }
+        final long timerMs = positions.customTimerMs.get();
+        if (timerMs > nowMs) {
+            return timerMs == PipelinePositions.UNKNOWN_TIMER && nowMs - tickMs >= intervalMs;
+        }
+        final boolean isNewDeadline = isTimed && timerMs > tickMs;
+        return isNewDeadline || nowMs - tickMs >= Math.min(SPACING_MS, intervalMs);
+    }
+
+    /** Returns the longest time for which a leader may park without delaying an exact deadline. */
+    long parkMaxMs(final long nowMs) {
+        return isTimed ? Math.max(nowMs, positions.customTimerMs.get()) - nowMs : Long.MAX_VALUE;
+    }
+
+    /**
+     * Returns the number of ticks to log after a command. Bursts alone fire a fixed number of timers per commit, and pipelined commands can set more.
+     *
+     * @param ticksBound the ticks that the machine asks for.
+     */
+    int ticksAfterCommand(final int ticksBound) {
+        if (!isTimed || admission.ticksDue() == 0 || ++backlogCommands < COMMANDS_PER_TICK) {
+            return ticksBound;
+        }
+        backlogCommands = 0;
+        return Math.max(1, ticksBound);
+    }
+
+    /** While any timer is set, a tick is also logged at every interval, because restarting members learn log time from entries. */
+    private boolean isIdleTickDue(final long nowMs, final long lastEntryMs, final long lastIndex) {
         final long sinceMs = nowMs - lastEntryMs;
         final long spacingMs = pageWaitDeadlineMs != NOT_WAITING && nowMs < pageWaitDeadlineMs ? 1 : SPACING_MS;
         final long timerMs = positions.nextTimerMs.get();
