@@ -227,7 +227,7 @@ final class IndexCatalog<V> {
                 continue;
             }
             if (!added.isEmpty() && setting == null) {
-                notes().request(stored, before);
+                notes().request(stored);
                 continue;
             }
             final WriteBatch batch = new WriteBatch().ifEqual(entries.id(), key, stored).ifEqual(entries.id(), notes().tableHeader(), setting)
@@ -259,7 +259,7 @@ final class IndexCatalog<V> {
     void onImport() {
         if (!NoteLists.isConfirmed(notes().setting())) {
             invalidate();
-        } else if (read().isSuspendedByImports()) {
+        } else if (notes().isSuspendedByImports()) {
             change(record -> record.suspending(index -> index.isComplete() && entries.get(index.progressKey()) == null));
         }
     }

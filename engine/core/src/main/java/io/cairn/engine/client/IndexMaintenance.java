@@ -102,7 +102,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             }
             catalog.findings().compareOnce(index, setting, () -> addRows(index, false));
             if (setting == null) {
-                notes.request(stored, record);
+                notes.request(stored);
             } else {
                 final int entriesId = catalog.entries().id();
                 catalog.store().write(
@@ -120,7 +120,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             return setting;
         }
         if (setting == null || !catalog.entries().page(NoteLists.notesOf(notes.tableHeader()).atMost(1)).rows().isEmpty()) {
-            CodecRecord.tryWrite(() -> notes.request(storedRecord, catalog.parse(storedRecord)));
+            CodecRecord.tryWrite(() -> notes.request(storedRecord));
         }
         return notes.setting();
     }

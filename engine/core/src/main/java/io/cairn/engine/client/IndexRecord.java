@@ -28,8 +28,6 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
     static final int FIRST_PLAIN_LIST = Integer.MIN_VALUE;
 
     private static final String VERSION = "1";
-    /** Every release preserves the next number, so its size can say that imports suspend the table's indexes. */
-    private static final int FIRST_SUSPENDABLE_NUMBER = 1_000_000;
 
     IndexRecord(final int tableId, final String tableName, final int nextNumber) {
         this(tableId, tableName, nextNumber, List.of(), Set.of());
@@ -138,15 +136,6 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
 
     boolean isSuspended(final Recorded index) {
         return suspended.contains(index.number());
-    }
-
-    /** Returns false if release 0.2.1 began the table's notes. Its clients expect lookups to work after an import, and cannot use such an index. */
-    boolean isSuspendedByImports() {
-        return nextNumber >= FIRST_SUSPENDABLE_NUMBER;
-    }
-
-    IndexRecord suspendedByImports() {
-        return new IndexRecord(tableId, tableName, Math.max(nextNumber, FIRST_SUSPENDABLE_NUMBER), indexes, suspended);
     }
 
     /** Returns a copy in which every index awaits a build. Those that do not keep their entries are replaced by empty, incomplete ones. */

@@ -58,7 +58,7 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
             final byte[] stored = catalog.entries().get(IndexRecord.key(catalog.table().id()));
             notes.removeUnused(stored, catalog.parse(stored));
             if (!NoteLists.isConfirmed(setting) && !catalog.parse(stored).indexes().isEmpty()) {
-                notes.request(stored, catalog.parse(stored));
+                notes.request(stored);
             }
         }
     }

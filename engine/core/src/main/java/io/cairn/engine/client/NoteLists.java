@@ -12,6 +12,8 @@ import java.util.List;
  * requested or confirmed. The header of an index's list holds the setting under which that index was verified.
  */
 record NoteLists(KeyValueTable entries, int tableId) {
+    private static final int IMPORT_FLAG_LIST = -1;
+
     byte[] tableHeader() {
         return IndexKeys.header(tableId, 0);
     }
@@ -35,9 +37,22 @@ record NoteLists(KeyValueTable entries, int tableId) {
     }
 
     /** Asks the state machine for notes, unless the table's record has changed. */
-    void request(final byte[] storedRecord, final IndexRecord record) {
-        entries.store().write(ifRecordIs(storedRecord).put(entries.id(), tableHeader(), new byte[] {IndexKeys.REQUESTED})
-            .put(entries.id(), IndexRecord.key(tableId), record.suspendedByImports().encode()));
+    void request(final byte[] storedRecord) {
+        final WriteBatch batch = ifRecordIs(storedRecord);
+        if (setting() == null) {
+            batch.ifEqual(entries.id(), tableHeader(), null).put(entries.id(), importFlag(), new byte[0]);
+        }
+        entries.store().write(batch.put(entries.id(), tableHeader(), new byte[] {IndexKeys.REQUESTED}));
+    }
+
+    /** Returns false once a client of release 0.2.1 has opened the table, because its lookups must work after an import. */
+    boolean isSuspendedByImports() {
+        return entries.get(importFlag()) != null;
+    }
+
+    /** It looks like the header of an unused list, which those clients delete when they open the table. */
+    private byte[] importFlag() {
+        return IndexKeys.header(tableId, IMPORT_FLAG_LIST);
     }
 
     WriteBatch ifRecordIs(final byte[] storedRecord) {
@@ -55,7 +70,8 @@ record NoteLists(KeyValueTable entries, int tableId) {
         while (!next.isEmpty()) {
             final byte[] header = Arrays.copyOf(next.get(0).key(), IndexKeys.HEADER_BYTES);
             final byte[] end = RangeBounds.prefixEnd(header);
-            if (record.indexes().stream().noneMatch(index -> Arrays.equals(header, tableHeader()) || Arrays.equals(header, index.notesHeader()))) {
+            final boolean isShared = Arrays.equals(header, tableHeader()) || Arrays.equals(header, importFlag());
+            if (record.indexes().stream().noneMatch(index -> isShared || Arrays.equals(header, index.notesHeader()))) {
                 entries.store().write(ifRecordIs(storedRecord).deleteRange(entries.id(), header, end));
             }
             next = entries.page(lists.from(end)).rows();

@@ -147,6 +147,7 @@ final class IndexDeploymentTest {
 
     @Test
     void shouldKeepClientsThatReadNoNotesFromAnIndexBetweenAnImportAndABuild() {
+        IndexModel.open(cairn);
         final TypedTable<Long, User> users = IndexModel.open(cairn);
         IndexModel.importRows(cairn, IndexTest.users(3));
         IndexModel.assertMatches(IndexTest.users(3), users);
@@ -177,6 +178,16 @@ final class IndexDeploymentTest {
         IndexModel.importRows(cairn, IndexTest.users(3));
         assertEquals(List.of("complete", "complete"), recordedStates());
         IndexModel.assertMatches(IndexTest.users(3), users);
+    }
+
+    @Test
+    void shouldLeaveAnIndexCompleteInAnImportOnceTheFirstReleaseWithNotesHasOpenedIt() {
+        final int tableId = IndexModel.open(cairn).raw().id();
+        // That release deletes every list that no index uses.
+        assertTrue(cairn.table(KeyValueStore.INDEXES_TABLE).delete(IndexKeys.header(tableId, -1)));
+        IndexModel.open(cairn);
+        IndexModel.importRows(cairn, IndexTest.users(3));
+        assertEquals(List.of("complete", "complete"), recordedStates());
     }
 
     @Test

@@ -27,8 +27,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** A job queue beside a program that lacks its index: transactions commit, outdated entries go, and no work is repeated. */
 @Timeout(120)
 final class IndexProgressTest {
-    /** The record, and the headers of two lists. */
-    private static final int ROWS_WITHOUT_ENTRIES = 3;
+    /** The record, the import flag, and the headers of two lists. */
+    private static final int ROWS_WITHOUT_ENTRIES = 4;
 
     private volatile Consumer<String> onFunction = state -> { };
     private final Index<String, String> byState = Index.of("state", KeyCodec.STRING, state -> {

@@ -32,8 +32,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Declaring, building, bypassing and dropping indexes. */
 final class IndexTest {
-    /** The record, and the headers of the table's notes and of those of two indexes. */
-    private static final int ROWS_WITHOUT_ENTRIES = 4;
+    /** The record, the import flag, and the headers of the table's notes and of those of two indexes. */
+    private static final int ROWS_WITHOUT_ENTRIES = 5;
     private static final User ADA = new User("ada", 36);
     private static final User BOB = new User("bob", 36);
 
