@@ -115,7 +115,8 @@ final class IndexedTransaction<V> implements Transaction {
                 changes.add(() -> entries.delete(old));
             }
             if (entry != null) {
-                final byte[] holder = index.isUnique() && !keepsEntry ? uniqueKeys.otherHolder(index, entry, key) : null;
+                final boolean keepsKey = keepsEntry || awaitsEntry(index, old, entry);
+                final byte[] holder = index.isUnique() && !keepsKey ? uniqueKeys.otherHolder(index, entry, key) : null;
                 changes.add(holder == null ? () -> state.putEntry(entry, key) : deferDuplicate(index, holder, key.clone()));
             }
             if (catalog.findings().isInDoubt(index)) {
@@ -125,6 +126,11 @@ final class IndexedTransaction<V> implements Transaction {
         writeRow.run();
         changes.forEach(Runnable::run);
         state.rawKeys().remove(key);
+    }
+
+    /** Returns true if a row keeps its key in an emptied index, where no other row has the entry. Such a write adds no duplicate. */
+    private boolean awaitsEntry(final Recorded index, final byte[] old, final byte[] entry) {
+        return index.isUnique() && Arrays.equals(old, entry) && uniqueKeys().isInvalidated(index) && entries.get(entry) == null;
     }
 
     /** A note cannot keep an index unique. Nor does it help if only older releases have used the index, because they read no notes. */

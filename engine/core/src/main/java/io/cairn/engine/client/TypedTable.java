@@ -305,8 +305,8 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
     }
 
     /**
-     * Empties all recorded indexes and marks them incomplete, whether or not this table was opened with them. Lookups then throw, and writes may
-     * miss a duplicate, until {@link TableIndex#build()}, or the next open with the indexes, has built them.
+     * Empties all recorded indexes and marks them incomplete, whether or not this table was opened with them. Lookups then throw, and a write of
+     * a new unique key reads all rows, until {@link TableIndex#build()}, or the next open with the indexes, has built them.
      */
     public void invalidateIndexes() {
         final IndexCatalog<V> recorded = IndexCatalog.find(this);

@@ -20,6 +20,7 @@ final class UniqueKeys<V> {
     private final IndexCatalog<V> catalog;
     /** The catch-up of each index, by its number, once this attempt has needed it. */
     private final Map<Integer, IndexCatchUp<V>> catchUps = new HashMap<>();
+    private final Map<Integer, UniqueScan<V>> scans = new HashMap<>();
     /** The rows from the record to the last note of a unique index; null if they are too many, or were not read. */
     private final List<Map.Entry<byte[], byte[]>> head;
 
@@ -51,7 +52,10 @@ final class UniqueKeys<V> {
 
     /** Catches up if there are notes, and returns the rows without an entry that may belong under this one. */
     private Collection<byte[]> notedRows(final Recorded index, final byte[] entry) {
-        final boolean isEnforced = index.isComplete() || !awaitsExplicitBuild(index);
+        if (isInvalidated(index)) {
+            return scans.computeIfAbsent(index.number(), number -> new UniqueScan<>(state, index)).rowsUnder(entry);
+        }
+        final boolean isEnforced = index.isComplete() || !catalog.declared().get(index.name()).isDeferred();
         if (!isEnforced || isCaughtUp(index)) {
             return List.of();
         }
@@ -68,10 +72,9 @@ final class UniqueKeys<V> {
     }
 
     /** A write must not build an index that was invalidated, because the application may be about to correct its function. */
-    private boolean awaitsExplicitBuild(final Recorded index) {
-        final boolean isInvalidated =
-            catalog.read(state.entries()).isSuspended(index) && NoteLists.isConfirmed(state.entries().get(index.notesHeader()));
-        return isInvalidated || catalog.declared().get(index.name()).isDeferred();
+    boolean isInvalidated(final Recorded index) {
+        return !index.isComplete() && catalog.read(state.entries()).isSuspended(index) &&
+            NoteLists.isConfirmed(state.entries().get(index.notesHeader()));
     }
 
     /** An index that an import has emptied is built first. One that a program has begun anew is left to it, because its function may differ. */

@@ -226,6 +226,19 @@ final class IndexApiTest {
     }
 
     @Test
+    void shouldRefuseDuplicatesWhileAnIndexIsInvalidated() {
+        users.putAll(model);
+        users.invalidateIndexes();
+        final User raw = new User("raw", 1);
+        new TypedTable<>(users.raw(), LONG, USERS).put(500L, raw);
+        assertThrows(DuplicateKeyException.class, () -> users.put(501L, raw));
+        assertThrows(DuplicateKeyException.class, () -> users.putAll(new TreeMap<>(Map.of(501L, new User("new", 1), 502L, model.get(7L)))));
+        model.putAll(Map.of(500L, raw, 501L, new User("new", 1)));
+        users.putAll(model);
+        IndexModel.assertMatches(model, IndexModel.open(cairn));
+    }
+
+    @Test
     void shouldRebuildADroppedIndex() {
         users.putAll(model);
         users.dropIndex("age");
