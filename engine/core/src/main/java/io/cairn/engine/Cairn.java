@@ -9,6 +9,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
@@ -217,6 +218,11 @@ public final class Cairn implements KeyValueStore {
     @Override
     public BatchResult write(final WriteBatch batch) {
         return store.write(batch);
+    }
+
+    @Override
+    public OpenTransaction begin() {
+        return store.begin();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.cairn.engine.client;
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.engine.client.attempt.UncheckedView;
 import io.cairn.fsm.key.IndexKeys;
 
 import java.time.Duration;
@@ -17,6 +18,8 @@ import java.util.Objects;
  */
 final class IndexedTransaction<V> implements Transaction {
     private final IndexCatalog<V> catalog;
+    /** The table for the application's reads, which may be unchecked. The reads that maintain the indexes never are. */
+    private final Transaction visible;
     private final Transaction rows;
     private final Transaction entries;
     private final IndexEntries<V> state;
@@ -26,29 +29,36 @@ final class IndexedTransaction<V> implements Transaction {
     IndexedTransaction(final IndexCatalog<V> catalog, final Transaction transaction, final boolean mayDefer) {
         this.catalog = catalog;
         this.mayDefer = mayDefer;
-        state = new IndexEntries<>(catalog, transaction);
+        final Transaction checked = transaction instanceof UncheckedView<?> view ? (Transaction)view.checked() : transaction;
+        state = new IndexEntries<>(catalog, checked);
         rows = state.rows();
+        visible = checked == transaction ? rows : rows.unchecked();
         entries = state.entries();
     }
 
     @Override
     public Transaction table(final KeyValueTable table) {
-        return rows.table(table);
+        return visible.table(table);
     }
 
     @Override
     public byte[] get(final byte[] key) {
-        return rows.get(key);
+        return visible.get(key);
     }
 
     @Override
     public Row getRow(final byte[] key) {
-        return rows.getRow(key);
+        return visible.getRow(key);
     }
 
     @Override
     public List<Entry> scan(final KeyRange range) {
-        return rows.scan(range);
+        return visible.scan(range);
+    }
+
+    @Override
+    public RowIterator iterate(final KeyRange range) {
+        return visible.iterate(range);
     }
 
     @Override
@@ -108,6 +118,9 @@ final class IndexedTransaction<V> implements Transaction {
             }
             final byte[] entry = catalog.entryKey(index, key, value);
             final byte[] old = catalog.entryKeyIfAny(index, key, before);
+            if (old != null && index.isUnique()) {
+                uniqueKeys.prepareToRead(index, old);
+            }
             // The entry under a duplicate's key belongs to the other row.
             final boolean ownsOld = old != null && (!index.isUnique() || Arrays.equals(entries.get(old), key));
             final boolean keepsEntry = ownsOld && Arrays.equals(old, entry);

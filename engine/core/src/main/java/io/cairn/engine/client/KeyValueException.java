@@ -1,7 +1,7 @@
 package io.cairn.engine.client;
 
 /** Thrown if a request was rejected or its outcome is unknown. */
-public final class KeyValueException extends RuntimeException {
+public sealed class KeyValueException extends RuntimeException permits TransactionConflictException {
     private static final long serialVersionUID = 1L;
 
     private final int status;

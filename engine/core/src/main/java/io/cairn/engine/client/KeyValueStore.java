@@ -148,6 +148,14 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
         throw new UnsupportedOperationException("this store has no transactions");
     }
 
+    /**
+     * Begins a serializable transaction that the caller commits, or rolls back by closing it. It belongs to no thread, so a thread may have several,
+     * and may write or run other transactions beside them.
+     */
+    default OpenTransaction begin() {
+        throw new UnsupportedOperationException("this store has no transactions");
+    }
+
     /** Runs a {@linkplain #transaction transaction} that has no result. */
     default void runTransaction(final Consumer<Transaction> body) {
         Objects.requireNonNull(body, "body");

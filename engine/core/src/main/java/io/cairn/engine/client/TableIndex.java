@@ -3,6 +3,7 @@ package io.cairn.engine.client;
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.PagedIterator.Part;
 import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.engine.client.attempt.UncheckedView;
 import org.agrona.collections.MutableBoolean;
 import org.agrona.collections.MutableLong;
 
@@ -65,7 +66,7 @@ public final class TableIndex<K, V, I> {
         maintenance = new IndexMaintenance<>(catalog, index.name());
     }
 
-    /** Returns this index with lookups that are part of a transaction, and see its writes. The result is valid only while the body runs. */
+    /** Returns this index with lookups that are part of a transaction, and see its writes. The result is valid as long as the transaction. */
     public TableIndex<K, V, I> in(final Transaction within) {
         return new TableIndex<>(table, catalog, index, Objects.requireNonNull(within, "transaction"));
     }
@@ -226,6 +227,9 @@ public final class TableIndex<K, V, I> {
     /** Runs a lookup, after a catch-up if there are notes. The result is exact either way. */
     private <T> T read(final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
         catalog.discardEmptySample();
+        if (transaction instanceof UncheckedView<?> view) {
+            return view.readTogether(own -> in((Transaction)own).readWithin(range, lookup));
+        }
         if (transaction != null) {
             return readWithin(range, lookup);
         }
@@ -267,6 +271,7 @@ public final class TableIndex<K, V, I> {
             attempt.addCheck(check);
         }
         check.add(reader);
+        attempt.onCheckExtended();
         return result;
     }
 }

@@ -6,10 +6,13 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * One table within a {@linkplain KeyValueStore#transaction transaction}. Reads see the transaction's own writes. Writes are buffered until the body
- * returns, and arrays are copied. Not thread-safe, and valid only while the body runs.
+ * One table within a transaction, from {@link KeyValueStore#transaction} or {@link KeyValueStore#begin}. Reads see the transaction's own writes.
+ * Writes are buffered until the commit, and arrays are copied. Not thread-safe, and valid only until the body returns or the transaction ends.
  */
 public interface Transaction {
+    /** The expiry that {@link #iterate} gives for a row whose time to live starts at this transaction's commit. */
+    long EXPIRY_UNKNOWN = -1;
+
     /** A row of a scan. Both arrays are copies. */
     record Entry(byte[] key, byte[] value) {
         @Override
@@ -50,6 +53,26 @@ public interface Transaction {
 
     /** Returns the rows of a range. The transaction conflicts with any change to the part that was read, including the insertion of a key. */
     List<Entry> scan(KeyRange range);
+
+    /**
+     * Returns an iterator that reads a range on demand. It sees the transaction's writes ahead of its position, also those made while it is open.
+     * The transaction conflicts with a change to the rows that {@code hasNext} or {@code next} has reached, including their expiry, and with an
+     * insertion among them. What a seek skips is not read.
+     *
+     * <p>The iterator pins nothing, can seek until it is closed, and ends with the transaction. It does not support {@link RowIterator#index}.
+     */
+    default RowIterator iterate(final KeyRange range) {
+        throw new UnsupportedOperationException("this transaction has no iterators");
+    }
+
+    /**
+     * Returns a view of this table, and through {@link #table} of the others, whose reads cause no conflict and are not kept in memory. They see the
+     * transaction's own writes, and otherwise committed data that is no older than the transaction. Two reads, or two rows of a range, may be from
+     * different states. Writes through the view are ordinary writes: what they read, to keep an expiry or an index, is checked.
+     */
+    default Transaction unchecked() {
+        throw new UnsupportedOperationException("this transaction has no unchecked reads");
+    }
 
     /** Sets the value of a key. */
     default void put(final byte[] key, final byte[] value) {
@@ -94,7 +117,7 @@ public interface Transaction {
     /** Deletes a key, which may be absent. */
     void delete(byte[] key);
 
-    /** Returns the log index at which this attempt's writes were committed, or −1 if they were not. It is the one method to call after the body. */
+    /** Returns the log index at which this attempt's writes were committed, or −1 if they were not. It is the one method to call after the end. */
     default long commitIndex() {
         return -1;
     }

@@ -354,7 +354,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         }
     }
 
-    /** Returns this table within a transaction. The result is valid only while the transaction's body runs. */
+    /** Returns this table within a transaction. The result is valid as long as the transaction. */
     public InTransaction<K, V> in(final Transaction transaction) {
         return new InTransaction<>(this, writes().in(transaction));
     }
@@ -484,7 +484,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         }
     }
 
-    /** A typed table within a {@link Transaction}. Not thread-safe, and valid only while the body runs. */
+    /** A typed table within a {@link Transaction}. Not thread-safe, and valid as long as the transaction. */
     public static final class InTransaction<K, V> {
         private final TypedTable<K, V> table;
         private final Transaction raw;
@@ -512,6 +512,11 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         /** Returns the rows of a range, like {@link Transaction#scan}. */
         public List<Map.Entry<K, V>> scan(final KeyRange range) {
             return raw.scan(table.requireMatchingKeys(range)).stream().map(row -> table.entry(row.key(), row.value())).toList();
+        }
+
+        /** Returns an iterator that sees the transaction's writes, like {@link Transaction#iterate}. */
+        public EntryIterator<K, V> iterate(final KeyRange range) {
+            return new EntryIterator<>(table, raw.iterate(table.requireMatchingKeys(range)));
         }
 
         /** Sets the value of a key, and removes its expiry. */

@@ -50,6 +50,13 @@ final class UniqueKeys<V> {
         return null;
     }
 
+    /** A later catch-up could add the entry, and so conflict with this transaction. One that is not retried therefore catches up first. */
+    void prepareToRead(final Recorded index, final byte[] entry) {
+        if (index.isComplete() && state.rows() instanceof AttemptTable attempt && !attempt.isRetried()) {
+            notedRows(index, entry);
+        }
+    }
+
     /** Catches up if there are notes, and returns the rows without an entry that may belong under this one. */
     private Collection<byte[]> notedRows(final Recorded index, final byte[] entry) {
         if (isInvalidated(index)) {

@@ -7,6 +7,7 @@ import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
@@ -232,8 +233,19 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     }
 
     @Override
+    public OpenTransaction begin() {
+        return new ExplicitTransaction(this);
+    }
+
+    @Override
     public <T> T transaction(final Function<Transaction, T> body) {
         return TransactionRunner.run(this, body);
+    }
+
+    void requireOpen() {
+        if (calls.isClosed()) {
+            throw new KeyValueException(ReplyStatus.CLOSED);
+        }
     }
 
     /** Runs calls from inside a transaction's body as if another thread made them. For simulations, which cause conflicts on a single thread. */

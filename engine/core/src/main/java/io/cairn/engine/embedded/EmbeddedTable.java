@@ -382,6 +382,11 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         return group.tryPin(() -> awaitReadIndex(calls.pending.mayChangeAnything()));
     }
 
+    /** Like {@link #tryPin}, but neither waits for the versions of others nor makes them wait. */
+    PinnedReads tryPinForOpenTransaction() {
+        return group.tryPinForOpenTransaction(() -> awaitReadIndex(calls.pending.mayChangeAnything()));
+    }
+
     /** Looks up another table of the same store, blocking. Returns null if it does not exist. */
     EmbeddedTable findTable(final String tableName) {
         final byte[] bytes = tableName.getBytes(StandardCharsets.UTF_8);

@@ -4,6 +4,8 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.fsm.key.RangeBounds;
 
 import java.util.Arrays;
+import java.util.Map;
+import java.util.NavigableMap;
 
 /**
  * The bounds of a {@link KeyRange} as one half-open interval.
@@ -12,6 +14,8 @@ import java.util.Arrays;
  * @param high the exclusive upper bound; empty for none.
  */
 record KeyBounds(byte[] low, byte[] high) {
+    static final KeyBounds NONE = new KeyBounds(new byte[1], new byte[1]);
+
     static KeyBounds of(final KeyRange range) {
         final byte[] prefix = range.prefix();
         final byte[] after = range.after();
@@ -27,6 +31,29 @@ record KeyBounds(byte[] low, byte[] high) {
         return key.length != 0 && isBelowHigh(key) ? new KeyBounds(low, key) : this;
     }
 
+    /** Returns the part below a key if {@code isBelow}, and otherwise the part above it. */
+    KeyBounds beside(final byte[] key, final boolean isBelow, final boolean isInclusive) {
+        final byte[] bound = isBelow == isInclusive ? RangeBounds.successor(key) : key;
+        if (!isBelow) {
+            return from(bound);
+        }
+        return bound.length == 0 ? NONE : to(bound);
+    }
+
+    boolean isEmpty() {
+        return !isBelowHigh(low);
+    }
+
+    <V> Map.Entry<byte[], V> lastBelowHigh(final NavigableMap<byte[], V> map) {
+        return high.length == 0 ? map.lastEntry() : map.lowerEntry(high);
+    }
+
+    KeyRange toRange(final boolean isReversed) {
+        final KeyBounds allowed = shortened();
+        final KeyRange range = KeyRange.between(allowed.low, allowed.high);
+        return isReversed ? range.reversed() : range;
+    }
+
     boolean contains(final byte[] key) {
         return isBelowHigh(key) && Arrays.compareUnsigned(key, low) >= 0;
     }
@@ -40,7 +67,7 @@ record KeyBounds(byte[] low, byte[] high) {
         final byte[] shortLow = RangeBounds.shortened(low);
         if (shortLow.length == 0 && low.length != 0) {
             // The lower bound is above the greatest possible key, so the range is empty.
-            return new KeyBounds(new byte[1], new byte[1]);
+            return NONE;
         }
         return new KeyBounds(shortLow, RangeBounds.shortened(high));
     }

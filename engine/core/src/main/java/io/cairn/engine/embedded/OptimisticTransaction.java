@@ -9,6 +9,7 @@ import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.attempt.CommitCheck;
 import io.cairn.fsm.ApplyStatus;
@@ -39,23 +40,28 @@ import java.util.function.ToIntFunction;
 final class OptimisticTransaction {
     /** The attempt whose body is running on this thread. */
     private static final ThreadLocal<OptimisticTransaction> CURRENT = new ThreadLocal<>();
-    /** A read on the caller's thread has no reply that would bound its bytes, so it takes this many keys. */
-    private static final int LOCAL_KEYS_MAX = 16;
 
     private final EmbeddedTable defaultTable;
     /** Null if the attempt reads the live state. */
     private final PinnedReads pinned;
-    private final ReadSpan readSpan = new ReadSpan();
+    private final ReadSpan readSpan;
+    private final StoredReads stored;
     private final Map<Integer, TransactionTable> tables = new TreeMap<>();
     private final Map<String, EmbeddedTable> tablesByName = new HashMap<>();
     /** The leases that must be alive. Their conditions follow those of the reads, in this order. */
     private final Set<Long> leaseIds = new LinkedHashSet<>();
-    /** The enclosing attempt on this thread, or null. */
-    private final OptimisticTransaction outer = CURRENT.get();
     private final KeyQueues.Locker locker;
     private final List<Runnable> beforeCommit = new ArrayList<>();
     private final List<CommitCheck> checks = new ArrayList<>();
     private final boolean defersDuplicates;
+    /** The attempt within whose body this one's runs, or null. */
+    private OptimisticTransaction outer;
+    /** Null unless this is an open transaction, which has no body and is its only attempt. */
+    private ConsistentReads openReads;
+    /** The conflict that a read of an open transaction has met, or null. */
+    private TransactionConflictException conflict;
+    /** The transaction whose writes this read-only attempt sees, or null. */
+    private OptimisticTransaction writer;
     /** True once a write has met a duplicate that it would have deferred if this attempt did that. */
     private boolean hasRefusedToDefer;
     /** Null until the body writes past its transaction. */
@@ -68,10 +74,24 @@ final class OptimisticTransaction {
 
     /** @param pinned the version to read, which is closed when the body ends; null to read the live state. */
     OptimisticTransaction(final EmbeddedTable defaultTable, final PinnedReads pinned, final KeyQueues.Locker locker, final boolean defersDuplicates) {
+        this(new StoredReads(pinned), defaultTable, locker, defersDuplicates);
+    }
+
+    private OptimisticTransaction(
+        final StoredReads stored, final EmbeddedTable defaultTable, final KeyQueues.Locker locker, final boolean defersDuplicates) {
         this.locker = locker;
         this.defersDuplicates = defersDuplicates;
         this.defaultTable = defaultTable;
-        this.pinned = pinned;
+        this.stored = stored;
+        pinned = stored.pinned();
+        readSpan = stored.span();
+    }
+
+    /** Begins an open transaction, which ends with {@link #discard}. */
+    static OptimisticTransaction open(final EmbeddedKeyValueStore store) {
+        final OptimisticTransaction transaction = new OptimisticTransaction(store, null, store.group().keyQueues().newLocker(), false);
+        transaction.openReads = new ConsistentReads(store, transaction);
+        return transaction;
     }
 
     /** Rejects a transaction nested in another on the same engine or cluster. */
@@ -124,6 +144,7 @@ final class OptimisticTransaction {
     }
 
     <T> T run(final Function<Transaction, T> body) {
+        outer = CURRENT.get();
         try {
             CURRENT.set(this);
             final T result = body.apply(table(defaultTable));
@@ -136,7 +157,56 @@ final class OptimisticTransaction {
         }
     }
 
-    Transaction table(final KeyValueTable table) {
+    /** Does for an open transaction what follows the return of a body. */
+    void prepareCommit() {
+        checkActive();
+        beforeCommit.forEach(Runnable::run);
+        isEnded = true;
+        releaseVersion();
+    }
+
+    void discard() {
+        isEnded = true;
+        releaseVersion();
+        tables.values().forEach(TransactionTable::clear);
+        checks.clear();
+        beforeCommit.clear();
+    }
+
+    /** Ends an open transaction, so that it cannot commit even if the exception is caught. Returns the exception. */
+    TransactionConflictException abort(final TransactionConflictException reason) {
+        conflict = reason;
+        isEnded = true;
+        releaseVersion();
+        return reason;
+    }
+
+    void releaseVersion() {
+        CloseHelper.close(openReads);
+    }
+
+    boolean isRetried() {
+        return openReads == null;
+    }
+
+    /** Runs reads in a transaction of their own, which sees the writes of this one. */
+    <T> T readBeside(final Function<Transaction, T> reads) {
+        checkActive();
+        yieldKeys();
+        final OptimisticTransaction running = suspend();
+        try {
+            return defaultTable.store().transaction(table -> {
+                final OptimisticTransaction reader = ((TransactionTable)table).transaction();
+                reader.writer = this;
+                reader.tables.clear();
+                return reads.apply(reader.table(defaultTable));
+            });
+        } finally {
+            resume(running);
+        }
+    }
+
+    TransactionTable table(final KeyValueTable table) {
         checkActive();
         // Unwrap the table: a store or an application's wrapper passes its underlying table to call().
         final KeyValueTable inner = Objects.requireNonNull(table, "table").call(CompletableFuture::completedFuture);
@@ -145,7 +215,7 @@ final class OptimisticTransaction {
             throw new IllegalArgumentException(
                 "table '" + table.name() + "' belongs to another engine or cluster; open it through the store that runs the transaction");
         }
-        return tables.computeIfAbsent(own.id(), id -> new TransactionTable(this, own));
+        return tables.computeIfAbsent(own.id(), id -> new TransactionTable(this, own, writer == null ? new WriteSet() : writer.table(own).writes()));
     }
 
     /** Finds the table by name and id, for a wrapper that does not delegate {@code call} and so hides its engine. Returns null if none matches. */
@@ -177,7 +247,31 @@ final class OptimisticTransaction {
     /** Runs the checks in a new attempt, and returns that. Returns null if one of them does not hold. */
     OptimisticTransaction runChecks() {
         final OptimisticTransaction checking = new OptimisticTransaction(defaultTable, null, locker, false);
-        return checking.run(stored -> checks.stream().allMatch(check -> check.holds((TransactionTable)stored))) ? checking : null;
+        return checking.run(table -> checks.stream().allMatch(check -> check.holds((TransactionTable)table))) ? checking : null;
+    }
+
+    /** Repeats all reads and checks, and returns true if they have the same results. */
+    boolean holdsIn(final StoredReads state) {
+        return tables.values().stream().allMatch(table -> table.reads().holdsIn(state)) && checksHoldIn(state);
+    }
+
+    boolean checksHoldIn(final StoredReads state) {
+        return checks.stream().allMatch(check -> check.holds(new OptimisticTransaction(state, defaultTable, locker, false).table(defaultTable)));
+    }
+
+    void onCheckExtended() {
+        if (openReads != null) {
+            openReads.onCheckExtended();
+        }
+    }
+
+    /** See {@link ConsistentReads#moveCount}. An attempt with a body never moves. */
+    long moveCount() {
+        return openReads == null ? 0 : openReads.moveCount();
+    }
+
+    int conditionCount() {
+        return sumOverTables(TransactionTable::conditionCount);
     }
 
     <T> T readTentatively(final Supplier<T> task, final Predicate<T> isKept) {
@@ -226,32 +320,26 @@ final class OptimisticTransaction {
 
     void checkActive() {
         if (isEnded) {
-            throw new IllegalStateException("the transaction is over: use it only inside its body");
+            throw conflict != null ? conflict : new IllegalStateException(
+                "the transaction is over: " + (isRetried() ? "use it only inside its body" : "begin another after commit() or close()"));
         }
+    }
+
+    /** Returns a source for one read that is no condition, and whose version does not matter. */
+    StoredReads uncheckedReads() {
+        return new StoredReads(pinned);
     }
 
     Row row(final EmbeddedTable table, final byte[] key) {
-        return pinned == null ? table.readRow(key, readSpan) : pinned.row(table.id(), key);
+        return openReads == null ? stored.row(table, key) : openReads.read(state -> state.row(table, key));
     }
 
-    /** Returns a row or null for each key. Returns no elements if the member runs a release without the multi-key query. */
     List<Row> rows(final EmbeddedTable table, final List<byte[]> keys) {
-        try {
-            return pinned == null ? table.readRows(keys, readSpan) : new MultiGet(table, keys).readPinned(pinned);
-        } catch (final KeyValueException ex) {
-            if (ex.status() != ApplyStatus.MALFORMED) {
-                throw ex;
-            }
-            return List.of();
-        }
+        return openReads == null ? stored.rows(table, keys) : openReads.read(state -> state.rows(table, keys));
     }
 
-    /** Like {@link #rows}, for so many leading keys that their values are of bounded size. */
     List<Row> leadingRows(final EmbeddedTable table, final List<byte[]> keys) {
-        if (pinned != null) {
-            return LeadingRows.read(pinned, table.id(), keys);
-        }
-        return readSpan.isLocal() ? rows(table, keys.subList(0, Math.min(keys.size(), LOCAL_KEYS_MAX))) : LeadingRows.read(table, keys, readSpan);
+        return openReads == null ? stored.leadingRows(table, keys) : openReads.read(state -> state.leadingRows(table, keys));
     }
 
     /** Notes the outcome of this attempt's batch, and returns true if it was applied. */
@@ -269,7 +357,7 @@ final class OptimisticTransaction {
     }
 
     Page page(final EmbeddedTable table, final KeyRange range) {
-        return pinned == null ? table.readPage(range, readSpan) : pinned.page(table.id(), range);
+        return openReads == null ? stored.page(table, range) : openReads.read(state -> state.page(table, range));
     }
 
     /** Records that two reads of the same key returned different values. */
@@ -304,7 +392,7 @@ final class OptimisticTransaction {
             return false;
         }
         final ReadSpan again = new ReadSpan();
-        return tables.values().stream().allMatch(table -> table.readsAreCurrent(again) && again.isOneVersion());
+        return tables.values().stream().allMatch(table -> table.reads().holdsIn(new StoredReads(null, again)) && again.isOneVersion());
     }
 
     /** Returns the conditional batch to commit, or null if the body wrote nothing and required no lease. */
@@ -314,7 +402,7 @@ final class OptimisticTransaction {
 
     /** @param checking the result of {@link #runChecks}, whose reads become the last conditions; null for none. */
     WriteBatch toBatch(final OptimisticTransaction checking) {
-        final int writes = sumOverTables(TransactionTable::writeCount);
+        final int writes = writer == null ? sumOverTables(TransactionTable::writeCount) : 0;
         if (writes == 0 && leaseIds.isEmpty()) {
             return null;
         }

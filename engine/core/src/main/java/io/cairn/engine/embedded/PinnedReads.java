@@ -90,6 +90,22 @@ final class PinnedReads implements AutoCloseable {
         }
     }
 
+    /** Like {@link #tryOpen}, but also returns null if no permit is free. */
+    static PinnedReads tryOpenAtOnce(final Semaphore permits, final LongSupplier readIndex, final Version.Source source) {
+        if (!permits.tryAcquire()) {
+            return null;
+        }
+        Version version = null;
+        try {
+            version = openOrNull(source, readIndex.getAsLong());
+            return version == null ? null : new PinnedReads(version, permits);
+        } finally {
+            if (version == null) {
+                permits.release();
+            }
+        }
+    }
+
     private static Version openOrNull(final Version.Source source, final long leastIndex) {
         try {
             return source.open(leastIndex);

@@ -213,6 +213,10 @@ final class StoreCalls {
         return localCommands != null && call.kind == Call.Kind.COMMAND ? localCommands.submit(call) : connection.submit(call);
     }
 
+    boolean isClosed() {
+        return isClosed.get();
+    }
+
     /** Counts a call as open. Returns false if the store is closed. */
     private boolean tryBeginCall(final Call.Kind kind) {
         // Increment first: either close() waits for this call, or this call sees that the store is closed.

@@ -26,6 +26,8 @@ import java.util.function.Supplier;
 public final class StoreGroup implements AutoCloseable {
     /** Limits the versions pinned for transactions and multi-gets, because a member allows only a few per client and iterators need some too. */
     private static final int REMOTE_PINS_MAX = 4;
+    /** Open transactions have a limit of their own, so that nobody waits for their versions. */
+    private static final int REMOTE_OPEN_PINS_MAX = 8;
 
     final PendingWrites.Sets writeMarks = new PendingWrites.Sets();
     final PutCalls putCalls = new PutCalls();
@@ -41,6 +43,7 @@ public final class StoreGroup implements AutoCloseable {
     private final LocalReads localReads;
     private final Version.Source versions;
     private final Semaphore pins;
+    private final Semaphore openTransactionPins;
     /** The open loaders, each with its store. */
     private final Map<BulkLoader, KeyValueStore> loaders = new ConcurrentHashMap<>();
     private volatile LoadTarget loadTarget = LoadTarget.REMOTE;
@@ -95,6 +98,7 @@ public final class StoreGroup implements AutoCloseable {
         this.localReads = localReads;
         this.versions = versions;
         keyQueues = isInvoker ? KeyQueues.forInvokerMode() : new KeyQueues();
+        openTransactionPins = new Semaphore(kind == Kind.REMOTE ? REMOTE_OPEN_PINS_MAX : Integer.MAX_VALUE);
         pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
@@ -228,6 +232,10 @@ public final class StoreGroup implements AutoCloseable {
     /** @param readIndex waits for and returns the index that the version must include. */
     PinnedReads tryPin(final LongSupplier readIndex) {
         return PinnedReads.tryOpen(pins, readIndex, this::version);
+    }
+
+    PinnedReads tryPinForOpenTransaction(final LongSupplier readIndex) {
+        return PinnedReads.tryOpenAtOnce(openTransactionPins, readIndex, this::version);
     }
 
     KeyQueues keyQueues() {

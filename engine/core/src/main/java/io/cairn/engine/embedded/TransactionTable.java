@@ -1,7 +1,6 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
-import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
@@ -9,10 +8,8 @@ import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.attempt.AttemptTable;
 import io.cairn.engine.client.attempt.CommitCheck;
-import io.cairn.fsm.ApplyStatus;
-import io.cairn.fsm.Limits;
+import io.cairn.engine.embedded.WriteSet.Write;
 import io.cairn.fsm.key.IndexKeys;
-import io.cairn.fsm.key.RangeBounds;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,49 +17,50 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import static io.cairn.engine.embedded.ReadOnlyTable.valueOf;
+import static io.cairn.engine.embedded.WriteSet.NEVER;
 
 /** The read set and write set of one transaction attempt on one table. */
 final class TransactionTable implements Transaction, AttemptTable {
-    private static final long NEVER = Long.MAX_VALUE;
-
     private final OptimisticTransaction transaction;
     private final EmbeddedTable table;
-    /** The first row read for each key; null if the key was absent. */
-    private final Map<byte[], Row> reads = new TreeMap<>(Arrays::compareUnsigned);
-    /** The keys whose expiry the body has used. For other keys, the commit checks only the value. */
-    private final Set<byte[]> expiriesRead = new TreeSet<>(Arrays::compareUnsigned);
-    private final List<ScannedRange> scans = new ArrayList<>();
-    private final NavigableMap<byte[], Write> writes = new TreeMap<>(Arrays::compareUnsigned);
-    /** The keys of {@link #writes}, in the order of their first writes. */
-    private final List<byte[]> writeOrder = new ArrayList<>();
-    /** Both are null until they are first asked for, which only the indexes of this table do. */
-    private Set<byte[]> unindexedKeys;
+    private final ReadSet reads;
+    private final WriteSet writes;
+    /** These three are null until they are needed. */
+    private HiddenRanges hidden;
+    private UncheckedTable unchecked;
     private Map<Object, Object> attachments;
 
-    /** A buffered write. A null value is a delete. A put has a time to live, a preserved expiry, or neither. */
-    private record Write(byte[] value, Duration timeToLive, long expiryMs) {
-    }
-
-    /** A scanned range and its row count, for detecting phantoms: if the rows read and the count are unchanged, no key was inserted. */
-    private record ScannedRange(KeyBounds requested, KeyBounds covered, int rowCount) {
-        boolean isSameCondition(final ScannedRange other) {
-            return rowCount == other.rowCount && Arrays.equals(covered.low(), other.covered.low()) &&
-                Arrays.equals(covered.high(), other.covered.high());
-        }
-    }
-
-    TransactionTable(final OptimisticTransaction transaction, final EmbeddedTable table) {
+    TransactionTable(final OptimisticTransaction transaction, final EmbeddedTable table, final WriteSet writes) {
         this.transaction = transaction;
         this.table = table;
+        this.writes = writes;
+        reads = new ReadSet(transaction, table);
+    }
+
+    OptimisticTransaction transaction() {
+        return transaction;
+    }
+
+    ReadSet reads() {
+        return reads;
+    }
+
+    WriteSet writes() {
+        return writes;
+    }
+
+    @Override
+    public Transaction unchecked() {
+        if (unchecked == null) {
+            unchecked = new UncheckedTable(transaction, table, this);
+        }
+        return unchecked;
     }
 
     @Override
@@ -74,17 +72,17 @@ final class TransactionTable implements Transaction, AttemptTable {
     public byte[] get(final byte[] key) {
         final byte[] own = copy(key, "key");
         final Write write = writes.get(own);
-        final byte[] value = write == null ? valueOf(storedRow(own)) : write.value();
+        final byte[] value = write == null ? valueOf(reads.read(own, false)) : write.value();
         return value == null ? null : value.clone();
     }
 
     @Override
     public List<byte[]> multiGet(final List<byte[]> keys) {
         final List<byte[]> unread =
-            keys.stream().map(key -> copy(key, "key")).filter(key -> !reads.containsKey(key) && !writes.containsKey(key)).toList();
+            keys.stream().map(key -> copy(key, "key")).filter(key -> !reads.contains(key) && !writes.contains(key)).toList();
         final List<Row> rows = unread.size() > 1 ? transaction.rows(table, unread) : List.of();
         for (int i = 0; i < rows.size(); i++) {
-            addRead(unread.get(i), rows.get(i));
+            reads.add(unread.get(i), rows.get(i), false);
         }
         return Transaction.super.multiGet(keys);
     }
@@ -105,84 +103,26 @@ final class TransactionTable implements Transaction, AttemptTable {
         if (write != null) {
             return write;
         }
-        final Row row = storedRow(key);
-        expiriesRead.add(key);
+        final Row row = reads.read(key, true);
         return new Write(valueOf(row), Duration.ZERO, row == null ? NEVER : row.expiryMs());
-    }
-
-    private Row storedRow(final byte[] key) {
-        if (!reads.containsKey(key)) {
-            addRead(key, transaction.row(table, key));
-        }
-        return reads.get(key);
     }
 
     @Override
     public List<Entry> scan(final KeyRange range) {
-        transaction.checkActive();
-        final KeyBounds asked = KeyBounds.of(range);
-        final long rowsMax = range.limit() == KeyRange.UNLIMITED ? Integer.MAX_VALUE : range.limit();
-        final long deleted = writes.entrySet().stream().filter(write -> write.getValue().value() == null && asked.contains(write.getKey())).count();
-        final int fetchMax = (int)Math.min(rowsMax + deleted, Integer.MAX_VALUE);
-        final List<Row> stored = fetch(range, fetchMax);
-        final byte[] last = stored.size() == fetchMax ? stored.get(fetchMax - 1).key() : null;
-        final KeyBounds covered = last == null ? asked : range.isReversed() ? asked.from(last) : asked.to(RangeBounds.successor(last));
-        final ScannedRange scanned = new ScannedRange(asked, covered.shortened(), stored.size());
-        if (scans.size() > Limits.BATCH_RANGES_MAX || scans.stream().noneMatch(scanned::isSameCondition)) {
-            scans.add(scanned);
-            if (transaction.isTentative()) {
-                transaction.onDiscard(() -> scans.remove(scanned));
-            }
-        }
-
-        final NavigableMap<byte[], byte[]> merged = new TreeMap<>(Arrays::compareUnsigned);
-        for (final Row row : stored) {
-            onRead(row.key(), row);
-            merged.put(row.key(), row.value());
-        }
-        writes.forEach((key, write) -> {
-            if (covered.contains(key)) {
-                merged.put(key, write.value());
-            }
-        });
-        return (range.isReversed() ? merged.descendingMap() : merged).entrySet().stream()
-            .filter(row -> row.getValue() != null)
-            .limit(rowsMax)
-            .map(row -> new Entry(row.getKey().clone(), row.getValue().clone()))
-            .toList();
+        return iterate(range).toEntries();
     }
 
-    private void onRead(final byte[] key, final Row row) {
-        if (!reads.containsKey(key)) {
-            addRead(key, row);
-        } else if (!Arrays.equals(valueOf(reads.get(key)), valueOf(row))) {
-            transaction.onInconsistentRead();
+    @Override
+    public TransactionRows iterate(final KeyRange range) {
+        if (hidden == null) {
+            hidden = new HiddenRanges();
         }
-    }
-
-    private void addRead(final byte[] key, final Row row) {
-        reads.put(key, row);
-        if (transaction.isTentative()) {
-            transaction.onDiscard(() -> reads.remove(key));
-        }
-    }
-
-    private List<Row> fetch(final KeyRange range, final int rowsMax) {
-        final List<Row> rows = new ArrayList<>();
-        KeyRange rest = range;
-        while (true) {
-            final Page page = transaction.page(table, rest.atMost(rowsMax - rows.size()));
-            rows.addAll(page.rows());
-            if (!page.hasMore() || rows.size() == rowsMax) {
-                return rows;
-            }
-            rest = range.after(rows.get(rows.size() - 1).key());
-        }
+        return new TransactionRows(transaction, table, range, writes, reads, hidden);
     }
 
     @Override
     public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        write(copy(key, "key"), new Write(copy(value, "value"), Objects.requireNonNull(timeToLive, "timeToLive"), NEVER));
+        writes.add(copy(key, "key"), new Write(copy(value, "value"), Objects.requireNonNull(timeToLive, "timeToLive"), NEVER));
     }
 
     @Override
@@ -194,11 +134,12 @@ final class TransactionTable implements Transaction, AttemptTable {
     public void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
         final byte[] ownKey = copy(key, "key");
         final byte[] ownValue = copy(value, "value");
-        if (!(source instanceof TransactionTable sourceTable) || sourceTable.transaction != transaction) {
+        final Transaction unwrapped = source instanceof TransactionView view ? view.checked() : source;
+        if (!(unwrapped instanceof TransactionTable sourceTable) || sourceTable.transaction != transaction) {
             throw new IllegalArgumentException("the source of the expiry belongs to another transaction; get it with table(...) of this one");
         }
         final Write current = sourceTable.visibleRow(copy(sourceKey, "sourceKey"));
-        write(ownKey, new Write(ownValue, current.timeToLive(), current.expiryMs()));
+        writes.add(ownKey, new Write(ownValue, current.timeToLive(), current.expiryMs()));
     }
 
     @Override
@@ -214,38 +155,17 @@ final class TransactionTable implements Transaction, AttemptTable {
     @Override
     public void putLeased(final byte[] key, final byte[] value, final long leaseId) {
         transaction.requireLease(leaseId);
-        write(copy(key, "key"), new Write(copy(value, "value"), Duration.ZERO, leaseId));
+        writes.add(copy(key, "key"), new Write(copy(value, "value"), Duration.ZERO, leaseId));
     }
 
     @Override
     public void delete(final byte[] key) {
-        write(copy(key, "key"), new Write(null, Duration.ZERO, NEVER));
-    }
-
-    private void write(final byte[] key, final Write write) {
-        if (writes.put(key, write) == null) {
-            writeOrder.add(key);
-        }
-        if (unindexedKeys != null) {
-            trackUnindexed(key, write);
-        }
-    }
-
-    private void trackUnindexed(final byte[] key, final Write write) {
-        if (write.value() == null) {
-            unindexedKeys.remove(key);
-        } else {
-            unindexedKeys.add(key);
-        }
+        writes.add(copy(key, "key"), new Write(null, Duration.ZERO, NEVER));
     }
 
     @Override
     public Set<byte[]> unindexedKeys() {
-        if (unindexedKeys == null) {
-            unindexedKeys = new TreeSet<>(Arrays::compareUnsigned);
-            writes.forEach(this::trackUnindexed);
-        }
-        return unindexedKeys;
+        return writes.unindexedKeys();
     }
 
     @Override
@@ -253,7 +173,7 @@ final class TransactionTable implements Transaction, AttemptTable {
         transaction.checkActive();
         final Page page = transaction.page(table, KeyRange.between(from, to).atMost(rowsMax + 1));
         final boolean hasFirst = !page.rows().isEmpty() && Arrays.equals(page.rows().get(0).key(), from);
-        onRead(from, hasFirst ? page.rows().get(0) : null);
+        reads.add(from, hasFirst ? page.rows().get(0) : null, false);
         final List<Map.Entry<byte[], byte[]>> rows = new ArrayList<>();
         page.rows().forEach(row -> rows.add(Map.entry(row.key(), row.value())));
         return page.hasMore() || rows.size() > rowsMax ? null : rows;
@@ -263,14 +183,14 @@ final class TransactionTable implements Transaction, AttemptTable {
     public int readAhead(final List<byte[]> keys) {
         final List<Row> rows = keys.size() > 1 ? transaction.leadingRows(table, keys) : List.of();
         for (int i = 0; i < rows.size(); i++) {
-            onRead(keys.get(i).clone(), rows.get(i));
+            reads.add(keys.get(i).clone(), rows.get(i), false);
         }
         return Math.max(1, rows.size());
     }
 
     @Override
     public void assumeAbsent(final byte[] key) {
-        onRead(key, null);
+        reads.add(key, null, false);
     }
 
     @Override
@@ -290,8 +210,17 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     @Override
     public Predicate<byte[]> writtenSoFar() {
-        final int count = writeOrder.size();
-        return key -> writes.containsKey(key) && writeOrder.subList(count, writeOrder.size()).stream().noneMatch(later -> Arrays.equals(later, key));
+        return writes.writtenSoFar();
+    }
+
+    @Override
+    public void onCheckExtended() {
+        transaction.onCheckExtended();
+    }
+
+    @Override
+    public boolean isRetried() {
+        return transaction.isRetried();
     }
 
     @Override
@@ -301,8 +230,15 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     void clearReads() {
         reads.clear();
-        expiriesRead.clear();
-        scans.clear();
+        hidden = null;
+    }
+
+    /** Frees the memory of an ended transaction, which the application may keep referring to. */
+    void clear() {
+        clearReads();
+        writes.clear();
+        unchecked = null;
+        attachments = null;
     }
 
     @Override
@@ -325,6 +261,7 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     @Override
     public <T> T detached(final Supplier<T> task) {
+        transaction.releaseVersion();
         final OptimisticTransaction running = OptimisticTransaction.suspend();
         try {
             return task.get();
@@ -348,52 +285,19 @@ final class TransactionTable implements Transaction, AttemptTable {
     }
 
     int conditionCount() {
-        return reads.size() + scans.size();
+        return reads.conditionCount();
     }
 
     int scanCount() {
-        return scans.size();
+        return reads.scanCount();
     }
 
     int writeCount() {
         return writes.size();
     }
 
-    /** Reads the keys again and returns true if all are unchanged. Scanned ranges are not checked. */
-    boolean readsAreCurrent(final ReadSpan span) {
-        if (reads.isEmpty()) {
-            return true;
-        }
-        final List<byte[]> keys = List.copyOf(reads.keySet());
-        final List<Row> rows;
-        try {
-            rows = table.readRows(keys, span);
-        } catch (final KeyValueException ex) {
-            // Older releases do not support the multi-key query.
-            if (ex.status() == ApplyStatus.MALFORMED) {
-                return false;
-            }
-            throw ex;
-        }
-        for (int i = 0; i < keys.size(); i++) {
-            final Row before = reads.get(keys.get(i));
-            final Row now = rows.get(i);
-            if (!Arrays.equals(valueOf(before), valueOf(now)) || before != null && before.expiryMs() != now.expiryMs()) {
-                return false;
-            }
-        }
-        return true;
-    }
-
     void addConditions(final WriteBatch batch) {
-        reads.forEach((key, row) -> {
-            if (row != null && expiriesRead.contains(key)) {
-                batch.ifEqual(table.id(), key, row.value(), row.expiryMs());
-            } else {
-                batch.ifEqual(table.id(), key, valueOf(row));
-            }
-        });
-        scans.forEach(scan -> batch.ifCount(table.id(), scan.covered().low(), scan.covered().high(), scan.rowCount()));
+        reads.addConditions(batch);
     }
 
     void addWrites(final WriteBatch batch) {
@@ -409,25 +313,13 @@ final class TransactionTable implements Transaction, AttemptTable {
     }
 
     void addWrittenKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
-        writes.keySet().forEach(key -> keys.put(queueKey(key), reads.containsKey(key) ? KeyQueues.Access.READ : KeyQueues.Access.BLIND_WRITE));
-        for (final ScannedRange scan : scans) {
-            final byte[] firstWritten = writes.ceilingKey(scan.covered().low());
-            if (firstWritten != null && scan.covered().contains(firstWritten)) {
-                keys.put(queueKey(scan), KeyQueues.Access.READ);
-            }
-        }
+        writes.forEach((key, write) ->
+            keys.put(new KeyQueues.Key(table.id(), key, null), reads.contains(key) ? KeyQueues.Access.READ : KeyQueues.Access.BLIND_WRITE));
+        reads.addRanges(keys, writes::hasKeyIn);
     }
 
     void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
-        reads.keySet().forEach(key -> keys.put(queueKey(key), KeyQueues.Access.READ));
-        scans.forEach(scan -> keys.put(queueKey(scan), KeyQueues.Access.READ));
-    }
-
-    private KeyQueues.Key queueKey(final byte[] key) {
-        return new KeyQueues.Key(table.id(), key, null);
-    }
-
-    private KeyQueues.Key queueKey(final ScannedRange scan) {
-        return new KeyQueues.Key(table.id(), scan.requested().low(), scan.requested().high());
+        reads.addKeys(keys);
+        reads.addRanges(keys, covered -> true);
     }
 }

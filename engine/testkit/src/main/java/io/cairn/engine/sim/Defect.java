@@ -197,7 +197,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "write.readerChannel().lastAppendedIndex(index);", "", 60, mix -> mix.variant().isSingleNode()).startingAt(2),
             new Defect("lose-the-reply-of-a-local-write", PIPELINE + "local/LocalWrites.java", "if (reply.length() > 0) {", "if (false) {", 60,
                 mix -> mix.variant().hasCallerClients() && !mix.variant().isUpgrade()).startingAt(2),
-            new Defect("commit-a-transaction-over-a-phantom", EMBEDDED + "TransactionTable.java",
+            new Defect("commit-a-transaction-over-a-phantom", EMBEDDED + "ReadSet.java",
                 "scans.forEach(scan -> batch.ifCount(", "scans.forEach(scan -> new WriteBatch().ifCount(", 60, mix -> mix.variant().isSingleNode())
                 .startingAt(2),
             new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "CatalogReader.java",

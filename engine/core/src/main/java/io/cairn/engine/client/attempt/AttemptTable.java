@@ -32,6 +32,12 @@ public interface AttemptTable {
 
     void addCheck(CommitCheck check);
 
+    /** Called when a check has come to cover another result, before the application gets that. An open transaction may throw a conflict. */
+    void onCheckExtended();
+
+    /** Returns true if a conflict runs the body again, instead of reaching the application. */
+    boolean isRetried();
+
     /** Returns a test for the keys that the attempt has set or deleted in this table until now. Later writes do not change it. */
     Predicate<byte[]> writtenSoFar();
 

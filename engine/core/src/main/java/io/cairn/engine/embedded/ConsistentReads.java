@@ -1,0 +1,125 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.TransactionConflictException;
+import org.agrona.CloseHelper;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Keeps all checked reads of an open transaction at one version, because the application acts on each of them at once, and may never commit.
+ *
+ * <p>Reads go to the live state. One that sees a later version is returned only if all earlier reads hold there too; the transaction then
+ * <i>moves</i> to that version. A move costs as much as the earlier reads did, so a large transaction moves to a pinned version, and stays there
+ * for ten times as long as the move took. Its total cost therefore stays linear beside any writer.
+ */
+final class ConsistentReads implements AutoCloseable {
+    private static final int LIVE_CONDITIONS_MAX = 32;
+    private static final int TRIES_MAX = 16;
+    private static final long PIN_MIN_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long PIN_MAX_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final int PIN_TIME_PER_MOVE_TIME = 10;
+
+    private final EmbeddedKeyValueStore store;
+    private final OptimisticTransaction transaction;
+    /** The live reads since the last move. If they saw one version, all conditions hold there. */
+    private StoredReads live = new StoredReads(null);
+    /** Null while the transaction reads the live state. */
+    private TimedPin pin;
+    private long moveCount;
+    private long moveCountAtLastCheck;
+
+    ConsistentReads(final EmbeddedKeyValueStore store, final OptimisticTransaction transaction) {
+        this.store = store;
+        this.transaction = transaction;
+    }
+
+    static TransactionConflictException conflict() {
+        return new TransactionConflictException("another write has changed what the transaction read, so it changed nothing; begin it again");
+    }
+
+    /** Returns a number that grows with each move. Rows that were fetched before a move, and are no conditions, may be outdated. */
+    long moveCount() {
+        return moveCount;
+    }
+
+    <T> T read(final Function<StoredReads, T> read) {
+        store.requireOpen();
+        for (int tries = 0; tries < TRIES_MAX; tries++) {
+            final TimedPin held = pin;
+            if (held != null) {
+                final PinnedReads pinned = held.enter();
+                try {
+                    if (pinned != null) {
+                        return read.apply(new StoredReads(pinned));
+                    }
+                } catch (final KeyValueException ex) {
+                    requireLost(pinned, ex);
+                } finally {
+                    held.exit();
+                }
+                close();
+            } else if (live.span().isOneVersion()) {
+                final T result = read.apply(live);
+                if (live.span().isOneVersion()) {
+                    return result;
+                }
+            }
+            move(tries > 1);
+        }
+        throw transaction.abort(new TransactionConflictException(
+            "other writes came between the transaction's reads, and no member can pin a version for it; it changed nothing, so begin it again"));
+    }
+
+    /** A lookup discards some of its reads before its check stands in for them, so a move during the lookup has validated neither. */
+    void onCheckExtended() {
+        if (moveCount != moveCountAtLastCheck) {
+            require(read(transaction::checksHoldIn));
+            moveCountAtLastCheck = moveCount;
+        }
+    }
+
+    private void move(final boolean prefersPin) {
+        moveCount++;
+        final boolean isLarge = transaction.conditionCount() > LIVE_CONDITIONS_MAX;
+        final PinnedReads pinned = prefersPin || isLarge ? store.tryPinForOpenTransaction() : null;
+        if (pinned == null) {
+            final StoredReads later = new StoredReads(null);
+            require(transaction.holdsIn(later));
+            live = later;
+            return;
+        }
+        try {
+            final long startNs = System.nanoTime();
+            require(transaction.holdsIn(new StoredReads(pinned)));
+            pin = new TimedPin(pinned, Math.min(PIN_MAX_NS, Math.max(PIN_MIN_NS, PIN_TIME_PER_MOVE_TIME * (System.nanoTime() - startNs))));
+        } catch (final KeyValueException ex) {
+            requireLost(pinned, ex);
+        } finally {
+            if (pin == null) {
+                pinned.close();
+            }
+        }
+    }
+
+    /** The loss of a version, as in a failover, only causes another move. */
+    private static void requireLost(final PinnedReads pinned, final KeyValueException failure) {
+        if (pinned.versionFailure() == null) {
+            throw failure;
+        }
+    }
+
+    private void require(final boolean holds) {
+        if (!holds) {
+            throw transaction.abort(conflict());
+        }
+    }
+
+    /** Releases the pinned version, if there is one. A later read moves to the newest state. */
+    @Override
+    public void close() {
+        CloseHelper.close(pin);
+        pin = null;
+    }
+}

@@ -1,0 +1,55 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.BatchResult;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.OpenTransaction;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.fsm.ApplyStatus;
+
+/** A single {@link OptimisticTransaction} whose end the application chooses. It never enters the {@link KeyQueues}, so nobody waits for it. */
+final class ExplicitTransaction implements OpenTransaction, TransactionView {
+    private final EmbeddedKeyValueStore store;
+    private final OptimisticTransaction attempt;
+    private final TransactionTable defaultTable;
+
+    ExplicitTransaction(final EmbeddedKeyValueStore store) {
+        store.requireOpen();
+        this.store = store;
+        attempt = OptimisticTransaction.open(store);
+        defaultTable = attempt.table(store);
+    }
+
+    @Override
+    public TransactionTable checked() {
+        return defaultTable;
+    }
+
+    @Override
+    public void commit() {
+        try {
+            attempt.prepareCommit();
+            final WriteBatch batch = attempt.toBatch();
+            if (batch != null && !write(batch)) {
+                throw ConsistentReads.conflict();
+            }
+        } finally {
+            close();
+        }
+    }
+
+    private boolean write(final WriteBatch batch) {
+        try {
+            final BatchResult result = attempt.hasInconsistentReads() ? null : CheckedCommit.write(store, attempt, batch, attempt::toBatch);
+            return result != null && attempt.onWritten(result);
+        } catch (final KeyValueException ex) {
+            // Older releases reject the condition types that they do not support as malformed.
+            throw ex.status() == ApplyStatus.MALFORMED ? new KeyValueException(ReplyStatus.UNSUPPORTED) : ex;
+        }
+    }
+
+    @Override
+    public void close() {
+        attempt.discard();
+    }
+}

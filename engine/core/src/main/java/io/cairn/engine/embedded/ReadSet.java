@@ -1,0 +1,180 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.WriteBatch;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+import static io.cairn.engine.embedded.ReadOnlyTable.valueOf;
+
+/** What a transaction has read of one table's stored rows: the conditions of its commit. */
+final class ReadSet {
+    private static final Comparator<ScannedRange> BY_CONDITION =
+        Comparator.<ScannedRange, byte[]>comparing(scan -> scan.covered.low(), Arrays::compareUnsigned)
+            .thenComparing(scan -> scan.covered.high(), Arrays::compareUnsigned).thenComparingInt(scan -> scan.rowCount);
+
+    private final OptimisticTransaction transaction;
+    private final EmbeddedTable table;
+    /** The row read for each key; null if the key was absent. */
+    private final Map<byte[], Row> rows = new TreeMap<>(Arrays::compareUnsigned);
+    /** The keys whose expiry the application has seen. For other keys, the commit checks only the value. */
+    private final Set<byte[]> expiriesRead = new TreeSet<>(Arrays::compareUnsigned);
+    private final Set<ScannedRange> scans = new LinkedHashSet<>();
+    /** Those of {@link #scans} that no longer grow, so that a repeated scan adds no condition. */
+    private final Set<ScannedRange> finishedScans = new TreeSet<>(BY_CONDITION);
+
+    /** A scanned range and its row count, for detecting phantoms: if the rows read and the count are unchanged, no key was inserted. */
+    static final class ScannedRange {
+        private final KeyBounds requested;
+        private KeyBounds covered = KeyBounds.NONE;
+        private int rowCount;
+
+        private ScannedRange(final KeyBounds requested) {
+            this.requested = requested;
+        }
+
+        void extend(final KeyBounds nowCovered, final int moreRows) {
+            covered = nowCovered.shortened();
+            rowCount += moreRows;
+        }
+    }
+
+    ReadSet(final OptimisticTransaction transaction, final EmbeddedTable table) {
+        this.transaction = transaction;
+        this.table = table;
+    }
+
+    boolean contains(final byte[] key) {
+        return rows.containsKey(key);
+    }
+
+    /** Returns the stored row or null, and reads it unless it is known. */
+    Row read(final byte[] key, final boolean usesExpiry) {
+        final boolean mayHaveOldExpiry = usesExpiry && transaction.moveCount() > 0 && !expiriesRead.contains(key);
+        if (mayHaveOldExpiry || !rows.containsKey(key)) {
+            add(key, transaction.row(table, key), usesExpiry);
+        } else if (usesExpiry) {
+            expiriesRead.add(key);
+        }
+        return rows.get(key);
+    }
+
+    void add(final byte[] key, final Row row, final boolean usesExpiry) {
+        if (!rows.containsKey(key)) {
+            rows.put(key, row);
+            if (transaction.isTentative()) {
+                transaction.onDiscard(() -> rows.remove(key));
+            }
+        } else if (!matches(key, row)) {
+            transaction.onInconsistentRead();
+        } else if (usesExpiry) {
+            rows.put(key, row);
+        }
+        if (usesExpiry) {
+            expiriesRead.add(key);
+        }
+    }
+
+    private boolean matches(final byte[] key, final Row now) {
+        final Row before = rows.get(key);
+        if (before == null || now == null) {
+            return before == now;
+        }
+        final boolean hasOtherExpiry = before.expiryMs() != now.expiryMs() && expiriesRead.contains(key);
+        return !hasOtherExpiry && Arrays.equals(before.value(), now.value());
+    }
+
+    ScannedRange beginScan(final KeyBounds requested) {
+        final ScannedRange scan = new ScannedRange(requested);
+        scans.add(scan);
+        return scan;
+    }
+
+    void finishScan(final ScannedRange scan) {
+        if (!scans.contains(scan) || !finishedScans.add(scan)) {
+            scans.remove(scan);
+        } else if (transaction.isTentative()) {
+            transaction.onDiscard(() -> {
+                scans.remove(scan);
+                finishedScans.remove(scan);
+            });
+        }
+    }
+
+    int conditionCount() {
+        return rows.size() + scans.size();
+    }
+
+    int scanCount() {
+        return scans.size();
+    }
+
+    /** Reads everything again, and returns true if nothing has changed. */
+    boolean holdsIn(final StoredReads stored) {
+        final List<byte[]> keys = List.copyOf(rows.keySet());
+        for (int from = 0; from < keys.size(); from += MultiGet.KEYS_MAX) {
+            final List<byte[]> part = keys.subList(from, Math.min(keys.size(), from + MultiGet.KEYS_MAX));
+            final List<Row> now = stored.rows(table, part);
+            for (int i = 0; i < part.size(); i++) {
+                if (!matches(part.get(i), now.isEmpty() ? stored.row(table, part.get(i)) : now.get(i))) {
+                    return false;
+                }
+            }
+        }
+        return scans.stream().allMatch(scan -> hasSameCount(scan, stored));
+    }
+
+    private boolean hasSameCount(final ScannedRange scan, final StoredReads stored) {
+        KeyRange rest = scan.covered.toRange(false);
+        int missing = scan.rowCount;
+        while (true) {
+            final Page page = stored.page(table, rest.atMost(missing + 1));
+            missing -= page.rows().size();
+            if (missing < 0 || !page.hasMore()) {
+                return missing == 0;
+            }
+            rest = rest.after(page.rows().get(page.rows().size() - 1).key());
+        }
+    }
+
+    void addConditions(final WriteBatch batch) {
+        rows.forEach((key, row) -> {
+            if (row != null && expiriesRead.contains(key)) {
+                batch.ifEqual(table.id(), key, row.value(), row.expiryMs());
+            } else {
+                batch.ifEqual(table.id(), key, valueOf(row));
+            }
+        });
+        scans.forEach(scan -> batch.ifCount(table.id(), scan.covered.low(), scan.covered.high(), scan.rowCount));
+    }
+
+    void addKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
+        rows.keySet().forEach(key -> keys.put(new KeyQueues.Key(table.id(), key, null), KeyQueues.Access.READ));
+    }
+
+    /** Adds the requested range of each scan whose covered part passes a test. */
+    void addRanges(final Map<KeyQueues.Key, KeyQueues.Access> keys, final Predicate<KeyBounds> isWanted) {
+        for (final ScannedRange scan : scans) {
+            if (isWanted.test(scan.covered)) {
+                keys.put(new KeyQueues.Key(table.id(), scan.requested.low(), scan.requested.high()), KeyQueues.Access.READ);
+            }
+        }
+    }
+
+    void clear() {
+        rows.clear();
+        expiriesRead.clear();
+        scans.clear();
+        finishedScans.clear();
+    }
+}

@@ -1,0 +1,48 @@
+package io.cairn.engine.embedded;
+
+import org.agrona.CloseHelper;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** A pinned version that releases itself, so that a forgotten transaction holds no pages. The lock keeps the timer from closing it during a read. */
+final class TimedPin implements AutoCloseable {
+    private final ReentrantLock lock = new ReentrantLock();
+    /** Completing it early cancels the timer. */
+    private final CompletableFuture<Void> end = new CompletableFuture<>();
+    /** Null once the version is released. Guarded by the lock. */
+    private PinnedReads pinned;
+
+    TimedPin(final PinnedReads pinned, final long lifetimeNs) {
+        this.pinned = pinned;
+        end.thenRun(this::releaseIfEnded);
+        end.completeOnTimeout(null, lifetimeNs, TimeUnit.NANOSECONDS);
+    }
+
+    /** Returns the version, or null if it was released. Either way, {@link #exit} must follow. */
+    PinnedReads enter() {
+        lock.lock();
+        return pinned;
+    }
+
+    void exit() {
+        lock.unlock();
+        releaseIfEnded();
+    }
+
+    /** It never waits: if a reader has the lock, that reader sees the end after it unlocks. */
+    private void releaseIfEnded() {
+        if (end.isDone() && lock.tryLock()) {
+            final PinnedReads released = pinned;
+            pinned = null;
+            lock.unlock();
+            CloseHelper.quietClose(released);
+        }
+    }
+
+    @Override
+    public void close() {
+        end.complete(null);
+    }
+}

@@ -1,0 +1,81 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.attempt.UncheckedView;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+
+import static io.cairn.engine.embedded.ReadOnlyTable.valueOf;
+
+/** The view of a {@link TransactionTable} whose reads are neither conditions nor kept. */
+final class UncheckedTable implements TransactionView, UncheckedView<Transaction> {
+    private final OptimisticTransaction transaction;
+    private final EmbeddedTable table;
+    private final TransactionTable checked;
+    private final HiddenRanges hidden = new HiddenRanges();
+
+    UncheckedTable(final OptimisticTransaction transaction, final EmbeddedTable table, final TransactionTable checked) {
+        this.transaction = transaction;
+        this.table = table;
+        this.checked = checked;
+    }
+
+    @Override
+    public TransactionTable checked() {
+        return checked;
+    }
+
+    /** Index entries stay checked, so that an index stays unique even if the application's wrapper hides that this view is unchecked. */
+    @Override
+    public Transaction table(final KeyValueTable other) {
+        final TransactionTable found = transaction.table(other);
+        return found.holdsIndexes() ? found : found.unchecked();
+    }
+
+    @Override
+    public byte[] get(final byte[] key) {
+        return isWritten(key) ? checked.get(key) : valueOf(transaction.uncheckedReads().row(table, key));
+    }
+
+    @Override
+    public Row getRow(final byte[] key) {
+        return isWritten(key) ? checked.getRow(key) : transaction.uncheckedReads().row(table, key.clone());
+    }
+
+    @Override
+    public List<byte[]> multiGet(final List<byte[]> keys) {
+        final List<byte[]> stored = keys.stream().filter(key -> !isWritten(key)).toList();
+        final Iterator<Row> rows = stored.size() > 1 ? transaction.uncheckedReads().rows(table, stored).iterator() : Collections.emptyIterator();
+        final List<byte[]> values = new ArrayList<>(keys.size());
+        keys.forEach(key -> values.add(rows.hasNext() && !isWritten(key) ? valueOf(rows.next()) : get(key)));
+        return values;
+    }
+
+    private boolean isWritten(final byte[] key) {
+        transaction.checkActive();
+        return checked.writes().contains(Objects.requireNonNull(key, "key"));
+    }
+
+    @Override
+    public List<Entry> scan(final KeyRange range) {
+        return iterate(range).toEntries();
+    }
+
+    @Override
+    public TransactionRows iterate(final KeyRange range) {
+        return new TransactionRows(transaction, table, range, checked.writes(), null, hidden);
+    }
+
+    @Override
+    public <R> R readTogether(final Function<Transaction, R> reads) {
+        return transaction.readBeside(reads);
+    }
+}
