@@ -37,6 +37,10 @@ final class BatchOperations {
      *     took effect gets its fencing token.
      */
     void apply(final BatchReader batch, final LogEntry entry, final Reply reply) {
+        if (!batch.isAllowedIn(entry)) {
+            reply.only(ApplyStatus.BAD_COMMAND);
+            return;
+        }
         batch.timestampMs(entry.timestampMs());
         if (!allTablesExist(batch)) {
             reply.only(ApplyStatus.UNKNOWN_TABLE);

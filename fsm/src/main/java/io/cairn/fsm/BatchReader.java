@@ -14,6 +14,10 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * number of times. Not thread-safe.
  */
 final class BatchReader {
+    /** The feature level that a batch needs if it {@link #isLarge}. */
+    static final int LARGE_FEATURE_LEVEL = 6;
+    /** In a group's 16-bit count, this says that the count follows the header as an i32. */
+    static final int WIDE_COUNT = 0xFFFF;
     static final int COUNT = ConditionType.COUNT.value();
     static final int EQUAL_WITH_EXPIRY = ConditionType.EQUAL_WITH_EXPIRY.value();
     static final int LEASE = ConditionType.LEASE.value();
@@ -46,6 +50,7 @@ final class BatchReader {
     private boolean hasExpiryTimes;
     private boolean hasLeaseConditions;
     private int countConditions;
+    private long countedKeys;
     private int increments;
     private int rangeDeletes;
     private int expiringPuts;
@@ -73,7 +78,7 @@ final class BatchReader {
         if (conditionsHeader < 0) {
             return ApplyStatus.MALFORMED;
         }
-        conditions = groupCount(conditionsHeader);
+        conditions = readCount(conditionsHeader);
         conditionBlock = groupBlock(conditionsHeader);
         conditionsOffset = reader.limit();
         final int conditionsStatus = checkConditions(valueBytesMax);
@@ -84,7 +89,7 @@ final class BatchReader {
         if (operationsHeader < 0) {
             return ApplyStatus.MALFORMED;
         }
-        operations = groupCount(operationsHeader);
+        operations = readCount(operationsHeader);
         operationBlock = groupBlock(operationsHeader);
         operationsOffset = reader.limit();
         final int operationsStatus = checkOperations(valueBytesMax);
@@ -105,6 +110,25 @@ final class BatchReader {
 
     int operations() {
         return operations;
+    }
+
+    /** Returns true if the batch exceeds a limit of the feature levels below {@link #LARGE_FEATURE_LEVEL}. */
+    boolean isLarge() {
+        return Math.max(conditions, operations) > Limits.BATCH_OPERATIONS_MAX || Math.max(countConditions, rangeDeletes) > Limits.BATCH_RANGES_MAX ||
+            countedKeys > Limits.BATCH_COUNTED_KEYS_MAX;
+    }
+
+    /** Returns false if the rules of this entry do not know a batch of this size. */
+    boolean isAllowedIn(final LogEntry entry) {
+        return entry.featureLevel() >= LARGE_FEATURE_LEVEL || !isLarge();
+    }
+
+    boolean fitsCluster() {
+        return conditions + operations <= Limits.CLUSTER_BATCH_ROWS_MAX && rangeDeletes <= Limits.BATCH_RANGES_MAX;
+    }
+
+    int increments() {
+        return increments;
     }
 
     void firstCondition() {
@@ -223,14 +247,11 @@ final class BatchReader {
     }
 
     private int checkConditions(final int valueBytesMax) {
-        if (conditions > Limits.BATCH_OPERATIONS_MAX) {
-            return ApplyStatus.BATCH_TOO_LARGE;
-        }
-        if (conditionBlock < CONDITION_BLOCK) {
+        if (conditions < 0 || conditionBlock < CONDITION_BLOCK) {
             return ApplyStatus.MALFORMED;
         }
         countConditions = 0;
-        long countedKeys = 0;
+        countedKeys = 0;
         for (int i = 0; i < conditions; i++) {
             if (!nextCondition() || kind > LEASE) {
                 return ApplyStatus.MALFORMED;
@@ -245,15 +266,13 @@ final class BatchReader {
                 countedKeys += Math.min(number, Integer.MAX_VALUE);
             }
         }
-        final boolean isTooLarge = countConditions > Limits.BATCH_RANGES_MAX || countedKeys > Limits.BATCH_COUNTED_KEYS_MAX;
+        // A transaction has a condition for each row that it scanned, so its bytes already bound the keys that it counts.
+        final boolean isTooLarge = countedKeys - (conditions - countConditions) > Limits.BATCH_COUNTED_KEYS_MAX;
         return isTooLarge ? ApplyStatus.BATCH_TOO_LARGE : ApplyStatus.OK;
     }
 
     private int checkOperations(final int valueBytesMax) {
-        if (operations > Limits.BATCH_OPERATIONS_MAX) {
-            return ApplyStatus.BATCH_TOO_LARGE;
-        }
-        if (operationBlock < OPERATION_BLOCK) {
+        if (operations < 0 || operationBlock < OPERATION_BLOCK) {
             return ApplyStatus.MALFORMED;
         }
         increments = 0;
@@ -279,7 +298,8 @@ final class BatchReader {
                 expiringKeyBytes += key.length();
             }
         }
-        return rangeDeletes > Limits.BATCH_RANGES_MAX ? ApplyStatus.BATCH_TOO_LARGE : ApplyStatus.OK;
+        // Each increment is compared with every range delete before it.
+        return increments > 0 && rangeDeletes > Limits.BATCH_RANGES_MAX ? ApplyStatus.BATCH_TOO_LARGE : ApplyStatus.OK;
     }
 
     private int checkLease() {
@@ -295,8 +315,16 @@ final class BatchReader {
         return CommandReader.checkRow(key, keyBytesMax, value.length(), valueBytesMax);
     }
 
-    private int groupCount(final int header) {
-        return buffer.getShort(header + GroupSizeEncodingDecoder.numInGroupEncodingOffset(), LITTLE_ENDIAN) & 0xFFFF;
+    /** Returns the count of the group whose header was just read, or -1 if it is malformed. */
+    private int readCount(final int header) {
+        final int count = buffer.getShort(header + GroupSizeEncodingDecoder.numInGroupEncodingOffset(), LITTLE_ENDIAN) & 0xFFFF;
+        if (count != WIDE_COUNT) {
+            return count;
+        }
+        final int wideOffset = reader.block(Integer.BYTES);
+        final int wideCount = wideOffset < 0 ? -1 : buffer.getInt(wideOffset, LITTLE_ENDIAN);
+        // Older releases cannot read this form, so a batch that they would have to apply must not use it.
+        return wideCount < WIDE_COUNT ? -1 : wideCount;
     }
 
     private int groupBlock(final int header) {

@@ -145,6 +145,16 @@ public final class CommandReader {
         return length < header + Integer.BYTES ? -1 : command.getInt(offset + header, LITTLE_ENDIAN);
     }
 
+    /** Returns true if the batch that was just read needs feature level 6. */
+    public boolean isLargeBatch() {
+        return batch.isLarge();
+    }
+
+    /** Returns true if a cluster accepts as many rows as the batch that was just read has. */
+    public boolean batchFitsCluster() {
+        return batch.fitsCluster();
+    }
+
     BatchReader batch() {
         return batch;
     }

@@ -19,7 +19,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   value | i32 tableId, little-endian | key bytes ... |
  * </pre>
  *
- * <p>The expiry id identifies the command that set the expiry (entry index × 4,096 + position in the batch), so each row belongs to one value. A
+ * <p>The expiry id orders the rows of one expiry time by their writes (see {@link #nextId}), and each row belongs to one value. A
  * range delete or a dropped table can leave stale rows. A stale row has no effect when it becomes due, and the {@link ExpirySweep} may remove it
  * earlier. The keys of a lease are listed here too, with its id as their expiry time (see {@link LeaseTable}).
  *
@@ -40,6 +40,9 @@ final class ExpiryIndex {
     private final Bytes rowValue = new Bytes();
     /** A lower bound on the earliest expiry time in the index. */
     private long nextMs;
+    /** The key of the row that was added last. No row with that time has a higher id. Only saves a lookup. */
+    private long addedMs = -1;
+    private long addedId;
 
     ExpiryIndex(final Tables tables) {
         final BTree existing = tables.table(KeyValueStateMachine.EXPIRIES_TABLE_NAME);
@@ -129,8 +132,19 @@ final class ExpiryIndex {
         return key.compareTo(from) >= 0 && (to.isEmpty() || key.compareTo(to) < 0);
     }
 
-    static long expiryId(final long index, final int position) {
-        return (index << POSITION_BITS) + position;
+    /**
+     * Returns the id for a new row: entry index × 4,096 + position in the batch. A large batch runs into the ids of later entries, so the id is
+     * raised above all others of its expiry time. That never happens in a log without such a batch.
+     */
+    long nextId(final long expiryMs, final LogEntry entry, final int position) {
+        final long id = (entry.index() << POSITION_BITS) + position;
+        final boolean isKnownHighest = expiryMs == addedMs && id > addedId;
+        if (isKnownHighest || entry.featureLevel() < BatchReader.LARGE_FEATURE_LEVEL) {
+            return id;
+        }
+        wrapRowKey(expiryMs, Long.MAX_VALUE);
+        final boolean hasRows = cursor.seekBefore(rowKey, 0, ROW_KEY_LENGTH) && isAt(expiryMs);
+        return hasRows ? Math.max(id, cursor.key().getLong(Long.BYTES, BIG_ENDIAN) + 1) : id;
     }
 
     static long expiryMs(final long timestampMs, final long ttlMs) {
@@ -144,6 +158,8 @@ final class ExpiryIndex {
         row.putBytes(Integer.BYTES, key.buffer(), key.offset(), key.length());
         rows.put(rowKey, 0, ROW_KEY_LENGTH, row, 0, Integer.BYTES + key.length());
         nextMs = Math.min(nextMs, expiryMs);
+        addedMs = expiryMs;
+        addedId = expiryId;
     }
 
     void remove(final long expiryMs, final long expiryId) {

@@ -1,132 +1,169 @@
 package io.cairn.fsm;
 
 import io.cairn.fsm.page.ValueView;
-import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.Hashing;
+import org.agrona.collections.IntArrayList;
 
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 
 /**
  * Checks that every increment in a batch will succeed, before the batch modifies the state. An increment sees the effects of earlier operations in
- * the batch, so this class does a dry run that tracks each key's numeric value. It allocates only for a batch that is larger than any before. Owned
- * by the Applier thread.
+ * the batch, so this class does a dry run that tracks the numeric value of each incremented key. Operations are identified by their offsets in the
+ * batch, so its memory is about that of the encoded increments. It allocates only for more than {@link Limits#BATCH_OPERATIONS_MAX} of them, or more
+ * than ever before. Owned by the Applier thread.
  */
 final class IncrementChecker {
+    private static final int NONE = 0;
+    private static final int KEPT_SLOTS_MAX = slotsFor(Limits.BATCH_OPERATIONS_MAX);
+
     private final UserTables tables;
-    private final List<Step> steps = new ArrayList<>();
-    private final List<Step> rangeDeletes = new ArrayList<>();
-    /** A chained hash table of the batch's single-key operations, with the newest operation first in each chain. */
-    private final Step[] buckets = new Step[Limits.BATCH_OPERATIONS_MAX];
+    private final IntArrayList rangeDeletes = new IntArrayList();
     private final DecimalLong decimal = new DecimalLong();
     private final ValueView view = new ValueView();
-
-    /** One operation of the batch and the numeric value of its key afterwards. An absent key counts as 0. */
-    private static final class Step {
-        private final Bytes key = new Bytes();
-        private final Bytes end = new Bytes();
-        private final int position;
-        private int tableId;
-        private boolean isNumber;
-        private long number;
-        private Step nextInBucket;
-
-        Step(final int position) {
-            this.position = position;
-        }
-
-        boolean covers(final Step other) {
-            if (tableId != other.tableId || key.compareTo(other.key) > 0) {
-                return false;
-            }
-            return end.isEmpty() || other.key.compareTo(end) < 0;
-        }
-    }
+    /** With {@link #tableId}, the key of the current operation. The reader leaves that to look at others. */
+    private final Bytes key = new Bytes();
+    private int tableId;
+    /** A hash table with linear probing. A slot has the first increment of a key, the last operation on it so far, and the sum of an increment. */
+    private int[] firstIncrements;
+    private int[] lastOperations;
+    private long[] sums;
+    private int slotCount;
 
     IncrementChecker(final UserTables tables) {
         this.tables = tables;
+        allocate(0);
     }
 
     /** Returns {@link ApplyStatus#OK}, or the error status of the first increment that would fail. All tables that the batch refers to must exist. */
     int check(final BatchReader batch, final long timestampMs) {
-        final int bucketCount = BitUtil.findNextPositivePowerOfTwo(batch.operations());
-        Arrays.fill(buckets, 0, bucketCount, null);
+        slotCount = slotsFor(batch.increments());
+        if (slotCount > sums.length) {
+            allocate(slotCount);
+        }
+        findIncrementedKeys(batch);
+        final int status = dryRun(batch, timestampMs);
+        if (slotCount > KEPT_SLOTS_MAX) {
+            allocate(0);
+        }
+        return status;
+    }
+
+    private static int slotsFor(final int increments) {
+        return increments + increments / 2 + 1;
+    }
+
+    private void allocate(final int slots) {
+        firstIncrements = new int[slots];
+        lastOperations = new int[slots];
+        sums = new long[slots];
+    }
+
+    private void findIncrementedKeys(final BatchReader batch) {
+        Arrays.fill(firstIncrements, 0, slotCount, NONE);
+        Arrays.fill(lastOperations, 0, slotCount, NONE);
+        batch.firstOperation();
+        for (int i = 0, operation = batch.position(); i < batch.operations(); i++) {
+            final int next = read(batch, operation);
+            if (batch.kind() == BatchReader.INCREMENT) {
+                final int slot = findSlot(batch);
+                firstIncrements[slot] = firstIncrements[slot] == NONE ? operation : firstIncrements[slot];
+            }
+            operation = next;
+        }
+    }
+
+    private int dryRun(final BatchReader batch, final long timestampMs) {
+        int status = ApplyStatus.OK;
         rangeDeletes.clear();
         batch.firstOperation();
-        for (int i = 0; i < batch.operations(); i++) {
-            final Step step = nextStep(batch, i);
-            if (batch.kind() == BatchReader.DELETE_RANGE) {
-                step.end.wrap(batch.value());
-                rangeDeletes.add(step);
-                continue;
+        for (int i = 0, operation = batch.position(); i < batch.operations() && status == ApplyStatus.OK; i++) {
+            final int next = read(batch, operation);
+            final int kind = batch.kind();
+            final long delta = batch.number();
+            if (kind == BatchReader.DELETE_RANGE) {
+                rangeDeletes.addInt(operation);
+            } else {
+                final int slot = findSlot(batch);
+                status = kind == BatchReader.INCREMENT ? increment(batch, slot, delta, timestampMs) : ApplyStatus.OK;
+                lastOperations[slot] = operation;
             }
-            final int bucket = Hashing.hash(hash(step), bucketCount - 1);
-            step.nextInBucket = buckets[bucket];
-            buckets[bucket] = step;
-            if (batch.kind() == BatchReader.PUT) {
-                parse(step, batch.value().buffer(), batch.value().offset(), batch.value().length());
-            } else if (batch.kind() == BatchReader.INCREMENT) {
-                loadPrevious(step, timestampMs);
-                if (!step.isNumber) {
-                    return ApplyStatus.NOT_A_NUMBER;
-                }
-                final long sum = step.number + batch.number();
-                if (((step.number ^ sum) & (batch.number() ^ sum)) < 0) {
-                    return ApplyStatus.OVERFLOW;
-                }
-                step.number = sum;
-            }
+            operation = next;
         }
-        return ApplyStatus.OK;
+        return status;
     }
 
-    private Step nextStep(final BatchReader batch, final int position) {
-        if (position == steps.size()) {
-            steps.add(new Step(position));
+    private int increment(final BatchReader batch, final int slot, final long delta, final long timestampMs) {
+        if (!loadPrevious(batch, slot, timestampMs)) {
+            return ApplyStatus.NOT_A_NUMBER;
         }
+        final long before = sums[slot];
+        sums[slot] += delta;
+        return ((before ^ sums[slot]) & (delta ^ sums[slot])) < 0 ? ApplyStatus.OVERFLOW : ApplyStatus.OK;
+    }
+
+    /**
+     * Loads the key's value into its slot, from the last earlier operation that affected it, or from the table if there is none. An absent key counts
+     * as 0. Returns false if the value is no number.
+     */
+    private boolean loadPrevious(final BatchReader batch, final int slot, final long timestampMs) {
+        final int previous = lastOperations[slot];
+        final long lastSum = sums[slot];
+        sums[slot] = 0;
+        if (isInRangeDeletedAfter(batch, previous)) {
+            return true;
+        }
+        if (previous != NONE) {
+            read(batch, previous);
+            sums[slot] = batch.kind() == BatchReader.INCREMENT ? lastSum : 0;
+            return batch.kind() != BatchReader.PUT || parse(slot, batch.value().buffer(), batch.value().offset(), batch.value().length());
+        }
+        if (!tables.tree(tableId).find(key.buffer(), key.offset(), key.length(), view) || StoredValue.isExpired(view.head(), 0, timestampMs)) {
+            return true;
+        }
+        final int header = StoredValue.headerLength(view.head(), 0);
+        return parse(slot, view.piece(), header, view.length() - header);
+    }
+
+    private boolean isInRangeDeletedAfter(final BatchReader batch, final int operation) {
+        for (int i = rangeDeletes.size() - 1; i >= 0 && rangeDeletes.getInt(i) > operation; i--) {
+            read(batch, rangeDeletes.getInt(i));
+            final boolean isBeforeEnd = batch.value().isEmpty() || key.compareTo(batch.value()) < 0;
+            if (isBeforeEnd && batch.tableId() == tableId && key.compareTo(batch.key()) >= 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean parse(final int slot, final DirectBuffer value, final int offset, final int length) {
+        final boolean isNumber = decimal.parse(value, offset, length);
+        sums[slot] = decimal.value();
+        return isNumber;
+    }
+
+    /** Makes the reader's key the current one. Returns its slot, or a free slot if it has none. */
+    private int findSlot(final BatchReader batch) {
+        tableId = batch.tableId();
+        key.wrap(batch.key());
+        int hash = tableId;
+        for (int i = 0; i < key.length(); i++) {
+            hash = 257 * hash + key.buffer().getByte(key.offset() + i);
+        }
+        int slot = Math.floorMod(Hashing.hash(hash), slotCount);
+        for (; firstIncrements[slot] != NONE; slot = (slot + 1) % slotCount) {
+            read(batch, firstIncrements[slot]);
+            if (batch.tableId() == tableId && batch.key().compareTo(key) == 0) {
+                break;
+            }
+        }
+        return slot;
+    }
+
+    /** Decodes the operation at an offset, and returns the offset of the next. */
+    private static int read(final BatchReader batch, final int operation) {
+        batch.position(operation);
         batch.nextOperation();
-        final Step step = steps.get(position);
-        step.tableId = batch.tableId();
-        step.key.wrap(batch.key());
-        step.isNumber = true;
-        step.number = 0;
-        return step;
-    }
-
-    /** Loads the key's value from the last earlier operation in the batch that affected it, or from the table if there is none. */
-    private void loadPrevious(final Step step, final long timestampMs) {
-        final Bytes key = step.key;
-        Step previous = step.nextInBucket;
-        while (previous != null && (previous.tableId != step.tableId || previous.key.compareTo(key) != 0)) {
-            previous = previous.nextInBucket;
-        }
-        for (int i = rangeDeletes.size() - 1; i >= 0 && (previous == null || rangeDeletes.get(i).position > previous.position); i--) {
-            if (rangeDeletes.get(i).covers(step)) {
-                return;
-            }
-        }
-        if (previous != null) {
-            step.isNumber = previous.isNumber;
-            step.number = previous.number;
-        } else if (tables.tree(step.tableId).find(key.buffer(), key.offset(), key.length(), view) &&
-            !StoredValue.isExpired(view.head(), 0, timestampMs)) {
-            final int header = StoredValue.headerLength(view.head(), 0);
-            parse(step, view.piece(), header, view.length() - header);
-        }
-    }
-
-    private void parse(final Step step, final DirectBuffer value, final int offset, final int length) {
-        step.isNumber = decimal.parse(value, offset, length);
-        step.number = decimal.value();
-    }
-
-    private static int hash(final Step step) {
-        int hash = step.tableId;
-        for (int i = 0; i < step.key.length(); i++) {
-            hash = 257 * hash + step.key.buffer().getByte(step.key.offset() + i);
-        }
-        return hash;
+        return batch.position();
     }
 }

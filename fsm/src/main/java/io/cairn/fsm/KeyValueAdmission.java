@@ -12,6 +12,7 @@ import io.cairn.fsm.codec.RevokeLeaseDecoder;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.lease.LeaseRules;
+import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageDescriptor;
 import org.agrona.DirectBuffer;
 
@@ -20,8 +21,8 @@ import java.util.function.IntPredicate;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * Validates key-value commands before they are logged and estimates their cost in pages and ticks. Of the state, it knows only which tables
- * have indexes. Owned by the Sequencer thread.
+ * Validates key-value commands before they are logged and estimates their cost in pages and ticks. Of the state, it knows only its size and which
+ * tables have indexes. Owned by the Sequencer thread.
  */
 final class KeyValueAdmission {
     /**
@@ -48,13 +49,15 @@ final class KeyValueAdmission {
     private final CommandReader baseReader;
     private final int shortKeyBytesMax;
     private final int valueBytesMax;
+    private final PageArena arena;
     private final int pageSize;
     private final IntPredicate mayNote;
 
-    KeyValueAdmission(final int valueBytesMax, final int pageSize, final IntPredicate mayNote) {
+    KeyValueAdmission(final int valueBytesMax, final PageArena arena, final IntPredicate mayNote) {
         this.mayNote = mayNote;
         this.valueBytesMax = valueBytesMax;
-        this.pageSize = pageSize;
+        this.arena = arena;
+        pageSize = arena.pageSize();
         shortKeyBytesMax = PageDescriptor.keyLengthMax(pageSize);
         baseReader = new CommandReader(shortKeyBytesMax);
     }
@@ -94,7 +97,10 @@ final class KeyValueAdmission {
         if (bound < 0 || !readBatch(command, offset, length)) {
             return Math.max(0, bound);
         }
-        final BatchReader batch = reader.batch();
+        return (int)Math.min(bound, batchGrowth(reader.batch()));
+    }
+
+    private long batchGrowth(final BatchReader batch) {
         long bytes = 0;
         int pages = PAGES_PER_KEY + OVERHEAD_PAGES;
         batch.firstOperation();
@@ -111,7 +117,7 @@ final class KeyValueAdmission {
                 }
             }
         }
-        return (int)Math.min(bound, pages + 2 * bytes / pageSize);
+        return pages + 2 * bytes / pageSize;
     }
 
     int ticksBound(final DirectBuffer command, final int offset, final int length) {
@@ -124,6 +130,9 @@ final class KeyValueAdmission {
 
     int featureLevel(final DirectBuffer command, final int offset, final int length) {
         final boolean isBatch = readBatch(command, offset, length);
+        if (isBatch && reader.batch().isLarge()) {
+            return BatchReader.LARGE_FEATURE_LEVEL;
+        }
         if (isBatch ? reader.batch().hasLeaseConditions() : LeaseCommands.isCommand(command, offset, length)) {
             return LeaseRules.FEATURE_LEVEL;
         }
@@ -159,6 +168,11 @@ final class KeyValueAdmission {
                 pages += notePages(batch.tableId(), keyBytes);
                 isFreeing = false;
             }
+        }
+        if (batch.isLarge()) {
+            // Its rows share pages. However many they are, a page in use is copied once and split once, and further splits need new bytes.
+            final long usedPages = arena.pagesMax() - arena.availablePages();
+            pages = (int)Math.min(pages, 2 * (usedPages + batchGrowth(batch)));
         }
         return isFreeing ? -pages : pages;
     }

@@ -103,10 +103,7 @@ public final class KeyValueBatch {
         final int insertAt = operationsOffset == 0 ? limit : operationsOffset;
         final int tailLength = limit - insertAt;
         final boolean hasOperations = operationsOffset != 0;
-        checkRoom(conditions);
-        for (int i = limit - 1; i >= insertAt; i--) {
-            target.putByte(i + LEASE_CONDITION_LENGTH, target.getByte(i));
-        }
+        moveUp(insertAt, LEASE_CONDITION_LENGTH + (conditions + 1 == BatchReader.WIDE_COUNT ? Integer.BYTES : 0));
         limit = insertAt;
         operationsOffset = 0;
         condition(ConditionType.LEASE, KeyValueCommands.DEFAULT_TABLE, target, 0, 0, target, 0, 0);
@@ -221,14 +218,27 @@ public final class KeyValueBatch {
     }
 
     private int count(final int groupOffset, final int before) {
-        checkRoom(before);
-        target.putShort(groupOffset + COUNT_OFFSET, (short) (before + 1), LITTLE_ENDIAN);
-        return before + 1;
+        final int count = before + 1;
+        final int wideOffset = groupOffset + GroupSizeEncodingEncoder.ENCODED_LENGTH;
+        if (count == BatchReader.WIDE_COUNT) {
+            moveUp(wideOffset, Integer.BYTES);
+            limit += Integer.BYTES;
+        }
+        if (count >= BatchReader.WIDE_COUNT) {
+            target.putInt(wideOffset, count, LITTLE_ENDIAN);
+        }
+        target.putShort(groupOffset + COUNT_OFFSET, (short) Math.min(count, BatchReader.WIDE_COUNT), LITTLE_ENDIAN);
+        return count;
     }
 
-    private static void checkRoom(final int count) {
-        if (count >= Limits.BATCH_OPERATIONS_MAX) {
-            throw new IllegalStateException(ApplyStatus.explain(ApplyStatus.BATCH_TOO_LARGE));
+    /** Moves the bytes from {@code offset} to the limit, last byte first, because the two ranges overlap. */
+    private void moveUp(final int offset, final int distance) {
+        int end = limit;
+        for (; end - Long.BYTES >= offset; end -= Long.BYTES) {
+            target.putLong(end - Long.BYTES + distance, target.getLong(end - Long.BYTES));
+        }
+        for (; end > offset; end--) {
+            target.putByte(end - 1 + distance, target.getByte(end - 1));
         }
     }
 

@@ -54,7 +54,8 @@ final class KeyValueOperations {
             removeExpiryRow(tree, key, entry);
         }
         if (ttlMs != 0) {
-            putExpiring(tree, key, value, ExpiryIndex.expiryMs(entry.timestampMs(), ttlMs), ExpiryIndex.expiryId(entry.index(), position));
+            final long expiryMs = ExpiryIndex.expiryMs(entry.timestampMs(), ttlMs);
+            putExpiring(tree, key, value, expiryMs, expiries.nextId(expiryMs, entry, position));
             return;
         }
         final int stored = value.offset() - StoredValue.PLAIN_HEADER;

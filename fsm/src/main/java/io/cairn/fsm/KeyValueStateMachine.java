@@ -64,7 +64,7 @@ public final class KeyValueStateMachine implements StateMachine {
             throw new IllegalStateException("a machine is opened once");
         }
         this.context = context;
-        admission = new KeyValueAdmission(context.valueBytesMax(), context.tables().arena().pageSize(), this::mayNote);
+        admission = new KeyValueAdmission(context.valueBytesMax(), context.tables().arena(), this::mayNote);
         bindToTables();
     }
 

@@ -18,12 +18,23 @@ public final class Limits {
     public static final int TABLE_NAME_BYTES_MAX = 64;
     /** The maximum number of named user tables. */
     public static final int TABLES_MAX = 1_024;
-    /** The maximum number of operations in a batch. The same limit applies separately to its conditions. */
+    /**
+     * The number of operations, and of conditions, that a batch may have at every feature level. From level 6 on, a single node limits only its
+     * bytes, and a cluster allows {@link #CLUSTER_BATCH_ROWS_MAX}.
+     */
     public static final int BATCH_OPERATIONS_MAX = 4_096;
-    /** The maximum number of range deletes in a batch. The same limit applies separately to its count conditions. */
+    /**
+     * The maximum number of range deletes in a batch that has increments or is sent to a cluster. Below feature level 6 it applies to every batch,
+     * and separately to its count conditions.
+     */
     public static final int BATCH_RANGES_MAX = 256;
-    /** The maximum total of the key counts in a batch's count conditions. The Applier has to visit each counted key. */
+    /**
+     * The maximum total of the key counts in a batch's count conditions. The Applier has to visit each counted key. From feature level 6 on, each
+     * condition on a single key allows one more.
+     */
     public static final int BATCH_COUNTED_KEYS_MAX = 1 << 20;
+    /** The maximum number of operations and conditions together in a cluster, whose leader may send no heartbeat while it applies a batch. */
+    public static final int CLUSTER_BATCH_ROWS_MAX = 16_384;
     /** The maximum number of expired keys that one log entry evicts. */
     public static final int EXPIRIES_PER_ENTRY_MAX = 64;
     /** A log entry stops evicting expired keys once their total length reaches this many bytes. */

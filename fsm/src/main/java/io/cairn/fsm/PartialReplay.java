@@ -92,7 +92,9 @@ final class PartialReplay {
                 changeCatalog(templateId == DropTableDecoder.TEMPLATE_ID, entry, isCertain, reply);
             case RenewLeaseDecoder.TEMPLATE_ID, RevokeLeaseDecoder.TEMPLATE_ID -> machine.apply(entry, reply);
             default -> {
-                if (!isCertain || !loadInputs(templateId)) {
+                // The feature level may be among the lost rows.
+                final boolean areRulesKnown = templateId != BatchDecoder.TEMPLATE_ID || reader.batch().isAllowedIn(entry);
+                if (!isCertain || !areRulesKnown || !loadInputs(templateId)) {
                     skip(entry);
                 } else if (templateId == DeleteRangeDecoder.TEMPLATE_ID && reader.number() > 0) {
                     deleteFirst(entry);

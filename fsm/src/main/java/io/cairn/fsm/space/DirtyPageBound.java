@@ -37,6 +37,8 @@ public final class DirtyPageBound {
     /** The rows that a lease command writes: the lease, its deadline and lease time. */
     private static final int LEASE_PUTS = 3;
     private static final int NEW_PAGES_MIN = 2;
+    /** The slot and the headers of a row. For a row of the expiry index it covers the key and the expiry in the table's row. */
+    private static final int ROW_OVERHEAD_BYTES = 48;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
     private final BatchCensus batch = new BatchCensus();
@@ -109,7 +111,9 @@ public final class DirtyPageBound {
     private long batch() {
         final long deletes = batch.deletes + KEYS_PER_RANGE * batch.rangeDeletes;
         final long expiryRows = batch.operations - batch.rangeDeletes + EXPIRY_ROWS_PER_RANGE * batch.rangeDeletes;
-        return changedPages(deletes, batch.rows, expiryRows) + (batch.rows == 0 ? 0 : newPages(batch.rowBytes, batch.largeRows));
+        // The overhead of very many small rows can exceed both their bytes and the margin of the volume.
+        final long bytes = batch.rowBytes + (reader.isLargeBatch() ? batch.rows * ROW_OVERHEAD_BYTES : 0);
+        return changedPages(deletes, batch.rows, expiryRows) + (batch.rows == 0 ? 0 : newPages(bytes, batch.largeRows));
     }
 
     /** Returns the existing pages that the operations can change, and the pages that splitting those can add. */

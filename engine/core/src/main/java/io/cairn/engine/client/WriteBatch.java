@@ -23,9 +23,9 @@ import java.util.Objects;
  * boolean done = store.write(transfer).isApplied();
  * }</pre>
  *
- * <p>Keys and values are copied when they are added. A batch holds at most {@link Limits#BATCH_OPERATIONS_MAX} operations and as many conditions, and
- * must fit in one log record ({@code wal.record.max}). The methods that take buffers do not allocate once the batch has grown to its working size.
- * Not thread-safe.
+ * <p>Keys and values are copied when they are added. A batch must fit in one log record ({@code wal.record.max}), and a cluster takes at most
+ * {@link Limits#CLUSTER_BATCH_ROWS_MAX} operations and conditions together. The store checks that when the batch is written. The methods that take
+ * buffers do not allocate once the batch has grown to its working size. Not thread-safe.
  *
  * <p>Table ids come from {@link KeyValueTable#id()}; methods without one use the default table. An id is valid only in the engine or cluster that
  * issued it, and may identify a different table elsewhere.

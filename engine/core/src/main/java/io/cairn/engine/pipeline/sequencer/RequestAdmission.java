@@ -30,9 +30,12 @@ import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.CommandReader;
+import io.cairn.fsm.Limits;
 import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.snapshot.PageCache;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -52,6 +55,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     /** The default of {@code wal.record.max} in releases at the base feature level. A follower rejects records above its own limit. */
     private static final int BASE_DEFAULT_BYTES = 1536 << 10;
 
+    private final CommandReader batches = new CommandReader(Limits.KEY_BYTES_MAX);
     private final RaftCore core;
     private final Configurations configurations;
     private final PeerRoutes routes;
@@ -238,7 +242,11 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             if (verdict != ApplyStatus.OK) {
                 return verdict;
             }
-            if (machine.featureLevel(buffer, commandOffset, commandLength) > positions.featureLevel.get()) {
+            final int level = machine.featureLevel(buffer, commandOffset, commandLength);
+            if (level == FeatureLevel.LARGE_BATCHES && hasTooManyRows(buffer, commandOffset, commandLength)) {
+                return refuseUntilUpgraded(ApplyStatus.BATCH_TOO_LARGE);
+            }
+            if (level > positions.featureLevel.get()) {
                 return refuseUntilUpgraded(ReplyStatus.UNSUPPORTED);
             }
             pages = machine.pagesBound(buffer, commandOffset, commandLength);
@@ -256,6 +264,16 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             tail.appendTicks(ticks.ticksAfterCommand(tickCount));
         }
         return outcome;
+    }
+
+    /** Checks a command that needs the feature level of large batches. Below that level, a batch gets the same answer as from an older leader. */
+    private boolean hasTooManyRows(final DirectBuffer command, final int offset, final int length) {
+        final boolean isSupported = positions.featureLevel.get() >= FeatureLevel.LARGE_BATCHES;
+        if (isSupported && !isMember) {
+            return false;
+        }
+        final boolean isBatch = batches.read(command, offset, length, Limits.VALUE_BYTES_CAP) == BatchDecoder.TEMPLATE_ID;
+        return isBatch && !(isSupported && batches.batchFitsCluster());
     }
 
     private long onSessionChange(
