@@ -63,6 +63,20 @@ public final class CommandRewriter {
         return batch.hasOnlyPutsAndDeletes();
     }
 
+    /**
+     * Rewrites a command for a client below feature level 6, by dropping the conditions of a batch that is too large for it.
+     *
+     * @return false if the operations alone are too many.
+     */
+    public boolean shrink(final Bytes command) {
+        if (read(command) != BatchDecoder.TEMPLATE_ID || !reader.isLargeBatch()) {
+            return true;
+        }
+        command.wrap(buffer, 0, copyOperations(reader.batch()));
+        read(command);
+        return !reader.isLargeBatch();
+    }
+
     private int copyOperations(final BatchReader batch) {
         batches.begin(buffer, 0);
         batch.firstOperation();

@@ -56,6 +56,10 @@ final class KeyValueQueries {
             reply.only(ApplyStatus.MALFORMED);
             return;
         }
+        if (batch.isLarge()) {
+            reply.only(ApplyStatus.BATCH_TOO_LARGE);
+            return;
+        }
         batch.firstCondition();
         for (int i = 0; i < batch.conditions(); i++) {
             batch.nextCondition();

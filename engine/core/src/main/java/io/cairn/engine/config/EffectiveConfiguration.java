@@ -40,7 +40,12 @@ public final class EffectiveConfiguration {
      * @param layer the layer that supplied the value.
      */
     public record Setting(String value, String origin, Layer layer) {
-        boolean isSetByUser() {
+        /**
+         * Returns true if the value comes from neither a default nor a profile.
+         *
+         * @hidden
+         */
+        public boolean isSetByUser() {
             return layer.compareTo(Layer.PROFILE) > 0;
         }
     }

@@ -19,6 +19,8 @@ final class CommandEncoder {
     private static final int PRIVATE_BYTES_MIN = 512;
     /** An engine has an encoder for each writing thread, so longer commands use one array that they all share. */
     private static final int PRIVATE_BYTES_MAX = 16 << 10;
+    /** A longer array is left to the garbage collector. Only a large batch needs one. */
+    private static final int SHARED_BYTES_MAX = 20 << 20;
 
     private final KeyValueCommands commands = new KeyValueCommands();
     private final UnsafeBuffer key = new UnsafeBuffer(EMPTY);
@@ -42,6 +44,10 @@ final class CommandEncoder {
     /** Returns the buffer that holds the last command, from offset 0. It is always the same object. */
     UnsafeBuffer buffer() {
         return buffer;
+    }
+
+    int bytesMax() {
+        return bytesMax;
     }
 
     int length() {
@@ -127,7 +133,7 @@ final class CommandEncoder {
         if (buffer.byteArray() != privateArray) {
             final byte[] shared = buffer.byteArray();
             buffer.wrap(privateArray);
-            sharedArray.set(shared);
+            sharedArray.set(shared.length > SHARED_BYTES_MAX ? null : shared);
             key.wrap(EMPTY);
             value.wrap(EMPTY);
             expected.wrap(EMPTY);

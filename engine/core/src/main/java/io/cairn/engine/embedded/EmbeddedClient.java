@@ -496,6 +496,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final boolean isLast = hasEnded.getAsBoolean();
         handler = replyHandler;
         final int count = channel.replies().controlledRead(this, limit);
+        channel.onRepliesRead();
         // Check the size too: an empty read may just have reached the point where the ring wraps.
         return count == 0 && isLast && inFlight > 0 && channel.replies().size() == 0 ? failOutstanding(limit) : count;
     }

@@ -16,7 +16,6 @@ import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
-import org.agrona.DirectBuffer;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -214,12 +213,8 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     }
 
     private CompletableFuture<BatchResult> write(final boolean isAwaited, final WriteBatch batch) {
-        final int length = batch.lengthBytes();
-        final DirectBuffer command = batch.buffer();
-        return calls.command(
-            isAwaited ? null : calls.pending.marksOfBatch(command, length),
-            to -> to.copy(command, length),
-            EmbeddedKeyValueStore::batchResult);
+        final BatchCall call = new BatchCall(batch, calls.channel());
+        return calls.command(isAwaited ? null : calls.pending.marksOfBatch(batch.buffer(), batch.lengthBytes()), call, call);
     }
 
     /** Evaluates a batch of conditions as a query, blocking. It does not wait for this store's asynchronous writes. */
@@ -228,7 +223,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         return await(calls.query(true, false, out -> out.client().query(conditions.buffer(), 0, length), EmbeddedKeyValueStore::batchResult));
     }
 
-    private static BatchResult batchResult(final int status, final long index, final KeyValueReplies answer) {
+    static BatchResult batchResult(final int status, final long index, final KeyValueReplies answer) {
         return status == ApplyStatus.OK ? new BatchResult(true, index, -1) : new BatchResult(false, index, answer.failedCondition());
     }
 

@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
@@ -72,6 +73,10 @@ final class StoreCalls {
         openCalls = store.openCalls;
         usesSession = store.usesSession;
         isClosed = store.isClosed;
+    }
+
+    ClientChannel channel() {
+        return commands.client().channel();
     }
 
     /** Pins a state that includes the entry at {@code leastIndex}. */

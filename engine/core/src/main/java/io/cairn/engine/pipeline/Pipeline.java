@@ -26,6 +26,7 @@ import io.cairn.engine.pipeline.report.EngineFailure;
 import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.pipeline.ring.RingMemory;
+import io.cairn.engine.pipeline.ring.RingRewind;
 import io.cairn.engine.pipeline.sequencer.SequencerAgent;
 import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.pipeline.snapshotter.SnapshotterAgent;
@@ -42,7 +43,6 @@ import org.agrona.BitUtil;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
-import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
 
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +58,8 @@ import java.util.function.BooleanSupplier;
  */
 public final class Pipeline implements AutoCloseable {
     private static final int CLIENTS_MAX = 512;
+    /** Asynchronous local writes wait on the heap, so their window does not grow with a ring that allows for very long records. */
+    private static final int WINDOW_BYTES_MAX = 32 << 20;
     private static final int PENDING_MAX = 1 << 16;
     private static final long WAIT_NS = TimeUnit.MICROSECONDS.toNanos(50);
     private static final long SERVING_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -139,23 +141,25 @@ public final class Pipeline implements AutoCloseable {
         final int replyBytes = (int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE);
         final PageArena arena = storage.state().tables().arena();
         final int admittedPages = storage.admittedPages();
-        final ClientRegistry clients = new ClientRegistry(CLIENTS_MAX, replyBytes, threading.isApplierInline());
+        final ClientRegistry clients = new ClientRegistry(
+            CLIENTS_MAX, replyBytes, threading.isApplierInline(), configuration.setting(ConfigKeys.REPLY_RING_SIZE).isSetByUser());
         final PipelinePositions positions = new PipelinePositions(storage.log().lastIndex(), storage.appliedIndex());
         positions.committed.set(storage.knownCommitIndex());
         return new CommandPath(
             new ManyToOneRingBuffer(newRingMemory(ingressBytes)),
             new LocalWrites(),
             member.remoteClients() == null ? null : member.remoteClients().open(clients, reports.counts()),
-            new OneToOneRingBuffer(newRingMemory(ingressBytes)),
+            RingRewind.newRing(newRingMemory(ingressBytes), true),
             new PendingCommands(pendingMax),
             new StateAdmission(arena, StateAdmission.headroomFor(admittedPages), arena.pagesMax() - admittedPages),
             clients,
             positions);
     }
 
-    private static UnsafeBuffer newRingMemory(final int capacity) {
+    private UnsafeBuffer newRingMemory(final int capacity) {
         return RingMemory.allocate(
-            BitUtil.findNextPositivePowerOfTwo(capacity) + RingBufferDescriptor.TRAILER_LENGTH, ConfigKeys.INGRESS_RING_SIZE.name());
+            BitUtil.findNextPositivePowerOfTwo(capacity) + RingBufferDescriptor.TRAILER_LENGTH, ConfigKeys.INGRESS_RING_SIZE.name(),
+            configuration.setting(ConfigKeys.INGRESS_RING_SIZE).isSetByUser());
     }
 
     /**
@@ -253,13 +257,15 @@ public final class Pipeline implements AutoCloseable {
      * @param isServing returns false once writes must be refused.
      */
     public LocalWriter localWriter(final BooleanSupplier isServing, final CycleArbiter.Scheduler scheduler) {
-        final WriteWindow window = new WriteWindow((int)configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX), path.ingress().capacity());
+        final WriteWindow window = new WriteWindow(
+            (int)configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX), Math.min(WINDOW_BYTES_MAX, path.ingress().capacity()));
         return new LocalWriter(cycle, arbiter, window, isServing, commitsWaitForFsync(), scheduler);
     }
 
     /** Registers a client in this process and returns its channel. */
     public ClientChannel register(final int inFlightMax) {
         final ClientChannel channel = path.clients().register(inFlightMax);
+        channel.recordBytesMax((int)configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX));
         channel.loadGauge(threading.callerGauge());
         channel.groupCommitArbiter(runsOnCallers() && threading.waitsForCallers() ? arbiter : null);
         return channel;

@@ -6,6 +6,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.node.backup.BackupLock;
 import io.cairn.engine.node.backup.BackupLog;
 import io.cairn.engine.pipeline.applier.EntryApplication;
+import io.cairn.engine.pipeline.ring.RingMemory;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.CacheSize;
@@ -147,7 +148,7 @@ public final class LogReplay implements AutoCloseable {
         newestSnapshotIndex = archive.list().stream().mapToLong(SnapshotManifest::index).max().orElse(0);
         origin = new ReplayStart(archive, walDirectory, reader.firstIndex(), CacheSize.automaticBytes(configuration));
         sum = new StateSum(KEY_VALUE.equals(machineName));
-        answer = new UnsafeBuffer(new byte[(int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE) / 8]);
+        answer = RingMemory.allocate((int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE) / 8, ConfigKeys.REPLY_RING_SIZE.name(), false);
         if (salvagesPages()) {
             // What is lost must be known before the first row is exported.
             archive.newestVerified();

@@ -5,6 +5,7 @@ import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.applier.EntryApplication;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
+import io.cairn.engine.pipeline.ring.RingMemory;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.NodeSettings;
@@ -48,7 +49,7 @@ final class RestoreReplay implements AutoCloseable {
         configuration = ConfigurationCodec.decode(origin.configuration());
         // Sessions store replies, so their limit must be the Applier's.
         final int replyRingBytes = (int)settings.configuration().sizeBytes(ConfigKeys.REPLY_RING_SIZE);
-        replyBody = new UnsafeBuffer(new byte[replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH]);
+        replyBody = RingMemory.allocate(replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name(), false);
         offline = new OfflineState(settings, origin);
         store = offline.store();
         state = offline.state();

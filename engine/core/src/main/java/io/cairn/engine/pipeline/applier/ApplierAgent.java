@@ -135,7 +135,7 @@ public final class ApplierAgent implements Agent {
         clock = settings.nanoClock();
         timer = new ApplyTimer(clock, counts);
         final int replyRingBytes = (int)settings.configuration().sizeBytes(ConfigKeys.REPLY_RING_SIZE);
-        body = RingMemory.allocate(replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name());
+        body = RingMemory.allocate(replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name(), false);
         queries = new QueryServer(path, replies, reports, divergence, reply, body);
         state.use(storage.state(), positions.applied.get());
         throttle.useCache(storage.cache());

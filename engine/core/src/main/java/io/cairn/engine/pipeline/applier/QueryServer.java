@@ -9,6 +9,7 @@ import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.report.Invariants;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.ring.QueryDescriptor;
+import io.cairn.engine.pipeline.ring.RingRewind;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueStateMachine;
@@ -22,8 +23,8 @@ import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.AtomicBuffer;
 import org.agrona.concurrent.ControlledMessageHandler;
 import org.agrona.concurrent.UnsafeBuffer;
-import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.RecordDescriptor;
+import org.agrona.concurrent.ringbuffer.RingBuffer;
 
 /** Answers queries in arrival order, each once its read index is applied and a quorum has confirmed its ticket. Owner: the Applier. */
 final class QueryServer implements ControlledMessageHandler {
@@ -32,7 +33,7 @@ final class QueryServer implements ControlledMessageHandler {
     private static final int HEADERS_LENGTH = RecordDescriptor.HEADER_LENGTH + QueryDescriptor.HEADER_LENGTH;
 
     private final AtomicBuffer ring;
-    private final OneToOneRingBuffer queries;
+    private final RingBuffer queries;
     private final PipelinePositions positions;
     private final ReplyPublisher replies;
     private final AgentReports reports;
@@ -80,7 +81,9 @@ final class QueryServer implements ControlledMessageHandler {
         applied = appliedIndex;
         timestampMs = appliedTimestampMs;
         readIndexMin = positions.readIndex.get();
-        return queries.controlledRead(this, QUERY_LIMIT);
+        final int count = queries.controlledRead(this, QUERY_LIMIT);
+        RingRewind.rewind(queries);
+        return count;
     }
 
     @Override

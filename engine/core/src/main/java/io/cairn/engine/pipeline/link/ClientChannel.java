@@ -5,6 +5,7 @@ import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
+import io.cairn.engine.pipeline.ring.RingRewind;
 import io.cairn.engine.pipeline.signal.LoadGauge;
 import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
@@ -32,6 +33,7 @@ public final class ClientChannel implements LocalWrite.Channel {
     private volatile Runnable listener;
     /** Why a member refused this remote client, or null. */
     private volatile String cause;
+    private volatile int recordBytesMax;
     /** Set by the registry before the channel is published. Null if the channel was created outside a registry. */
     private ClientRegistry registry;
     /** Never changes after construction. */
@@ -108,8 +110,46 @@ public final class ClientChannel implements LocalWrite.Channel {
         }
         final int messageLength = ReplyDescriptor.HEADER_LENGTH + bodyLength;
         final long recordLength = BitUtil.align(messageLength + RecordDescriptor.HEADER_LENGTH, RecordDescriptor.ALIGNMENT);
-        return bodyLength <= bodyBytesMax &&
-            (long)replies.capacity() - replies.size() - 2 * recordLength - WRAP_BYTES >= smallReservedBytes;
+        if (bodyLength > bodyBytesMax) {
+            return false;
+        }
+        if (hasRoomFor(recordLength)) {
+            return true;
+        }
+        // The ring may only have looked full; see RingRewind.
+        synchronized (replies) {
+            return hasRoomFor(recordLength);
+        }
+    }
+
+    private boolean hasRoomFor(final long recordLength) {
+        return (long)replies.capacity() - replies.size() - 2 * recordLength - WRAP_BYTES >= smallReservedBytes;
+    }
+
+    private int claim(final int length) {
+        final int claim = replies.tryClaim(ReplyDescriptor.REPLY, length);
+        if (claim >= 0) {
+            return claim;
+        }
+        synchronized (replies) {
+            return replies.tryClaim(ReplyDescriptor.REPLY, length);
+        }
+    }
+
+    /** The client calls this after it has read replies. */
+    public void onRepliesRead() {
+        if (registry != null) {
+            RingRewind.rewind(replies);
+        }
+    }
+
+    /** Returns {@code wal.record.max} of the node, or of the last member that a command was too long for; 0 if it is unknown. */
+    public int recordBytesMax() {
+        return recordBytesMax;
+    }
+
+    public void recordBytesMax(final int value) {
+        recordBytesMax = value;
     }
 
     /**
@@ -118,7 +158,7 @@ public final class ClientChannel implements LocalWrite.Channel {
      */
     public boolean offerReply(
         final long correlationId, final long index, final int status, final DirectBuffer body, final int offset, final int length) {
-        final int claim = replies.tryClaim(ReplyDescriptor.REPLY, ReplyDescriptor.HEADER_LENGTH + length);
+        final int claim = claim(ReplyDescriptor.HEADER_LENGTH + length);
         if (claim < 0) {
             return false;
         }

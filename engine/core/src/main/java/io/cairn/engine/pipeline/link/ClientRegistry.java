@@ -3,12 +3,11 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.ring.RingMemory;
+import io.cairn.engine.pipeline.ring.RingRewind;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import org.agrona.BitUtil;
 import org.agrona.collections.ArrayUtil;
 import org.agrona.concurrent.UnsafeBuffer;
-import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
-import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.RingBuffer;
 import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
 
@@ -28,6 +27,7 @@ public final class ClientRegistry {
     private final AtomicReferenceArray<ClientChannel> channels;
     private final int replyRingBytes;
     private final boolean isSingleProducer;
+    private final boolean isSizeSetByUser;
     /** The channels that have a listener. The array is replaced under the monitor and never modified, so readers need no lock. */
     private volatile ClientChannel[] listeningChannels = new ClientChannel[0];
     /** Set once, before any client registers; null in a registry without an engine. */
@@ -45,12 +45,18 @@ public final class ClientRegistry {
      * @param isSingleProducer true if the Sequencer and the Applier share a thread, which allows cheaper single-producer rings.
      */
     public ClientRegistry(final int clientsMax, final int replyRingBytes, final boolean isSingleProducer) {
+        this(clientsMax, replyRingBytes, isSingleProducer, true);
+    }
+
+    /** @param isSizeSetByUser see {@link RingMemory#allocate(int, String, boolean)}. */
+    public ClientRegistry(final int clientsMax, final int replyRingBytes, final boolean isSingleProducer, final boolean isSizeSetByUser) {
         if (clientsMax < 1 || clientsMax > 1 << SLOT_BITS) {
             throw new IllegalArgumentException("clients must be 1 to " + (1 << SLOT_BITS) + ": " + clientsMax);
         }
         this.channels = new AtomicReferenceArray<>(clientsMax);
         this.replyRingBytes = replyRingBytes;
         this.isSingleProducer = isSingleProducer;
+        this.isSizeSetByUser = isSizeSetByUser;
     }
 
     /** Sets the ledger that explains {@code NO_SPACE} to the clients in this process. Called before any client registers. */
@@ -96,8 +102,8 @@ public final class ClientRegistry {
             if (channels.get(slot) == null) {
                 generation = (generation + 1) & 0x1FFFFF;
                 final UnsafeBuffer buffer = RingMemory.allocate(
-                    ringBytes + RingBufferDescriptor.TRAILER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name());
-                final RingBuffer replies = isSingleProducer ? new OneToOneRingBuffer(buffer) : new ManyToOneRingBuffer(buffer);
+                    ringBytes + RingBufferDescriptor.TRAILER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name(), isSizeSetByUser);
+                final RingBuffer replies = RingRewind.newRing(buffer, isSingleProducer);
                 final ClientChannel channel = new ClientChannel(generation << SLOT_BITS | slot, replies, (int)reserved, transportBytesMax);
                 channel.registry(this);
                 channels.setRelease(slot, channel);

@@ -4,7 +4,7 @@ import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.pipeline.local.LocalWrites;
 import io.cairn.fsm.StateAdmission;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
-import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
+import org.agrona.concurrent.ringbuffer.RingBuffer;
 
 /**
  * The structures that carry a request from a client through the Sequencer and the Applier, and the reply back.
@@ -20,7 +20,7 @@ public record CommandPath(
     ManyToOneRingBuffer ingress,
     LocalWrites localWrites,
     RequestSource remote,
-    OneToOneRingBuffer queries,
+    RingBuffer queries,
     PendingCommands pending,
     StateAdmission admission,
     ClientRegistry clients,

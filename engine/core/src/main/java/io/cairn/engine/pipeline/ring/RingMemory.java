@@ -23,10 +23,19 @@ public final class RingMemory {
      * @throws EngineException if the process cannot allocate that much.
      */
     public static UnsafeBuffer allocate(final int length, final String setting) {
+        return allocate(length, setting, true);
+    }
+
+    /**
+     * Like {@link #allocate(int, String)}.
+     *
+     * @param isSetByUser false if the length only allows for the longest record, so that {@link RingRewind little of it} is normally touched.
+     */
+    public static UnsafeBuffer allocate(final int length, final String setting, final boolean isSetByUser) {
         try {
-            // A ring in use eventually becomes fully resident, so one that is larger than the heap is checked against the direct-memory limit.
-            return new UnsafeBuffer(
-                length > Runtime.getRuntime().maxMemory() ? BufferUtil.allocateDirectAligned(length, ALIGNMENT) : NativeMemory.allocate(length));
+            // A ring that is meant to be filled and is larger than the heap is checked against the direct-memory limit.
+            final boolean isChecked = isSetByUser && length > Runtime.getRuntime().maxMemory();
+            return new UnsafeBuffer(isChecked ? BufferUtil.allocateDirectAligned(length, ALIGNMENT) : NativeMemory.allocate(length));
         } catch (final OutOfMemoryError ex) {
             throw new EngineException(
                 setting + " asks for " + (length + (1 << 20) - 1 >> 20) + " MiB, more than this process can allocate (" +

@@ -15,7 +15,7 @@ import org.agrona.concurrent.ringbuffer.RingBufferDescriptor;
  */
 public final class RingRewind {
     /** The default size of a ring, which is therefore never rewound. */
-    static final int USED_BYTES = 16 << 20;
+    private static final int USED_BYTES = 16 << 20;
 
     private RingRewind() {
     }

@@ -9,14 +9,14 @@ import io.cairn.engine.pipeline.ring.QueryDescriptor;
 import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.raft.RaftCore;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.ringbuffer.OneToOneRingBuffer;
+import org.agrona.concurrent.ringbuffer.RingBuffer;
 
 /**
  * Passes queries to the Applier with the index that they must wait for, and publishes which reads a quorum has confirmed. Owner: the Sequencer.
  */
 final class QueryForwarder {
     private final RaftCore core;
-    private final OneToOneRingBuffer queries;
+    private final RingBuffer queries;
     private final ClientRegistry clients;
     private final PipelinePositions positions;
     private final Wakeup applierWakeup;

@@ -24,6 +24,7 @@ import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.report.Invariants;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.engine.pipeline.ring.RingRewind;
 import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.ClockFile;
@@ -264,6 +265,7 @@ public final class SequencerAgent implements Agent {
      * those entries are published.
      */
     private void publishConsumed() {
+        RingRewind.rewind(ingress);
         final long position = ingress.consumerPosition();
         if (position != consumedPosition) {
             consumedPosition = position;

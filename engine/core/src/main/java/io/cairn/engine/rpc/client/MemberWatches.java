@@ -172,7 +172,7 @@ final class MemberWatches {
             isShared = filters.size() > 1 || group.stream().anyMatch(feed -> feed.nextIndex() != fromIndex || feed.wantsDetails() != wantsDetails);
             historyId = connection.historyId();
             final int flags = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LAG | (wantsDetails ? ChangesRequest.DETAILS : 0) |
-                ChangesRequest.flagsOfReplyBytes(watches.bufferBytes() * filters.size());
+                ChangesRequest.LARGE_BATCHES | ChangesRequest.flagsOfReplyBytes(watches.bufferBytes() * filters.size());
             sent = ChangesRequest.of(fromIndex, waitMs, flags, filters, connection.messageBytesMax());
             return sent.encode();
         }

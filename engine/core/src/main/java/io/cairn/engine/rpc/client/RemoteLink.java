@@ -301,6 +301,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
                 break;
             }
             if (isTooLong(nextToSend)) {
+                channel.recordBytesMax(connection.requestBytesMax());
                 refuse(nextToSend, ReplyStatus.TOO_LARGE);
             } else if (store.entryLength(nextToSend) > connection.messageBytesMax()) {
                 reconnectWithLongerTerms();

@@ -34,8 +34,10 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     public static final int DETAILS = 2;
     /** Flag: the client understands {@link ChangesReply#LAGGING}. */
     public static final int LAG = 4;
+    /** Flag: the client can decode batches of feature level 6. It is in a second byte of flags after the filters, which older members ignore. */
+    public static final int LARGE_BATCHES = 1 << Byte.SIZE;
 
-    /** The flag bits from this position up hold the base-2 logarithm of the reply length that the client can buffer, or 0 for no preference. */
+    /** The bits of the first byte from here up hold the base-2 logarithm of the reply length that the client can buffer, or 0 for no preference. */
     private static final int LENGTH_SHIFT = 3;
     private static final int REPLY_BYTES_MIN = 4 << 10;
     private static final int REPLY_BYTES_MAX = 256 << 10;
@@ -72,7 +74,8 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
 
     /** Returns the length in bytes after which no more entries are added to a reply. */
     public int replyBytes() {
-        return flags >>> LENGTH_SHIFT == 0 ? REPLY_BYTES_MAX : (int)Math.min(REPLY_BYTES_MAX, 1L << (flags >>> LENGTH_SHIFT));
+        final int logarithm = (flags & 0xFF) >>> LENGTH_SHIFT;
+        return logarithm == 0 ? REPLY_BYTES_MAX : (int)Math.min(REPLY_BYTES_MAX, 1L << logarithm);
     }
 
     public boolean has(final int flag) {
@@ -82,13 +85,16 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     public byte[] encode() {
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + prefix.length);
         final ChangesRequestEncoder encoder = new ChangesRequestEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
-        encoder.fromIndex(fromIndex).waitMs(waitMs).tableId(tableId).flags((short)flags).putPrefix(prefix, 0, prefix.length);
+        encoder.fromIndex(fromIndex).waitMs(waitMs).tableId(tableId).flags((short)(flags & 0xFF)).putPrefix(prefix, 0, prefix.length);
         int at = encoder.limit();
         for (final KeyFilter filter : filters) {
             buffer.putInt(at, filter.tableId(), LITTLE_ENDIAN);
             buffer.putInt(at + Integer.BYTES, filter.prefix().length, LITTLE_ENDIAN);
             buffer.putBytes(at + 2 * Integer.BYTES, filter.prefix());
             at += 2 * Integer.BYTES + filter.prefix().length;
+        }
+        if (flags >>> Byte.SIZE != 0) {
+            buffer.putByte(at++, (byte)(flags >>> Byte.SIZE));
         }
         return AdminFrames.copy(buffer, at);
     }
@@ -112,7 +118,8 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
             while (rest.remaining() >= Integer.BYTES) {
                 filters.add(new KeyFilter(rest.getInt(), AdminFrames.bytes(rest)));
             }
-            return new ChangesRequest(decoder.fromIndex(), decoder.waitMs(), decoder.tableId(), prefix, flags, filters);
+            final int moreFlags = rest.hasRemaining() ? (rest.get() & 0xFF) << Byte.SIZE : 0;
+            return new ChangesRequest(decoder.fromIndex(), decoder.waitMs(), decoder.tableId(), prefix, flags | moreFlags, filters);
         });
     }
 }

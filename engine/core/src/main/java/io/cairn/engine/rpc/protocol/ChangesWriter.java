@@ -4,6 +4,7 @@ import io.cairn.engine.node.changes.Changes;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandChanges;
 import io.cairn.fsm.CommandRewriter;
+import io.cairn.fsm.Limits;
 import io.cairn.fsm.lease.LeaseCommands;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
@@ -31,6 +32,7 @@ public final class ChangesWriter implements Changes.Handler {
     /** The index of the entry whose details are held back, to be written only if its command is selected. */
     private long deferredDetailsIndex;
     private long undecodableIndex;
+    private String undecodableReason;
     private long lastIndex;
     private int lastOffset;
 
@@ -66,8 +68,7 @@ public final class ChangesWriter implements Changes.Handler {
             return new ChangesReply(ChangesReply.OK, nextIndex, "", new UnsafeBuffer(entries, 0, length), false);
         }
         return undecodableIndex == 0 ? null : ChangesReply.empty(ChangesReply.REFUSED, request.fromIndex(),
-            "entry " + undecodableIndex + " has a long key or is a batch with increment or deleteRange, which this client cannot decode; " +
-                "upgrade the client");
+            "entry " + undecodableIndex + " " + undecodableReason + ", which this client cannot decode; upgrade the client");
     }
 
     @Override
@@ -95,7 +96,7 @@ public final class ChangesWriter implements Changes.Handler {
             return;
         }
         command.wrap(buffer, offset, bytes);
-        if (hasKeys && !request.has(ChangesRequest.EXTENDED_BATCHES) && !rewriter.downgrade(command)) {
+        if (hasKeys && !rewriteForClient()) {
             undecodableIndex = index;
             return;
         }
@@ -103,6 +104,16 @@ public final class ChangesWriter implements Changes.Handler {
             write(index, ChangesReply.Entry.DETAILS_TERM, timestampMs, details);
         }
         write(index, term, timestampMs, command);
+    }
+
+    /** Returns false if the client cannot decode the command, which it would skip silently. */
+    private boolean rewriteForClient() {
+        if (!request.has(ChangesRequest.LARGE_BATCHES) && !rewriter.shrink(command)) {
+            undecodableReason = "is a batch of more than " + Limits.BATCH_OPERATIONS_MAX + " writes or " + Limits.BATCH_RANGES_MAX + " range deletes";
+            return false;
+        }
+        undecodableReason = "has a long key or is a batch with increment or deleteRange";
+        return request.has(ChangesRequest.EXTENDED_BATCHES) || rewriter.downgrade(command);
     }
 
     private void write(final long index, final long term, final long timestampMs, final Bytes bytes) {
