@@ -51,8 +51,12 @@ final class ReadTable {
     /** Returns the table's cursor. Every call returns the same instance. */
     BTreeCursor cursor() {
         if (cursor == null) {
-            cursor = live != null ? live.cursor() : pinned.cursor();
+            cursor = newCursor();
         }
         return cursor;
+    }
+
+    BTreeCursor newCursor() {
+        return live != null ? live.cursor() : pinned.cursor();
     }
 }

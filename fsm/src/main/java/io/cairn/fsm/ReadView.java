@@ -5,9 +5,11 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.ReadTables;
+import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.page.ValueView;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
+import org.agrona.collections.Int2ObjectHashMap;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -22,7 +24,10 @@ public final class ReadView implements AutoCloseable {
     private final KeyValueQueries queries;
     /** Null unless the store has lost pages. The tables then hold only what the log has changed. */
     private final PartialQueries partial;
-    private final ScanCursor cursor = new ScanCursor(this);
+    /** By table id. All unknown tables share the id -1. */
+    private final Int2ObjectHashMap<ViewCursors> cursors = new Int2ObjectHashMap<>();
+    private final Tables source;
+    private final PartialRows rows;
     private final ValueView value = new ValueView();
     private final long index;
     private final long logTimeMs;
@@ -34,14 +39,33 @@ public final class ReadView implements AutoCloseable {
     private volatile Pin pin;
     private long readCount;
 
-    ReadView(final ReadTables tables, final PageArena arena, final Pin pin, final long index, final long logTimeMs, final PartialRows rows) {
-        this.tables = new PinnedTables(tables);
+    ReadView(final Tables source, final Pin pin, final long index, final long logTimeMs, final PartialRows rows) {
+        final PageArena arena = source.arena();
+        this.source = source;
+        this.rows = rows;
+        this.tables = new PinnedTables(source.view(pin));
         this.partial = rows == null ? null : new PartialQueries(rows.over(this.tables), arena);
         this.queries = new KeyValueQueries(this.tables, arena);
         this.memory = arena.memory();
         this.pin = pin;
         this.index = index;
         this.logTimeMs = logTimeMs;
+    }
+
+    /**
+     * Opens another view of the same state. Any thread may call this, even while this view is being read, but not while it is being closed.
+     *
+     * @hidden
+     */
+    public ReadView again() {
+        checkOpen();
+        final Pin second = pin.again();
+        try {
+            return new ReadView(source, second, index, logTimeMs, rows);
+        } catch (final RuntimeException unreadable) {
+            second.close();
+            throw unreadable;
+        }
     }
 
     /** Returns the index of the last log entry that this view includes. */
@@ -101,16 +125,25 @@ public final class ReadView implements AutoCloseable {
     }
 
     /**
-     * Starts a scan and returns a cursor positioned before the first row. A view has one cursor, so this ends any previous scan.
+     * Starts a scan and returns a cursor positioned before the first row. Any number of scans may be open at once.
+     *
+     * <p>A scan of the same table with the same range <i>object</i> replaces the previous one. If that has reached its {@linkplain ScanCursor#end
+     * end}, its cursor is returned again, and nothing is allocated. Otherwise that cursor may throw {@link IllegalStateException} from then on.
      *
      * @param tableId the table to scan, or 0 for the default table. An unknown table yields no rows.
-     * @param range the bounds, direction and row limit; the byte limit is ignored. The bounds must not change during the scan.
+     * @param range the bounds, direction and row limit; the byte limit is ignored. The bounds are copied.
      */
     public ScanCursor scan(final int tableId, final ScanRange range) {
         beginRead();
         checkWhole("with the cursor of a view");
         final ReadTable table = tables.readTable(tableId);
-        return cursor.begin(table == null ? null : table.cursor(), range, logTimeMs);
+        final int knownId = table == null ? -1 : tableId;
+        ViewCursors ofTable = cursors.get(knownId);
+        if (ofTable == null) {
+            ofTable = new ViewCursors(this, table);
+            cursors.put(knownId, ofTable);
+        }
+        return ofTable.begin(range);
     }
 
     /** Answers an encoded query from this view, as {@link StateMachine#query} does. The caller must reset the reply first. */

@@ -78,7 +78,7 @@ public final class ReadViews {
             final FreezePoint seen = latest != null && latest.epoch == pin.root().epoch() ? latest : previousFreeze;
             if (seen != null && seen.epoch == pin.root().epoch()) {
                 try {
-                    return new ReadView(tables.view(pin), tables.arena(), pin, seen.index, Math.max(seen.timestampMs, logTimeMs), seen.partial);
+                    return new ReadView(tables, pin, seen.index, Math.max(seen.timestampMs, logTimeMs), seen.partial);
                 } catch (final RuntimeException unreadable) {
                     pin.close();
                     throw unreadable;

@@ -8,16 +8,17 @@ import org.agrona.MutableDirectBuffer;
 
 /**
  * Iterates over the unexpired rows in a {@link ScanRange}: {@code while (cursor.next()) …}. A cursor over a live tree becomes invalid when the tree
- * changes. It allocates only for a prefix that is longer than any before. Not thread-safe.
+ * changes. It allocates only for a bound that is longer than any before. Not thread-safe.
  */
 public final class ScanCursor {
     /** The view being scanned, or null for a scan of the live state. */
     private final ReadView owner;
-    private final ValueView view = new ValueView();
-    private final ExpandableArrayBuffer prefixEndBytes = new ExpandableArrayBuffer();
-    private final Bytes prefixEnd = new Bytes();
+    private final ValueView view;
+    private final ExpandableArrayBuffer prefixEndBytes;
+    private final ExpandableArrayBuffer boundBytes;
+    private final Bytes prefixEnd;
     /** The tightest bound at which the scan ends, or empty if there is none. */
-    private final Bytes stop = new Bytes();
+    private final Bytes stop;
     private BTreeCursor cursor;
     private boolean isReverse;
     private boolean isBegun;
@@ -26,22 +27,56 @@ public final class ScanCursor {
     private long logTimeMs;
     private long rowsLeft;
     private int header;
-    private final Bytes start = new Bytes();
+    private final Bytes start;
     private boolean skipsStart;
+    private boolean isSuperseded;
 
     ScanCursor() {
-        this(null);
+        this((ReadView)null);
     }
 
     ScanCursor(final ReadView owner) {
         this.owner = owner;
+        view = new ValueView();
+        prefixEndBytes = new ExpandableArrayBuffer();
+        boundBytes = owner == null ? null : new ExpandableArrayBuffer();
+        prefixEnd = new Bytes();
+        start = new Bytes();
+        stop = new Bytes();
+    }
+
+    private ScanCursor(final ScanCursor previous) {
+        owner = previous.owner;
+        view = previous.view;
+        prefixEndBytes = previous.prefixEndBytes;
+        boundBytes = previous.boundBytes;
+        prefixEnd = previous.prefixEnd;
+        start = previous.start;
+        stop = previous.stop;
+    }
+
+    /** Returns a cursor that takes over this one's buffers. This one throws from now on, unless its scan has ended. */
+    ScanCursor supersede() {
+        isSuperseded = true;
+        return new ScanCursor(this);
+    }
+
+    boolean isEnded() {
+        final boolean isPastLastRow = isBegun && !isOnRow;
+        return cursor == null || isPastLastRow;
+    }
+
+    /** Ends the scan before its last row, so that the next scan of its range and table allocates nothing. */
+    public void end() {
+        isBegun = true;
+        isOnRow = false;
     }
 
     /**
      * Positions this cursor before the first row of a range.
      *
      * @param tableCursor the table's B-tree cursor, or null for a scan without rows.
-     * @param range its bounds must stay unchanged until the scan ends.
+     * @param range its bounds must stay unchanged until the scan ends, unless it is that of a view.
      * @param timeMs rows that expire at or before this log time are skipped.
      */
     ScanCursor begin(final BTreeCursor tableCursor, final ScanRange range, final long timeMs) {
@@ -62,12 +97,24 @@ public final class ScanCursor {
             stop.wrap(minUpperBound(range.to(), prefixEnd));
             skipsStart = !range.startAfter().isEmpty() && start.compareTo(range.startAfter()) == 0;
         }
+        if (owner != null) {
+            boundBytes.checkLimit(start.length() + stop.length());
+            copyBound(start, 0);
+            copyBound(stop, start.length());
+        }
         return this;
+    }
+
+    private void copyBound(final Bytes bound, final int offset) {
+        if (!bound.isEmpty()) {
+            boundBytes.putBytes(offset, bound.buffer(), bound.offset(), bound.length());
+            bound.wrap(boundBytes, offset, bound.length());
+        }
     }
 
     /** Advances to the next row. Returns false at the end of the range or at the row limit. */
     public boolean next() {
-        if (cursor == null || isBegun && !isOnRow) {
+        if (isEnded()) {
             return false;
         }
         if (owner != null) {
@@ -130,6 +177,9 @@ public final class ScanCursor {
     }
 
     private void checkOpen() {
+        if (isSuperseded) {
+            throw new IllegalStateException("a later scan of this table with the same ScanRange object ended this one: give each its own range");
+        }
         if (owner != null) {
             owner.checkOpen();
         }

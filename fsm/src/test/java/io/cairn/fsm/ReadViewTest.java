@@ -4,11 +4,16 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -53,6 +58,86 @@ class ReadViewTest {
                 assertEquals(-1, view.tableId(SessionTable.TABLE_NAME));
             }
         }
+    }
+
+    @Test
+    void shouldKeepEachScanInPlaceWhenOthersRun() {
+        withView(view -> {
+            final ScanRange inner = new ScanRange().rowsMax(1);
+            final ScanCursor limited = view.scan(0, new ScanRange().rowsMax(3));
+            assertEquals(3, count(limited));
+            int joined = 0;
+            for (final ScanCursor outer = view.scan(0, new ScanRange()); outer.next() && joined <= KEYS;) {
+                inner.from().wrap(outer.key(), 0, outer.keyLength());
+                final ScanCursor found = view.scan(0, inner);
+                assertTrue(view.scan(0, new ScanRange()).next());
+                view.query(command, 0, commands.encodeScan(command, 0, 0, new ScanRange().rowsMax(1)), reply.reset());
+                assertFalse(limited.next());
+                assertTrue(limited.hasMore());
+                joined += found.next() && found.key().getLong(0) == outer.key().getLong(0) ? 1 : 0;
+            }
+            assertEquals(KEYS, joined);
+        });
+    }
+
+    @Test
+    void shouldThrowWhenAScanWasReplacedBeforeItsEnd() {
+        withView(view -> {
+            final ScanRange all = new ScanRange();
+            final ScanCursor first = view.scan(0, all);
+            assertTrue(first.next());
+            assertEquals(KEYS, count(view.scan(0, all)));
+            assertThrows(IllegalStateException.class, first::key);
+            assertThrows(IllegalStateException.class, first::next);
+        });
+    }
+
+    @Test
+    void shouldCopyTheBoundsAndReuseACursorThatHasEnded() {
+        withView(view -> {
+            final UnsafeBuffer prefix = new UnsafeBuffer(new byte[] {1});
+            final ScanRange range = new ScanRange();
+            range.prefix().wrap(prefix, 0, 1);
+            final ScanCursor cursor = view.scan(0, range);
+            prefix.putByte(0, (byte)0);
+            assertEquals(2, count(cursor));
+            assertSame(cursor, view.scan(0, range));
+            assertTrue(cursor.next());
+            cursor.end();
+            assertSame(cursor, view.scan(0, range));
+        });
+    }
+
+    @Test
+    void shouldListAllTablesWhenTheConsumerLooksOneUp() {
+        withView(view -> {
+            final List<Integer> expected = new ArrayList<>();
+            view.tables().forEach((id, name, size) -> expected.add(id));
+            final List<Integer> listed = new ArrayList<>();
+            view.tables().forEach((id, name, size) -> {
+                listed.add(id);
+                assertNull(view.tables().table("absent"));
+            });
+            assertEquals(expected, listed);
+        });
+    }
+
+    private void withView(final Consumer<ReadView> check) {
+        try (MachineFixture fixture = new MachineFixture(4096, 1 << 12)) {
+            putAll(fixture, 1);
+            fixture.freeze();
+            try (ReadView view = fixture.views().open()) {
+                check.accept(view);
+            }
+        }
+    }
+
+    private static int count(final ScanCursor cursor) {
+        int rows = 0;
+        while (cursor.next()) {
+            rows++;
+        }
+        return rows;
     }
 
     /** One thread writes rounds, in each of which every key gets the round's number; every view must show one round only, that of its index. */

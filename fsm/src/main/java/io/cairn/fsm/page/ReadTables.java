@@ -69,7 +69,7 @@ public final class ReadTables {
         return true;
     }
 
-    /** Passes each table to the consumer, in id order. */
+    /** Passes each table to the consumer, in id order. The consumer may look up tables. */
     public void forEach(final TableConsumer consumer) {
         final ReadTree tree = new ReadTree(arena);
         for (boolean on = cursor.seekFirst(); on; on = cursor.next()) {
@@ -78,6 +78,9 @@ public final class ReadTables {
                 cursor.copyValue(value, 0, value.capacity());
                 tree.set(value.getInt(Catalog.ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN), pin);
                 consumer.onTable(tableId, currentName(), tree.size());
+                // A lookup by name moves the cursor.
+                key.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
+                cursor.seek(key, 0, Catalog.KEY_LENGTH);
             }
         }
     }
