@@ -252,6 +252,11 @@ public final class Cairn implements KeyValueStore {
     }
 
     @Override
+    public KeyValueStore pin() {
+        return store.pin();
+    }
+
+    @Override
     public long sync() {
         return store.sync();
     }

@@ -166,6 +166,20 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     }
 
     /**
+     * Returns a read-only store that shows one version of all tables, which includes every write acknowledged before this call. Any number of threads
+     * and iterators may read it at once. Open tables, also typed and indexed ones, through the result. Its keys do not expire, and its asynchronous
+     * reads run on the caller's thread.
+     *
+     * <p>Close it promptly, because its pages cannot be reused. Closing this store closes it too, and its reads then fail with
+     * {@link ReplyStatus#CLOSED}. If the member that holds a remote version is lost, they fail with {@link ReplyStatus#UNAVAILABLE}.
+     *
+     * @throws KeyValueException if no member can pin a version, as for {@link #iterate}.
+     */
+    default KeyValueStore pin() {
+        throw new UnsupportedOperationException("this store cannot pin a version");
+    }
+
+    /**
      * Waits until all acknowledged writes, and all writes made through this store, are fsynced on this node or on a majority of the cluster. Needed
      * only with {@code durability=os} or {@code interval}.
      *

@@ -282,6 +282,11 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     }
 
     @Override
+    public KeyValueStore pin() {
+        return group.pinnedStores.open(pinVersion(), calls::isClosed);
+    }
+
+    @Override
     public long sync() {
         return calls.sync();
     }
@@ -297,6 +302,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
             group.closeLoaders(this);
         } finally {
             calls.close();
+            group.pinnedStores.releaseOfClosedOwners();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -8,6 +9,7 @@ import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TimeToLive;
+import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
@@ -385,6 +387,15 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     /** Like {@link #tryPin}, but neither waits for the versions of others nor makes them wait. */
     PinnedReads tryPinForOpenTransaction() {
         return group.tryPinForOpenTransaction(() -> awaitReadIndex(calls.pending.mayChangeAnything()));
+    }
+
+    /** Like {@link #tryPin}, but throws the reason. It takes none of the permits of transactions, because the application may keep it for long. */
+    Version pinVersion() {
+        try {
+            return group.version(awaitReadIndex(calls.pending.mayChangeAnything()));
+        } catch (final EngineException ex) {
+            throw PinnedReads.asReadFailure(ex);
+        }
     }
 
     /** Looks up another table of the same store, blocking. Returns null if it does not exist. */

@@ -210,6 +210,10 @@ final class OptimisticTransaction {
         checkActive();
         // Unwrap the table: a store or an application's wrapper passes its underlying table to call().
         final KeyValueTable inner = Objects.requireNonNull(table, "table").call(CompletableFuture::completedFuture);
+        if (inner instanceof ReadOnlyTable readOnly && readOnly.versions instanceof SharedVersion) {
+            throw new IllegalArgumentException(
+                "table '" + table.name() + "' belongs to a pinned version; open it through the store that runs the transaction");
+        }
         final EmbeddedTable own = inner instanceof EmbeddedTable embedded ? embedded : findWrappedTable(inner);
         if (own == null || !defaultTable.sharesStateWith(own)) {
             throw new IllegalArgumentException(

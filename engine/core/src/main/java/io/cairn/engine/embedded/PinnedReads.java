@@ -179,7 +179,7 @@ final class PinnedReads implements AutoCloseable {
         return new KeyValueReplies().wrap(answer.body(), 0, answer.body().capacity());
     }
 
-    private static RuntimeException asReadFailure(final EngineException ex) {
+    static RuntimeException asReadFailure(final EngineException ex) {
         if (ex instanceof HistoryChangedException) {
             return ex;
         }

@@ -26,9 +26,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** A store over a state that no longer changes, except that its keys expire. Writes fail with {@code READ_ONLY}. Thread-safe. */
+/** A store over a pinned version, or over a stopped node, whose keys still expire. Writes fail with {@code READ_ONLY}. Thread-safe. */
 final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
     private final AutoCloseable owned;
+    private final PinnedStores pinnedStores = new PinnedStores();
 
     ReadOnlyStore(final Version.Source versions, final AutoCloseable owned) {
         super(versions, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
@@ -85,6 +86,11 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
     }
 
     @Override
+    public KeyValueStore pin() {
+        return pinnedStores.open(versions.open(0), () -> false);
+    }
+
+    @Override
     public long sync() {
         return await(read(reads -> reads.version().index()));
     }
@@ -106,7 +112,7 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
 
     @Override
     public void close() {
-        CloseHelper.close(owned);
+        CloseHelper.closeAll(pinnedStores, owned);
     }
 
     /** One table of a transaction, which reads one version and so never conflicts. */
@@ -131,6 +137,11 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
         @Override
         public byte[] get(final byte[] key) {
             return valueOf(reads.row(tableId, key));
+        }
+
+        @Override
+        public List<byte[]> multiGet(final List<byte[]> keys) {
+            return valuesOf(reads, tableId, keys);
         }
 
         @Override

@@ -7,6 +7,8 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.versions.Version;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Limits;
 import org.agrona.LangUtil;
 
 import java.time.Duration;
@@ -18,7 +20,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** A table of a {@link ReadOnlyStore}. Each read pins a version and runs on the caller's thread, so all futures are complete. Thread-safe. */
+/** A table of a {@link ReadOnlyStore}. Each read opens a version and runs on the caller's thread, so all futures are complete. Thread-safe. */
 class ReadOnlyTable implements KeyValueTable {
     final Version.Source versions;
     private final String name;
@@ -30,11 +32,14 @@ class ReadOnlyTable implements KeyValueTable {
         this.id = id;
     }
 
-    static KeyValueException readOnlyError() {
+    final KeyValueException readOnlyError() {
+        if (versions instanceof SharedVersion) {
+            return new KeyValueException(ReplyStatus.READ_ONLY, "a pinned version cannot be changed; write through the store that pinned it");
+        }
         return new KeyValueException(ReplyStatus.READ_ONLY, "the store was opened read-only; close all its readers and use Cairn.open to write");
     }
 
-    static <T> CompletableFuture<T> readOnlyFuture() {
+    final <T> CompletableFuture<T> readOnlyFuture() {
         return CompletableFuture.failedFuture(readOnlyError());
     }
 
@@ -56,6 +61,18 @@ class ReadOnlyTable implements KeyValueTable {
 
     static byte[] valueOf(final Row row) {
         return row == null ? null : row.value();
+    }
+
+    static List<byte[]> valuesOf(final PinnedReads reads, final int tableId, final List<byte[]> keys) {
+        final List<byte[]> values = new ArrayList<>();
+        while (values.size() < keys.size()) {
+            final List<byte[]> rest = keys.subList(values.size(), keys.size());
+            if (rest.get(0).length > Limits.KEY_BYTES_MAX) {
+                throw new KeyValueException(ApplyStatus.KEY_TOO_LONG);
+            }
+            LeadingRows.read(reads, tableId, rest).forEach(row -> values.add(valueOf(row)));
+        }
+        return values;
     }
 
     @Override
@@ -80,7 +97,7 @@ class ReadOnlyTable implements KeyValueTable {
 
     @Override
     public final CompletableFuture<List<byte[]>> multiGetAsync(final List<byte[]> keys) {
-        return read(reads -> keys.stream().map(key -> valueOf(reads.row(id, key))).toList());
+        return read(reads -> valuesOf(reads, id, keys));
     }
 
     @Override
@@ -122,7 +139,8 @@ class ReadOnlyTable implements KeyValueTable {
     @Override
     public final RowIterator iterate(final KeyRange range) {
         Objects.requireNonNull(range, "range");
-        return new VersionRows(versions.open(0), id, range);
+        final Version version = versions.open(0);
+        return version instanceof SharedVersion ? new VersionRows(PinnedReads.of(version), id, range) : new VersionRows(version, id, range);
     }
 
     @Override

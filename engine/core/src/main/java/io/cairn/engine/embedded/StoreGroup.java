@@ -31,6 +31,7 @@ public final class StoreGroup implements AutoCloseable {
 
     final PendingWrites.Sets writeMarks = new PendingWrites.Sets();
     final PutCalls putCalls = new PutCalls();
+    final PinnedStores pinnedStores = new PinnedStores();
 
     private final CallbackExecutor callbacks = new CallbackExecutor();
     private final KeyQueues keyQueues;
@@ -255,6 +256,7 @@ public final class StoreGroup implements AutoCloseable {
     @Override
     public void close() {
         closeConnections();
+        pinnedStores.close();
         // A loader that waited for a reply has failed by now.
         closeLoaders(null);
     }

@@ -28,7 +28,8 @@ import java.util.function.Function;
  * has been called. If the iterator is abandoned without being closed, a cleaner releases the version and logs a warning.
  */
 final class VersionRows implements RowIterator {
-    private static final Cleaner CLEANER = Cleaner.create();
+    static final Cleaner CLEANER = Cleaner.create();
+
     /** The size of the first page after a seek, which is often followed by few reads. Each later page is four times as large. */
     private static final int SEEK_ROWS = 8;
 
@@ -81,6 +82,17 @@ final class VersionRows implements RowIterator {
             close();
             throw ex;
         }
+    }
+
+    /** Creates an iterator that borrows a version. It starts with a small page, as a join needs, and can seek even after its last row. */
+    VersionRows(final PinnedReads reads, final int tableId, final KeyRange range) {
+        this.range = range;
+        index = reads.version().index();
+        pages = part -> reads.page(tableId, part);
+        release = () -> { };
+        hasSought = true;
+        pageRows = SEEK_ROWS;
+        begin();
     }
 
     /** Creates an iterator over a small range that has already been read, so no version is pinned. */

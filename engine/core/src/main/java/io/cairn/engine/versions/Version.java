@@ -3,6 +3,8 @@ package io.cairn.engine.versions;
 import io.cairn.fsm.salvage.Losses;
 import org.agrona.DirectBuffer;
 
+import java.util.function.Supplier;
+
 /** A pinned, read-only version of the state, held by this process or by a cluster member. Not thread-safe. */
 public interface Version extends AutoCloseable {
     /**
@@ -31,6 +33,14 @@ public interface Version extends AutoCloseable {
     /** Returns what a salvage has given up. A query that needs those keys throws, and an export leaves them out. */
     default Losses losses() {
         return Losses.NONE;
+    }
+
+    /**
+     * Returns a supplier of further readers of the same state, or null if there can be none. Any thread may call the supplier while this version is
+     * open, and must close its result.
+     */
+    default Supplier<Version> copies() {
+        return null;
     }
 
     /** Runs an encoded query against this version. */

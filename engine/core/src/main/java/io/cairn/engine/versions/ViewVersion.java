@@ -6,6 +6,8 @@ import io.cairn.fsm.ReadView;
 import io.cairn.fsm.Reply;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.function.Supplier;
+
 /** A {@link Version} backed by a read view in this process. */
 public final class ViewVersion implements Version {
     private static final int LENGTH_FIRST = 2 << 10;
@@ -36,6 +38,11 @@ public final class ViewVersion implements Version {
     @Override
     public long index() {
         return view.index();
+    }
+
+    @Override
+    public Supplier<Version> copies() {
+        return () -> new ViewVersion(view.again());
     }
 
     @Override

@@ -35,6 +35,12 @@ public final class ApiEvents {
             opener, index);
     }
 
+    /** Like {@link #onIteratorLeaked}, for a pinned store. */
+    public static void onPinLeaked(final String opener, final long index) {
+        LoggerFactory.getLogger(EventTopic.WARNING.loggerName()).warn(
+            "a version that thread '{}' pinned at entry {} was never closed and kept pages from being reused: use try-with-resources", opener, index);
+    }
+
     /** Logs a write that bypassed its transaction, once for each place in the application's code. */
     public static void onWriteOutsideTransaction(final String write) {
         if (REPORTED_CALL_SITES.size() >= CALL_SITES_MAX) {

@@ -43,6 +43,9 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private volatile long versionId;
     private volatile long otherHistoryId;
     private volatile String explanation = "no member answers";
+    private volatile boolean isReleased;
+    /** True if the reader stopped waiting for its last request. Owned by the reader. */
+    private boolean isAnswerDue;
 
     private VersionRequest currentRequest;
     private boolean isKeepAlive;
@@ -72,9 +75,21 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
      */
     VersionReply execute(final long leastIndex, final byte[] query, final Runnable driver) {
         final long startNs = System.nanoTime();
+        if (isAnswerDue) {
+            // That reply must not be mistaken for the reply to this request.
+            awaitAnswer(startNs, driver);
+        }
+        isAnswerDue = true;
         answer = null;
         pendingRequest = new VersionRequest(versionId, kind, leastIndex, false, query);
         agent.signal();
+        final VersionReply reply = awaitAnswer(startNs, driver);
+        isAnswerDue = false;
+        return reply;
+    }
+
+    /** An interrupt ends only the wait, because other threads may share the version. */
+    private VersionReply awaitAnswer(final long startNs, final Runnable driver) {
         while (true) {
             final boolean wasOver = isEnded;
             final VersionReply reply = answer;
@@ -100,12 +115,10 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
                 throw new KeyValueException(ReplyStatus.UNAVAILABLE, "the member that held this state is lost: begin again (" + explanation + ")");
             }
             if (isLate) {
-                // End the version, so that a late reply is not mistaken for the reply to the next request.
                 isEnded = true;
                 throw new KeyValueException(ReplyStatus.UNAVAILABLE, "no member holds the state for this reader: " + explanation);
             }
             if (Thread.currentThread().isInterrupted()) {
-                isEnded = true;
                 throw new EngineException("the thread was interrupted while it waited for a member");
             }
             driver.run();
@@ -115,7 +128,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
 
     /** Releases the version without waiting. Called by the reader. If the request is lost, the member's idle timeout releases it. */
     void end() {
-        pendingRequest = new VersionRequest(versionId, kind, 0, true, NO_QUERY);
+        isReleased = true;
         agent.signal();
     }
 
@@ -124,7 +137,7 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         if (isQueued) {
             return 0;
         }
-        final VersionRequest next = pendingRequest;
+        final VersionRequest next = isReleased ? new VersionRequest(versionId, kind, 0, true, NO_QUERY) : pendingRequest;
         if (next != null && next.isLast() && versionId == 0) {
             isEnded = true;
             return 1;

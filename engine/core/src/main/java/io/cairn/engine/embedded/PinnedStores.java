@@ -1,0 +1,62 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.node.events.ApiEvents;
+import io.cairn.engine.versions.Version;
+
+import java.lang.ref.Cleaner;
+import java.lang.ref.Reference;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+
+/** Creates the results of {@link KeyValueStore#pin}, and releases each when it is closed or abandoned, or its store is closed. Thread-safe. */
+final class PinnedStores implements AutoCloseable {
+    /** Each value tells whether the store that made the pin is closed. */
+    private final Map<VersionReaders, BooleanSupplier> open = new ConcurrentHashMap<>();
+    private volatile boolean isClosed;
+
+    /** Returns a store that owns the version. */
+    KeyValueStore open(final Version version, final BooleanSupplier isOwnerClosed) {
+        final long index = version.index();
+        final String opener = Thread.currentThread().getName();
+        final VersionReaders readers = new VersionReaders(version);
+        final SharedVersion shared = new SharedVersion(readers, index, version.isSalvaged(), version.losses());
+        open.put(readers, isOwnerClosed);
+        // A concurrent close sets its flag first, so either it finds this entry or the flag is seen here.
+        if (isClosed || isOwnerClosed.getAsBoolean()) {
+            release(readers);
+            readers.checkOpen();
+        }
+        final Cleaner.Cleanable cleanable = VersionRows.CLEANER.register(shared, () -> {
+            if (!readers.isClosed()) {
+                release(readers);
+                ApiEvents.onPinLeaked(opener, index);
+            }
+        });
+        return new ReadOnlyStore(shared, () -> {
+            release(readers);
+            cleanable.clean();
+            Reference.reachabilityFence(shared);
+        });
+    }
+
+    private void release(final VersionReaders readers) {
+        readers.close();
+        open.remove(readers);
+    }
+
+    void releaseOfClosedOwners() {
+        open.forEach((readers, isOwnerClosed) -> {
+            if (isOwnerClosed.getAsBoolean()) {
+                release(readers);
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        isClosed = true;
+        open.keySet().forEach(this::release);
+    }
+}
