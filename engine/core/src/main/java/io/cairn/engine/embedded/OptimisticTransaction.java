@@ -12,7 +12,6 @@ import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.attempt.CommitCheck;
-import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.CloseHelper;
@@ -410,10 +409,7 @@ final class OptimisticTransaction {
         if (writes == 0 && leaseIds.isEmpty()) {
             return null;
         }
-        final WriteBatch batch = toConditions();
-        if (batch == null || batch.conditions() + leaseIds.size() > Limits.BATCH_OPERATIONS_MAX || writes > Limits.BATCH_OPERATIONS_MAX) {
-            throw tooLarge();
-        }
+        final WriteBatch batch = addConditionsOf(this, new WriteBatch());
         leaseIds.forEach(batch::ifLeaseAlive);
         if (checking != null) {
             addConditionsOf(checking, batch);
@@ -433,30 +429,19 @@ final class OptimisticTransaction {
         return batch;
     }
 
-    private static KeyValueException tooLarge() {
-        return new KeyValueException(ApplyStatus.BATCH_TOO_LARGE, "a transaction that writes has at most " + Limits.BATCH_OPERATIONS_MAX +
-            " reads, " + Limits.BATCH_RANGES_MAX + " scans and " + Limits.BATCH_OPERATIONS_MAX + " writes; split it");
-    }
-
-    /** Appends the reads of {@link #runChecks} to a batch of this attempt that has only conditions, and returns it. */
+    /** Appends the reads of this attempt or of its {@link #runChecks} to a batch that has only conditions, and returns it. */
     WriteBatch addConditionsOf(final OptimisticTransaction checking, final WriteBatch batch) {
-        if (batch.conditions() + checking.sumOverTables(TransactionTable::conditionCount) > Limits.BATCH_OPERATIONS_MAX ||
-            sumOverTables(TransactionTable::scanCount) + checking.sumOverTables(TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
-            throw tooLarge();
-        }
         checking.tables.values().forEach(table -> table.addConditions(batch));
         return batch;
     }
 
-    /** Returns a batch with a condition for each read, or null if the reads exceed the limits of a batch. */
+    /** Returns a batch with a condition for each read, or null if the reads are too many for one query. */
     WriteBatch toConditions() {
         if (sumOverTables(TransactionTable::conditionCount) > Limits.BATCH_OPERATIONS_MAX || sumOverTables(
             TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
             return null;
         }
-        final WriteBatch batch = new WriteBatch();
-        tables.values().forEach(table -> table.addConditions(batch));
-        return batch;
+        return addConditionsOf(this, new WriteBatch());
     }
 
     /** Returns the keys that the attempt wrote, and the scanned ranges that contain any of them. */

@@ -178,7 +178,7 @@ final class TransactionTest {
             })).status());
             assertEquals(64, number(store.get(bytes("a"))));
             assertEquals(ApplyStatus.BATCH_TOO_LARGE, assertThrows(KeyValueException.class, () -> store.transaction(tx -> {
-                IntStream.rangeClosed(0, Limits.BATCH_OPERATIONS_MAX).forEach(i -> tx.put(bytes(i), bytes(i)));
+                IntStream.rangeClosed(0, Limits.BATCH_OPERATIONS_MAX).forEach(i -> tx.put(bytes(i), new byte[400]));
                 return null;
             })).status());
             assertEquals(1, store.count());
