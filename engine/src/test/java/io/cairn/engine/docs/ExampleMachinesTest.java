@@ -29,6 +29,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
@@ -40,7 +42,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Tag("full")
 @Timeout(300)
 final class ExampleMachinesTest {
-    private static final String DECLARATION = "implements StateMachine";
+    private static final Predicate<String> IS_MACHINE = Pattern.compile("implements (Timed)?StateMachine").asPredicate();
     private static final int[] BYTES = {0, 1, 7, 8, 127, 128, 200, 255};
     private static final int[] INTS = {0, 1, 2, 3, 4, -1, 100_000, Integer.MAX_VALUE, Integer.MIN_VALUE};
     private static final int REQUESTS_PER_LENGTH = Integer.getInteger("cairn.examples.requests", 25);
@@ -59,13 +61,13 @@ final class ExampleMachinesTest {
     @BeforeAll
     static void compile() throws IOException {
         for (final Page page : Page.all()) {
-            if (MACHINES.addAll(page.blocks("java").stream().filter(block -> block.text().contains(DECLARATION)).map(Snippets::typeName).toList())) {
+            if (MACHINES.addAll(page.blocks("java").stream().filter(block -> IS_MACHINE.test(block.text())).map(Snippets::typeName).toList())) {
                 assertEquals(List.of(), new Snippets(page).compile(classes));
             }
         }
         try (Stream<Path> files = Files.walk(Page.root().resolve("docs/examples"))) {
             for (final String file : files.map(Path::toString).filter(name -> name.endsWith(".java")).toList()) {
-                if (Files.readString(Path.of(file)).contains(DECLARATION)) {
+                if (IS_MACHINE.test(Files.readString(Path.of(file)))) {
                     final String sources = file.substring(0, file.lastIndexOf("/com/example/") + 1);
                     assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null,
                         "-proc:none", "-cp", System.getProperty("java.class.path"), "-sourcepath", sources, "-d", classes.toString(), file));

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
-/** Types the commands of the order book's page: three processes go through a rolling upgrade, a backup and a restore. */
+/** Types the commands of the order book's page: three processes go through a rolling upgrade, events, a backup and a restore. */
 @Tag("full")
 final class OrderBookExampleTest {
     private static final String BOOK = "docs/examples/order-book";
@@ -70,12 +70,7 @@ final class OrderBookExampleTest {
 
     /** Leaves what Maven would, in a second: the jar, and in place of the libraries one jar that refers to this build. */
     private void build(final Path book) throws IOException {
-        final Path classes = dir.resolve("classes");
-        final List<String> arguments = new ArrayList<>(List.of("-proc:none", "-cp", System.getProperty("java.class.path"), "-d", classes.toString()));
-        try (Stream<Path> files = Files.walk(Page.root().resolve(BOOK).resolve("src/main/java"))) {
-            files.filter(Files::isRegularFile).forEach(file -> arguments.add(file.toString()));
-        }
-        tool("javac", arguments.toArray(new String[0]));
+        final Path classes = compile(dir.resolve("classes"));
         final Path lib = Files.createDirectories(book.resolve("target/lib"));
         tool("jar", "cf", book.resolve("target/order-book.jar").toString(), "-C", classes.toString(), ".");
         final Manifest manifest = new Manifest();
@@ -86,13 +81,22 @@ final class OrderBookExampleTest {
         Files.copy(Page.root().resolve(BOOK).resolve("jvm.flags"), book.resolve("jvm.flags"));
     }
 
+    static Path compile(final Path classes) throws IOException {
+        final List<String> arguments = new ArrayList<>(List.of("-proc:none", "-cp", System.getProperty("java.class.path"), "-d", classes.toString()));
+        try (Stream<Path> files = Files.walk(Page.root().resolve(BOOK).resolve("src/main/java"))) {
+            files.filter(Files::isRegularFile).forEach(file -> arguments.add(file.toString()));
+        }
+        tool("javac", arguments.toArray(new String[0]));
+        return classes;
+    }
+
     private static void tool(final String name, final String... arguments) {
         final StringWriter said = new StringWriter();
         final PrintWriter out = new PrintWriter(said);
         assertEquals(0, ToolProvider.findFirst(name).orElseThrow().run(out, out, arguments), said::toString);
     }
 
-    private static int freePorts() {
+    static int freePorts() {
         return new SplittableRandom().ints(1_000, 20_000, 32_000)
             .filter(first -> IntStream.range(first, first + PORTS).allMatch(OrderBookExampleTest::isFree)).findFirst().orElseThrow();
     }

@@ -10,7 +10,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * The commands and queries of the order book. Each has four little-endian ints and a long:
  *
  * <pre>
- *   type | trader | quantity | price | order id
+ *   type | trader | quantity | price | order id or duration in milliseconds
  * </pre>
  *
  * Replies are little-endian longs.
@@ -25,6 +25,14 @@ final class Messages {
     static final int TOP = 3;
     /** Query. Reply: shares, cash, self-trades prevented. */
     static final int ACCOUNT = 4;
+    /** Commands of version 3: like {@link #BUY} and {@link #SELL}, but what rests expires after the duration. */
+    static final int BUY_FOR = 5;
+    static final int SELL_FOR = 6;
+    /** Command of version 3: cancels all orders of the trader unless another heartbeat follows within the duration. Reply: none. */
+    static final int HEARTBEAT = 7;
+    /** Query of version 3. Reply: id, trader, side, price and quantity of some resting orders from the id on; nothing after the last. */
+    static final int BOOK = 8;
+    static final int BOOK_FIELDS = 5;
 
     static final int NO_SUCH_ORDER = ApplyStatus.USER_FIRST;
 
@@ -33,6 +41,7 @@ final class Messages {
     static final int QUANTITY = 8;
     static final int PRICE = 12;
     static final int ORDER_ID = 16;
+    static final int DURATION_MS = ORDER_ID;
     static final int LENGTH = 24;
 
     private Messages() {
@@ -40,6 +49,22 @@ final class Messages {
 
     static byte[] order(final int side, final int trader, final int quantity, final int price) {
         return encode(side, trader, quantity, price, 0);
+    }
+
+    static byte[] order(final int side, final int trader, final int quantity, final int price, final long lifetimeMs) {
+        return encode(side == BUY ? BUY_FOR : SELL_FOR, trader, quantity, price, lifetimeMs);
+    }
+
+    static byte[] heartbeat(final int trader, final long timeoutMs) {
+        return encode(HEARTBEAT, trader, 0, 0, timeoutMs);
+    }
+
+    static byte[] book(final long fromOrderId) {
+        return encode(BOOK, 0, 0, 0, fromOrderId);
+    }
+
+    static String sideName(final long side) {
+        return side == BUY ? "buy" : "sell";
     }
 
     static byte[] cancel(final int trader, final long orderId) {

@@ -21,7 +21,12 @@ final class Totals {
     }
 
     void add(final int trader, final long amount) {
-        value.putLong(0, get(trader) + amount, BIG_ENDIAN);
+        set(trader, get(trader) + amount);
+    }
+
+    void set(final int trader, final long number) {
+        key.putInt(0, trader, BIG_ENDIAN);
+        value.putLong(0, number, BIG_ENDIAN);
         table.put(key, 0, Integer.BYTES, value, 0, Long.BYTES);
     }
 }

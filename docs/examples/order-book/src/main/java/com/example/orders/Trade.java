@@ -11,7 +11,8 @@ import java.util.Locale;
 /** Sends each of its arguments to a cluster of order books, and prints the replies. */
 public final class Trade {
     private static final String USAGE =
-        "usage: Trade HOST:PORT,... 'buy|sell TRADER QUANTITY PRICE' | 'cancel TRADER ORDER' | 'account TRADER' | top ...";
+        "usage: Trade HOST:PORT,... 'buy|sell TRADER QUANTITY PRICE [MS]' | 'cancel TRADER ORDER' | 'heartbeat TRADER MS' | " +
+        "'account TRADER' | top ...";
 
     private Trade() {
     }
@@ -33,7 +34,7 @@ public final class Trade {
     }
 
     static String send(final MachineClient book, final String request) {
-        if (!request.matches("(buy|sell)( \\d{1,9}){3}|cancel \\d{1,9} \\d{1,18}|account \\d{1,9}|top")) {
+        if (!request.matches("(buy|sell)( \\d{1,9}){3,4}|(cancel|heartbeat) \\d{1,9} \\d{1,18}|account \\d{1,9}|top")) {
             throw new IllegalArgumentException(USAGE);
         }
         final String[] words = request.split(" ");
@@ -42,9 +43,17 @@ public final class Trade {
             case "top" -> format("bid %d, ask %d", book.query(Messages.top()));
             case "account" -> format("%d shares, %d cash, %d self-trades prevented", book.query(Messages.account(trader)));
             case "cancel" -> format("cancelled", book.command(Messages.cancel(trader, Long.parseLong(words[2]))));
-            default -> format("order %d, %d filled, %d resting, %d cancelled", book.command(Messages.order(
-                "buy".equals(words[0]) ? Messages.BUY : Messages.SELL, trader, Integer.parseInt(words[2]), Integer.parseInt(words[3]))));
+            case "heartbeat" -> format("alive", book.command(Messages.heartbeat(trader, Long.parseLong(words[2]))));
+            default -> format("order %d, %d filled, %d resting, %d cancelled", book.command(order(trader, words)));
         };
+    }
+
+    private static byte[] order(final int trader, final String[] words) {
+        final int side = "buy".equals(words[0]) ? Messages.BUY : Messages.SELL;
+        final int quantity = Integer.parseInt(words[2]);
+        final int price = Integer.parseInt(words[3]);
+        return words.length == 4 ?
+            Messages.order(side, trader, quantity, price) : Messages.order(side, trader, quantity, price, Long.parseLong(words[4]));
     }
 
     private static String format(final String pattern, final MachineClient.Answer answer) {
