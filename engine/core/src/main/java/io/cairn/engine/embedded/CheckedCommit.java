@@ -28,12 +28,12 @@ final class CheckedCommit {
      * @param checked makes the same batch with the conditions of an attempt that has run the checks.
      */
     static BatchResult write(
-        final EmbeddedKeyValueStore store,
+        final Function<WriteBatch, BatchResult> send,
         final OptimisticTransaction attempt,
         final WriteBatch plain,
         final Function<OptimisticTransaction, WriteBatch> checked) {
         if (attempt.checks().isEmpty()) {
-            return store.write(plain);
+            return send.apply(plain);
         }
         int oversizedTries = 0;
         for (int tries = 0; tries < TRIES_MAX; tries++) {
@@ -43,7 +43,7 @@ final class CheckedCommit {
                     return null;
                 }
                 if (!checking.hasInconsistentReads()) {
-                    final BatchResult result = store.write(checked.apply(checking));
+                    final BatchResult result = send.apply(checked.apply(checking));
                     if (result.isApplied() || result.failedCondition() < plain.conditions()) {
                         return result;
                     }

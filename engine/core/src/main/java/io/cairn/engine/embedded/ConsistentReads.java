@@ -1,11 +1,17 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.TransactionConflictException;
 import org.agrona.CloseHelper;
 
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Keeps all checked reads of an open transaction at one version, because the application acts on each of them at once, and may never commit.
@@ -44,7 +50,24 @@ final class ConsistentReads implements AutoCloseable {
         return moveCount;
     }
 
-    <T> T read(final Function<StoredReads, T> read) {
+    Row row(final EmbeddedTable table, final byte[] key) {
+        return read(state -> state.row(table, key), row -> moveByQuery(NewRead.of(table, List.of(key), Collections.singletonList(row))));
+    }
+
+    List<Row> rows(final EmbeddedTable table, final List<byte[]> keys) {
+        return read(state -> state.rows(table, keys), rows -> moveByQuery(NewRead.of(table, keys, rows)));
+    }
+
+    List<Row> leadingRows(final EmbeddedTable table, final List<byte[]> keys) {
+        return read(state -> state.leadingRows(table, keys), rows -> moveByQuery(NewRead.of(table, keys, rows)));
+    }
+
+    Page page(final EmbeddedTable table, final KeyRange range) {
+        return read(state -> state.page(table, range), page -> moveByQuery(NewRead.of(table, range, page)));
+    }
+
+    /** @param movesWith tries to move to a version in which a result holds too, so that it need not be read again. */
+    private <T> T read(final Function<StoredReads, T> read, final Predicate<T> movesWith) {
         store.requireOpen();
         for (int tries = 0; tries < TRIES_MAX; tries++) {
             final TimedPin held = pin;
@@ -62,7 +85,7 @@ final class ConsistentReads implements AutoCloseable {
                 close();
             } else if (live.span().isOneVersion()) {
                 final T result = read.apply(live);
-                if (live.span().isOneVersion()) {
+                if (live.span().isOneVersion() || movesWith.test(result)) {
                     return result;
                 }
             }
@@ -75,9 +98,24 @@ final class ConsistentReads implements AutoCloseable {
     /** A lookup discards some of its reads before its check stands in for them, so a move during the lookup has validated neither. */
     void onCheckExtended() {
         if (moveCount != moveCountAtLastCheck) {
-            require(read(transaction::checksHoldIn));
+            require(moveByQuery(NewRead.NONE) || read(transaction::checksHoldIn, holds -> false));
             moveCountAtLastCheck = moveCount;
         }
+    }
+
+    /** Beside a writer, two queries rarely see one version, so reading again would end in a pin. Reads on the caller's thread are quick enough. */
+    private boolean moveByQuery(final NewRead newRead) {
+        if (pin != null || live.span().isLocal() || transaction.conditionCount() > LIVE_CONDITIONS_MAX) {
+            return false;
+        }
+        final long index = ReadValidation.findVersion(store, transaction, newRead);
+        if (index == ReadSpan.UNKNOWN) {
+            return false;
+        }
+        moveCount++;
+        live = new StoredReads(null);
+        live.span().add(index);
+        return true;
     }
 
     private void move(final boolean prefersPin) {

@@ -40,7 +40,7 @@ final class ExplicitTransaction implements OpenTransaction, TransactionView {
 
     private boolean write(final WriteBatch batch) {
         try {
-            final BatchResult result = attempt.hasInconsistentReads() ? null : CheckedCommit.write(store, attempt, batch, attempt::toBatch);
+            final BatchResult result = attempt.hasInconsistentReads() ? null : CheckedCommit.write(store::write, attempt, batch, attempt::toBatch);
             return result != null && attempt.onWritten(result);
         } catch (final KeyValueException ex) {
             // Older releases reject the condition types that they do not support as malformed.

@@ -29,6 +29,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /**
  * One attempt of a transaction. It commits as one conditional batch in which every read is a condition. The batch therefore takes effect only if the
@@ -334,15 +335,15 @@ final class OptimisticTransaction {
     }
 
     Row row(final EmbeddedTable table, final byte[] key) {
-        return openReads == null ? stored.row(table, key) : openReads.read(state -> state.row(table, key));
+        return openReads == null ? stored.row(table, key) : openReads.row(table, key);
     }
 
     List<Row> rows(final EmbeddedTable table, final List<byte[]> keys) {
-        return openReads == null ? stored.rows(table, keys) : openReads.read(state -> state.rows(table, keys));
+        return openReads == null ? stored.rows(table, keys) : openReads.rows(table, keys);
     }
 
     List<Row> leadingRows(final EmbeddedTable table, final List<byte[]> keys) {
-        return openReads == null ? stored.leadingRows(table, keys) : openReads.read(state -> state.leadingRows(table, keys));
+        return openReads == null ? stored.leadingRows(table, keys) : openReads.leadingRows(table, keys);
     }
 
     /** Notes the outcome of this attempt's batch, and returns true if it was applied. */
@@ -360,7 +361,7 @@ final class OptimisticTransaction {
     }
 
     Page page(final EmbeddedTable table, final KeyRange range) {
-        return openReads == null ? stored.page(table, range) : openReads.read(state -> state.page(table, range));
+        return openReads == null ? stored.page(table, range) : openReads.page(table, range);
     }
 
     /** Records that two reads of the same key returned different values. */
@@ -382,20 +383,12 @@ final class OptimisticTransaction {
         return pinned == null ? null : pinned.versionFailure();
     }
 
-    /**
-     * Returns true if all reads are consistent with one version. If a few gets saw different versions, they are validated by reading them again
-     * together, which is much cheaper than pinning a version.
-     */
-    boolean hasConsistentReads() {
-        if (readSpan.isOneVersion()) {
-            return true;
-        }
-        final boolean hasOnlyGets = checks.isEmpty() && sumOverTables(TransactionTable::scanCount) == 0;
-        if (hasInconsistentReads || !hasOnlyGets || sumOverTables(TransactionTable::conditionCount) > MultiGet.KEYS_MAX) {
-            return false;
-        }
-        final ReadSpan again = new ReadSpan();
-        return tables.values().stream().allMatch(table -> table.reads().holdsIn(new StoredReads(null, again)) && again.isOneVersion());
+    ReadSpan readSpan() {
+        return readSpan;
+    }
+
+    Stream<ReadSet> readSets() {
+        return tables.values().stream().map(TransactionTable::reads);
     }
 
     /** Returns the conditional batch to commit, or null if the body wrote nothing and required no lease. */

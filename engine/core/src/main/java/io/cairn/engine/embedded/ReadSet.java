@@ -119,6 +119,11 @@ final class ReadSet {
         return scans.size();
     }
 
+    /** Returns the length of all keys and values. */
+    long rowBytes() {
+        return rows.entrySet().stream().mapToLong(row -> row.getKey().length + (row.getValue() == null ? 0 : row.getValue().value().length)).sum();
+    }
+
     /** Reads everything again, and returns true if nothing has changed. */
     boolean holdsIn(final StoredReads stored) {
         final List<byte[]> keys = List.copyOf(rows.keySet());

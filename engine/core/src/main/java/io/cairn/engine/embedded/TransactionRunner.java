@@ -21,8 +21,8 @@ import java.util.function.Function;
  * <ul>
  * <li>An attempt with writes commits only while it holds its keys in the {@link KeyQueues}. If another transaction holds them, the attempt logs
  * nothing, waits for the keys and runs again. The body itself never waits for another transaction.</li>
- * <li>An attempt that is read-only or throws logs nothing. Its outcome stands if all its reads saw one version. Otherwise the next attempt reads a
- * pinned version. If none can be pinned, as with members in invoker mode, later attempts validate their reads by logging them as conditions.</li>
+ * <li>The outcome of an attempt that is read-only or throws stands if it passes the {@link ReadValidation}. Otherwise the next attempt reads a pinned
+ * version or, if none can be pinned, queues for its keys.</li>
  * <li>An attempt whose body wrote past the transaction is the last one, because another would repeat that write.</li>
  * </ul>
  */
@@ -115,7 +115,7 @@ final class TransactionRunner {
             return false;
         }
         try {
-            return batch == null ? attempt.hasConsistentReads() || validateReadsInLog(attempt) : write(attempt, batch);
+            return batch == null ? ReadValidation.holds(store, attempt) : write(attempt, batch);
         } catch (final KeyValueException ex) {
             final int status = ex.status() == ApplyStatus.MALFORMED ? ReplyStatus.UNSUPPORTED : ex.status();
             throw new KeyValueException(status,
@@ -125,7 +125,7 @@ final class TransactionRunner {
 
     /** Returns false on a conflict. */
     private boolean write(final OptimisticTransaction attempt, final WriteBatch batch) {
-        final BatchResult result = CheckedCommit.write(store, attempt, batch, attempt::toBatch);
+        final BatchResult result = CheckedCommit.write(store::write, attempt, batch, attempt::toBatch);
         return result != null && attempt.onWritten(result);
     }
 
@@ -145,36 +145,15 @@ final class TransactionRunner {
      * Returns true if the attempt's reads are consistent with one version. If they are not and no version can be pinned, first queues for the keys.
      */
     private boolean hasValidReads(final OptimisticTransaction attempt) {
-        if (attempt.hasConsistentReads()) {
-            return true;
-        }
         if (canPin) {
-            return false;
+            return ReadValidation.holdsCheaply(store, attempt);
         }
-        if (validateReadsInLog(attempt)) {
+        if (ReadValidation.holds(store, attempt)) {
             return true;
         }
         onConflict(attempt);
         locker.acquire(keysToLock);
         return false;
-    }
-
-    /**
-     * Validates the reads by logging them as conditions. Also returns false if the members reject the batch, since a later attempt may still see a
-     * single version.
-     */
-    private boolean validateReadsInLog(final OptimisticTransaction attempt) {
-        final WriteBatch conditions = attempt.hasInconsistentReads() ? null : attempt.toConditions();
-        try {
-            final BatchResult result = conditions == null ? null :
-                CheckedCommit.write(store, attempt, conditions, checking -> attempt.addConditionsOf(checking, attempt.toConditions()));
-            return result != null && result.isApplied();
-        } catch (final KeyValueException ex) {
-            if (isOutage(ex.status())) {
-                throw ex;
-            }
-            return false;
-        }
     }
 
     private boolean hasLostVersion(final OptimisticTransaction attempt) {
@@ -238,11 +217,7 @@ final class TransactionRunner {
     }
 
     private static boolean isOutage(final Throwable thrown) {
-        return thrown instanceof KeyValueException failed && isOutage(failed.status());
-    }
-
-    private static boolean isOutage(final int status) {
-        return status == ReplyStatus.CLOSED || status == ReplyStatus.UNKNOWN || status == ReplyStatus.UNAVAILABLE;
+        return thrown instanceof KeyValueException failed && ReadValidation.isOutage(failed);
     }
 
     /** Returns true for rejections that depend on what the body wrote, and guarantee that nothing changed. */

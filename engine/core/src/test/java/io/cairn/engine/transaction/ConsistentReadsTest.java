@@ -115,6 +115,31 @@ final class ConsistentReadsTest {
         }));
         assertEquals(1, attempts.get(), "keys that are unchanged need no second attempt");
         assertEquals(3, rig.engine.appendedIndex() - before, "only the writes beside the transactions are logged");
+        checkScans(rig, store);
+    }
+
+    private static void checkScans(final StoreRig rig, final KeyValueStore store) {
+        final KeyValueTable table = store.createTable("scanned");
+        table.put(bytes("a1"), A);
+        final long before = rig.engine.appendedIndex();
+        assertEquals(1, attemptsOfScan(table, () -> table.put(B, A)), "a row outside the range");
+        assertEquals(2, attemptsOfScan(table, () -> table.put(bytes("a2"), A)), "a phantom");
+        assertEquals(2, attemptsOfScan(table, () -> table.put(bytes("a2"), B)), "another value");
+        assertEquals(2, attemptsOfScan(table, () -> store.write(new WriteBatch().delete(table.id(), bytes("a2")).put(table.id(), bytes("a3"), B))),
+            "as many rows as before");
+        assertEquals(4, rig.engine.appendedIndex() - before, "the validation is not logged");
+    }
+
+    private static int attemptsOfScan(final KeyValueTable table, final Runnable write) {
+        final AtomicInteger attempts = new AtomicInteger();
+        table.store().transaction(tx -> {
+            tx.table(table).scan(KeyRange.prefix(A));
+            if (attempts.incrementAndGet() == 1) {
+                asAnotherCaller(write);
+            }
+            return tx.get(B);
+        });
+        return attempts.get();
     }
 
     private static void checkFailures(final KeyValueStore store) {

@@ -74,7 +74,7 @@ final class ReadsWithoutVersionsTest {
     }
 
     @Test
-    void shouldValidateReadsInTheLogWhenWritesComeBetweenThem() {
+    void shouldValidateReadsWhenWritesComeBetweenThem() {
         store.write(new WriteBatch().put(A, bytes(0)).put(B, bytes(0)));
         assertEquals(ReplyStatus.UNSUPPORTED, assertThrows(KeyValueException.class, () -> store.iterate(KeyRange.all())).status());
         final AtomicInteger attempts = new AtomicInteger();
