@@ -112,6 +112,11 @@ public final class EngineAccess {
         }
     }
 
+    /** Returns the tables of the applied state. Use them only between duty cycles. */
+    public static Tables tables(final StorageEngine engine) {
+        return engine.storage().state().tables();
+    }
+
     /** Returns a view of the applied state, which the caller must close. Call between duty cycles. */
     public static ReadView view(final StorageEngine engine) {
         final NodeState state = engine.storage().state();

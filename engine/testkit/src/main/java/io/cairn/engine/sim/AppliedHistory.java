@@ -1,5 +1,6 @@
 package io.cairn.engine.sim;
 
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.Reply;
 
@@ -14,7 +15,6 @@ import java.util.TreeMap;
 final class AppliedHistory {
     private final TreeMap<Long, Applied> entries = new TreeMap<>();
     private final TreeMap<Long, Integer> upgrades = new TreeMap<>();
-    private long commandCount;
 
     /**
      * A log entry and its reply, as recorded by the first state machine that applied it.
@@ -36,12 +36,14 @@ final class AppliedHistory {
     }
 
     void onApplied(final int member, final LogEntry entry, final Reply reply) {
+        final boolean tookEffect = reply.status() == ApplyStatus.OK || reply.status() >= ApplyStatus.USER_FIRST;
+        final int overflowStatus = tookEffect ? ApplyStatus.RESULT_TOO_LONG : ApplyStatus.REPLY_TOO_LONG;
         add(member, entry.index(), new Applied(
             entry.term(),
             entry.timestampMs(),
             Payloads.copy(entry.buffer(), entry.offset(), entry.length()),
-            reply.status(),
-            Payloads.copy(reply.buffer(), reply.offset(), reply.length())));
+            reply.hasOverflowed() ? overflowStatus : reply.status(),
+            Payloads.abbreviate(Payloads.copy(reply.buffer(), reply.offset(), reply.hasOverflowed() ? 0 : reply.length()))));
     }
 
     void onTick(final int member, final LogEntry entry) {
@@ -64,8 +66,9 @@ final class AppliedHistory {
     private void add(final int member, final long index, final Applied applied) {
         final Applied before = entries.putIfAbsent(index, applied);
         if (before == null) {
-            commandCount += applied.command == null ? 0 : 1;
-        } else if (!before.isSameEntry(applied)) {
+            return;
+        }
+        if (!before.isSameEntry(applied)) {
             throw new AssertionError("member " + member + " applied another entry " + index + " than was applied before");
         } else if (!before.hasReply(applied.status, applied.answer)) {
             throw new AssertionError("the machine of member " + member + " answered entry " + index + " (" + Payloads.text(applied.command) +
@@ -80,10 +83,5 @@ final class AppliedHistory {
 
     TreeMap<Long, Applied> entries() {
         return entries;
-    }
-
-    /** Returns the number of distinct commands applied, not counting retries. */
-    long commandCount() {
-        return commandCount;
     }
 }

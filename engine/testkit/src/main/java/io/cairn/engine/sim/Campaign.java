@@ -157,7 +157,7 @@ final class Campaign {
 
     /** Returns the faults and code paths that no run reached. The list is empty if the runs were too few or too alike to reach all. */
     synchronized List<Coverage.Event> uncoveredEvents() {
-        return runs < FULL_COVERAGE_RUNS || isVolumesOnly ? List.of() : coverage.missing();
+        return runs < FULL_COVERAGE_RUNS || isVolumesOnly || reduction.timers() ? List.of() : coverage.missing();
     }
 
     synchronized Coverage coverage() {

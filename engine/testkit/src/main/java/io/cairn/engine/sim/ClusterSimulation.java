@@ -27,6 +27,7 @@ import java.util.function.Supplier;
  * <li>Clients receive exactly those replies.
  * <li>An operation that starts after another has finished takes effect after it.
  * <li>No command takes effect twice.
+ * <li>No timer starves.
  * <li>Once the faults end, the cluster makes progress and all members reach the same state.
  * </ul>
  *

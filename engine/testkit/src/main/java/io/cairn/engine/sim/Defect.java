@@ -42,6 +42,11 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
         return new Defect(name, source, from, to, seedsMax, where, firstSeed, Reduction.NONE);
     }
 
+    /** Returns a copy whose runs test {@link Alarms}. */
+    private Defect withTimers() {
+        return new Defect(name, source, from, to, seedsMax, where, firstSeed, reduction.withTimers(true));
+    }
+
     /** Returns true if the mix has no crashes, disk faults or page cache, which could interrupt the long sequence of events that a bug needs. */
     private static boolean isCalm(final FaultMix mix) {
         final FaultMix.Moments moments = mix.moments();
@@ -77,7 +82,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
 
     /** Returns every defect that the simulator must detect. */
     static List<Defect> all() {
-        return Stream.of(common(), ofVariants(), ofDiskSpace(), ofLeaseClients(), rare()).flatMap(List::stream).toList();
+        return Stream.of(common(), ofVariants(), ofDiskSpace(), ofLeaseClients(), ofTimers(), rare()).flatMap(List::stream).toList();
     }
 
     private static List<Defect> common() {
@@ -286,6 +291,16 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
     private static Defect ofLeaseClient(final String name, final String type, final String from, final String to, final int firstSeed) {
         return new Defect(name, "engine/core:io/cairn/engine/lease/" + type + ".java", from, to, 100, LeaseScenario::isPartOf).withVariants()
             .startingAt(firstSeed);
+    }
+
+    private static List<Defect> ofTimers() {
+        final String timers = "fsm:io/cairn/fsm/Timers.java";
+        return Stream.of(
+            new Defect("starve-a-timer-while-commands-arrive", PIPELINE + "sequencer/TickSchedule.java", " || isCustomTickDue(nowMs, term)", "", 60,
+                mix -> isCalm(mix) && mix.clients() <= 3 && mix.latencyNs() < Timeline.MS).startingAt(551),
+            new Defect("fire-a-timer-early", timers, "firstMs <= tickMs", "firstMs <= tickMs + 1", 60),
+            new Defect("forget-timers-at-a-restart", timers, "table.size() / 2", "0", 60))
+            .map(Defect::withTimers).toList();
     }
 
     private static List<Defect> rare() {

@@ -42,20 +42,20 @@ final class Defects {
     private static final int THREADS = 2;
 
     private final Path root;
-    private final BiFunction<Long, Set<String>, String> control;
+    private final BiFunction<Long, Reduction, String> control;
     /** The control runs that have passed. Many defects are caught by the same seed. */
     private final Set<Run> passed = ConcurrentHashMap.newKeySet();
 
-    private record Run(long seed, Set<String> without) {
+    private record Run(long seed, Reduction reduction) {
     }
 
     /** @param root the repository's root directory, from which the sources are read. */
     Defects(final Path root) {
-        this(root, Simulate::failure);
+        this(root, (seed, reduction) -> Simulate.failure(seed, reduction.without(), reduction.timers()));
     }
 
     /** @param control runs a seed without any defect, as {@link Simulate#failure(long, Set)} does. */
-    Defects(final Path root, final BiFunction<Long, Set<String>, String> control) {
+    Defects(final Path root, final BiFunction<Long, Reduction, String> control) {
         this.root = root;
         this.control = control;
     }
@@ -199,7 +199,7 @@ final class Defects {
     Caught hunt(final Defect defect) throws IOException, ReflectiveOperationException {
         final long startNs = System.nanoTime();
         try (URLClassLoader loader = load(defect)) {
-            final Method simulate = loader.loadClass(Simulate.class.getName()).getDeclaredMethod("failure", long.class, Set.class);
+            final Method simulate = loader.loadClass(Simulate.class.getName()).getDeclaredMethod("failure", long.class, Set.class, boolean.class);
             simulate.setAccessible(true);
             int tried = 0;
             for (int seed = defect.firstSeed(); tried < defect.seedsMax(); seed++) {
@@ -207,9 +207,9 @@ final class Defects {
                     continue;
                 }
                 tried++;
-                final String failure = (String)simulate.invoke(null, (long)seed, defect.reduction().without());
+                final String failure = (String)simulate.invoke(null, (long)seed, defect.reduction().without(), defect.reduction().timers());
                 if (failure != null) {
-                    final String controlFailure = runControl(new Run(seed, defect.reduction().without()));
+                    final String controlFailure = runControl(new Run(seed, defect.reduction()));
                     final boolean isCaught = controlFailure == null;
                     final String shown = isCaught ? failure : "fails without the defect too: " + controlFailure;
                     return new Caught(defect, isCaught ? seed : 0, tried, shown.lines().findFirst().orElse(""), (System.nanoTime() - startNs) / 1e9);
@@ -221,7 +221,7 @@ final class Defects {
 
     /** Returns the failure of a run without any defect, or null if it passes. */
     private String runControl(final Run run) {
-        final String failure = passed.contains(run) ? null : control.apply(run.seed(), run.without());
+        final String failure = passed.contains(run) ? null : control.apply(run.seed(), run.reduction());
         if (failure == null) {
             passed.add(run);
         }

@@ -27,6 +27,7 @@ final class FaultInjector {
     private final SimulatedNetwork network;
     private final ClusterInvariants invariants;
     private final FaultMix mix;
+    private final MachineUnderTest machine;
     private final SplittableRandom random;
     private final SplittableRandom schedule;
     private final Timeline timeline;
@@ -63,7 +64,8 @@ final class FaultInjector {
         streams = shared.random();
         coverage = shared.coverage();
         powerLossAtNs = nextFaultNs(mix.moments().blackoutMeanNs());
-        floodAtNs = nextFaultNs(shared.machine().isKeyValue() ? mix.bounds().floodMeanNs() : 0);
+        machine = shared.machine();
+        floodAtNs = nextFaultNs(machine.takesExtraLoad() ? mix.bounds().floodMeanNs() : 0);
         bitRotAtNs = nextFaultNs(mix.bounds().rotMeanNs());
         pageFlipAtNs = nextFaultNs(mix.hasPageDamage() ? mix.cache().pageFlipMeanNs() : 0);
         readErrorAtNs = nextFaultNs(mix.hasPageDamage() ? mix.cache().readErrorMeanNs() : 0);
@@ -192,7 +194,7 @@ final class FaultInjector {
         }
     }
 
-    /** Overloads a member with puts from clients that do not wait for replies. The keys usually have a short time to live. */
+    /** Overloads a member with commands from clients that do not wait for replies. */
     private void flood(final SimulatedMember member, final SplittableRandom faultRandom) {
         if (!member.isAwake() || !member.engine().isServing()) {
             return;
@@ -202,10 +204,7 @@ final class FaultInjector {
             try (AsyncKeyValue client = member.engine().newClient()) {
                 long correlationId = 0;
                 for (int i = 0; i < LINK_REQUESTS_MAX && correlationId >= 0; i++) {
-                    final int keyLength = text.putStringWithoutLengthAscii(0, "f" + faultRandom.nextInt(FLOOD_KEYS));
-                    text.putLong(8, faultRandom.nextLong());
-                    final int ttlMs = mix.variant().isPermanentKeys() ? 0 : 1 + faultRandom.nextInt(2_000);
-                    correlationId = client.put(0, key.wrap(text, 0, keyLength), value.wrap(text, 8, FLOOD_VALUE_LENGTH), ttlMs);
+                    correlationId = machine.isKeyValue() ? sendPut(client, faultRandom) : sendCommand(client, faultRandom);
                 }
                 if (correlationId == ReplyStatus.BACK_PRESSURED) {
                     coverage.add(Coverage.Event.RING_FULL);
@@ -213,6 +212,18 @@ final class FaultInjector {
             }
         }
         timeline.event("a flood of requests to member " + member.id());
+    }
+
+    private long sendPut(final AsyncKeyValue client, final SplittableRandom faultRandom) {
+        final int keyLength = text.putStringWithoutLengthAscii(0, "f" + faultRandom.nextInt(FLOOD_KEYS));
+        text.putLong(8, faultRandom.nextLong());
+        final int ttlMs = mix.variant().isPermanentKeys() ? 0 : 1 + faultRandom.nextInt(2_000);
+        return client.put(0, key.wrap(text, 0, keyLength), value.wrap(text, 8, FLOOD_VALUE_LENGTH), ttlMs);
+    }
+
+    private long sendCommand(final AsyncKeyValue client, final SplittableRandom faultRandom) {
+        final byte[] command = machine.floodCommand(faultRandom);
+        return command == null ? ReplyStatus.CLOSED : client.command(new UnsafeBuffer(command), 0, command.length);
     }
 
     /** Stops injecting message-triggered faults and blackouts. */

@@ -17,6 +17,7 @@ final class FinalChecks {
     private static final long PROGRESS_MAX_NS = 30_000 * Timeline.MS;
     /** How long members get to recover from transient I/O errors before they are restarted. */
     private static final long RECOVERY_NS = 3_000 * Timeline.MS;
+    private static final long TIMERS_NS = 1_500 * Timeline.MS;
     private static final long EXTENSION_NS = 10_000 * Timeline.MS;
 
     private final SimulatedCluster.Shared shared;
@@ -50,7 +51,8 @@ final class FinalChecks {
         boolean isInTime = stepUntil(() -> haveClientsReached(goal), deadlineNs, "clients get no answers");
         clients.forEach(SimulatedClient::stop);
         isInTime = isInTime && stepUntil(() -> clients.stream().allMatch(SimulatedClient::isIdle), deadlineNs, "clients get no answers");
-        final long settledNs = deadlineNs + cluster.mix.replicationNs(logLagMax());
+        final long timersNs = isInTime ? runTimers() : 0;
+        final long settledNs = deadlineNs + timersNs + cluster.mix.replicationNs(logLagMax());
         isInTime = isInTime && stepUntil(this::isSettled, settledNs, "members do not come to the same index and version");
         // Restart in half of the runs: transient errors that harmed files show only after a restart, and those that harmed in-memory state show only
         // without one.
@@ -59,6 +61,14 @@ final class FinalChecks {
             return settleAgain(timeline.nowNs() + PROGRESS_MAX_NS, "members do not recover from a restart after passing errors");
         }
         return isInTime;
+    }
+
+    /** Lets a custom machine's timers run without clients for a while, and then holds them. Returns the time that this took. */
+    private long runTimers() {
+        final long startNs = timeline.nowNs();
+        stepUntil(() -> !shared.machine().hasTimers() || timeline.nowNs() - startNs >= TIMERS_NS, Long.MAX_VALUE, "time stands still");
+        shared.machine().holdTimers();
+        return timeline.nowNs() - startNs;
     }
 
     private boolean settleAgain(final long deadlineNs, final String otherwise) {
@@ -211,7 +221,7 @@ final class FinalChecks {
         }
         shared.machine().verify(survivors.stream().map(SimulatedMember::id).toList());
         if (cluster.volume != null) {
-            cluster.volume.verify(Rows.copyOf(first));
+            cluster.volume.verify(shared.machine().isKeyValue() ? Rows.copyOf(first) : new FillerTable(EngineAccess.tables(first)).copy());
         }
         shared.features().verify(this::survivors);
     }

@@ -27,6 +27,7 @@ final class FullVolumeChecker {
     private final Timeline timeline;
     private final SplittableRandom random;
     private final VolumeFiller filler;
+    private final boolean fitsVolume;
     private final Map<Integer, SpaceInvariant> invariants = new HashMap<>();
     private VolumeFiller.Phase crashPhase;
     private int crashesLeft;
@@ -40,6 +41,7 @@ final class FullVolumeChecker {
         this.random = random;
         members = shared.members();
         timeline = shared.timeline();
+        fitsVolume = shared.machine().fitsSmallVolume();
         filler = new VolumeFiller(shared, cluster, random.split());
     }
 
@@ -47,7 +49,7 @@ final class FullVolumeChecker {
     void onWork(final SimulatedMember member) {
         final SpaceInvariant invariant = invariants.computeIfAbsent(member.id(),
             id -> new SpaceInvariant(id, SimulatedMember.SNAPSHOTS, DrawnSettings.draw(cluster.mix).keepsFallback(false)));
-        if (member.isFull() || member.isDamaged() || member.errors().hasHitProcess()) {
+        if (!fitsVolume || member.isFull() || member.isDamaged() || member.errors().hasHitProcess()) {
             invariant.suspend();
         } else {
             invariant.check(member.engine(), member.disk());
@@ -83,7 +85,8 @@ final class FullVolumeChecker {
 
     /**
      * Acts as an operator who adds disk space in the cases where Cairn cannot free it. Either the fallback snapshot must be kept, on cluster members
-     * or on a node whose compactions may have failed, or a lagging member needs room for a snapshot from the leader.
+     * or on a node whose compactions may have failed, or a lagging member needs room for a snapshot from the leader. A user's machine may
+     * also need more than the volume has.
      */
     void addSpaceIfDue() {
         if (timeline.nowNs() < operatorAtNs) {
@@ -93,6 +96,7 @@ final class FullVolumeChecker {
         final boolean mayNeedFallback = members.size() > 1 || members.get(0).hasHadDiskErrors();
         final boolean isHeldByFallback =
             mayNeedFallback && filler.progressCount() == seenProgress && DrawnSettings.draw(cluster.mix).keepsFallback(false);
+        final boolean mayBeTooSmall = !fitsVolume && filler.progressCount() == seenProgress;
         final long firstIndex = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().firstIndex()).max().orElse(0);
         final long[] applied = members.stream().mapToLong(member -> member.isUp() ? member.engine().appliedIndex() : Long.MAX_VALUE).toArray();
         for (int id = 0; id < seenApplied.length; id++) {
@@ -100,7 +104,7 @@ final class FullVolumeChecker {
             final boolean isFollower = engine != null && !engine.isLeader();
             final boolean needsSnapshot = isFollower && applied[id] > 0 && applied[id] < firstIndex - 1;
             final boolean isStuck = needsSnapshot && (applied[id] == seenApplied[id] || isLogFullBefore(engine, firstIndex - 1));
-            if (isHeldByFallback || isStuck) {
+            if (isHeldByFallback || isStuck || mayBeTooSmall) {
                 members.get(id).enlargeVolume();
             }
         }

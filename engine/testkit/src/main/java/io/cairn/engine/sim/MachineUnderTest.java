@@ -43,6 +43,30 @@ interface MachineUnderTest {
         return true;
     }
 
+    /** Returns true if the run includes floods and a {@link SickMinority}. */
+    default boolean takesExtraLoad() {
+        return true;
+    }
+
+    /** Returns a command of a custom machine for a client that does not wait for the reply, or null if the run has had enough of them. */
+    default byte[] floodCommand(final SplittableRandom random) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Returns true if the machine's own state and commands are known to fit the simulator's small volumes. */
+    default boolean fitsSmallVolume() {
+        return true;
+    }
+
+    /** Returns true if timers are set that may keep the members from reaching one index. */
+    default boolean hasTimers() {
+        return false;
+    }
+
+    /** Stops the ticks for those timers, until a client starts an operation. */
+    default void holdTimers() {
+    }
+
     /** Returns the list in which clients record operations for the linearizability check. Only the key-value machine has one. */
     default List<Operation> history() {
         throw new UnsupportedOperationException();

@@ -4,9 +4,11 @@ import io.cairn.engine.client.WriteBatch;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.SplittableRandom;
+import java.util.zip.CRC32C;
 
 /** Builds, copies and formats the bytes of simulated commands and replies. */
 final class Payloads {
@@ -61,5 +63,16 @@ final class Payloads {
             }
         }
         return "'" + new String(bytes, 0, Math.min(SHOWN_MAX, bytes.length), StandardCharsets.US_ASCII) + "'";
+    }
+
+    /** Shortens a long reply to its beginning and a checksum of the whole, so that a run can keep thousands for comparison. */
+    static byte[] abbreviate(final byte[] reply) {
+        final int keptBytes = 256;
+        if (reply.length <= keptBytes) {
+            return reply;
+        }
+        final CRC32C crc = new CRC32C();
+        crc.update(reply);
+        return ByteBuffer.allocate(keptBytes + Long.BYTES).put(reply, 0, keptBytes).putInt(reply.length).putInt((int)crc.getValue()).array();
     }
 }

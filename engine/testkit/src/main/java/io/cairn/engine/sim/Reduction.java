@@ -17,11 +17,12 @@ import java.util.TreeSet;
  * @param fromNs the time before which no faults are injected.
  * @param untilNs the time at which all faults are healed.
  * @param clients the maximum number of clients.
- * @param windows whether disks follow the file rules of Windows. This is the only option that adds behaviour.
+ * @param windows whether disks follow the file rules of Windows.
+ * @param timers whether the run tests {@link Alarms} in place of the key-value machine. Only these last two options add behaviour.
  */
-record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long untilNs, int clients, boolean windows) {
+record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long untilNs, int clients, boolean windows, boolean timers) {
     /** Keeps all faults and clients of the seed. */
-    static final Reduction NONE = new Reduction(Set.of(), Set.of(), 0, Long.MAX_VALUE, Integer.MAX_VALUE, false);
+    static final Reduction NONE = new Reduction(Set.of(), Set.of(), 0, Long.MAX_VALUE, Integer.MAX_VALUE, false, false);
 
     private static final double NS_PER_SECOND = 1e9;
     /** The components of a {@link FaultMix} that describe the cluster's shape. They are not faults, so they cannot be disabled. */
@@ -103,28 +104,32 @@ record Reduction(Set<String> without, Set<Integer> skipped, long fromNs, long un
     }
 
     Reduction withoutKinds(final Set<String> kinds) {
-        return new Reduction(Set.copyOf(kinds), skipped, fromNs, untilNs, clients, windows);
+        return new Reduction(Set.copyOf(kinds), skipped, fromNs, untilNs, clients, windows, timers);
     }
 
     Reduction withSkipped(final Set<Integer> numbers) {
-        return new Reduction(without, Set.copyOf(numbers), fromNs, untilNs, clients, windows);
+        return new Reduction(without, Set.copyOf(numbers), fromNs, untilNs, clients, windows, timers);
     }
 
     Reduction withTimeRange(final long newFromNs, final long newUntilNs) {
-        return new Reduction(without, skipped, newFromNs, newUntilNs, clients, windows);
+        return new Reduction(without, skipped, newFromNs, newUntilNs, clients, windows, timers);
     }
 
     Reduction clients(final int max) {
-        return new Reduction(without, skipped, fromNs, untilNs, max, windows);
+        return new Reduction(without, skipped, fromNs, untilNs, max, windows, timers);
     }
 
     Reduction onWindows(final boolean value) {
-        return new Reduction(without, skipped, fromNs, untilNs, clients, value);
+        return new Reduction(without, skipped, fromNs, untilNs, clients, value, timers);
+    }
+
+    Reduction withTimers(final boolean value) {
+        return new Reduction(without, skipped, fromNs, untilNs, clients, windows, value);
     }
 
     /** Returns the command-line options for this reduction, each preceded by a space. */
     String options() {
-        final StringBuilder text = new StringBuilder(windows ? " --windows" : "");
+        final StringBuilder text = new StringBuilder(windows ? " --windows" : "").append(timers ? " --timers" : "");
         if (!without.isEmpty()) {
             text.append(" --without ").append(String.join(",", new TreeSet<>(without)));
         }

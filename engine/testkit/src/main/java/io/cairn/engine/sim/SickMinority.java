@@ -10,6 +10,7 @@ import io.cairn.engine.raft.Membership;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.wal.WalException;
 import org.agrona.CloseHelper;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Comparator;
@@ -39,6 +40,8 @@ final class SickMinority {
     private final SplittableRandom random;
     private final Coverage coverage;
     private final UnsafeBuffer value = new UnsafeBuffer(new byte[VALUE_BYTES]);
+    private final boolean isKeyValue;
+    private final List<SimulatedClient> clients;
     private long sickMask;
     private boolean isHanging;
     private boolean isFull;
@@ -60,6 +63,8 @@ final class SickMinority {
         timeline = shared.timeline();
         random = shared.random().current().split();
         coverage = shared.coverage();
+        isKeyValue = shared.machine().isKeyValue();
+        clients = shared.clients();
     }
 
     /** Runs the check. Returns false if no member can be spared; otherwise the caller must let the cluster converge again. */
@@ -77,6 +82,9 @@ final class SickMinority {
         }
         watchedIndex = leader.engine().appliedIndex();
         openWatch(members.get(Long.numberOfTrailingZeros(sickMask)));
+        if (!isKeyValue) {
+            clients.forEach(SimulatedClient::resume);
+        }
         if (run()) {
             coverage.add(Coverage.Event.PROGRESS_BESIDE_A_HANGING_DISK, isHanging ? 1 : 0);
             coverage.add(Coverage.Event.PROGRESS_BESIDE_A_FULL_SNAPSHOT_DISK, isFull ? 1 : 0);
@@ -148,8 +156,7 @@ final class SickMinority {
             writer = writeEngine.newClient();
         }
         for (int left = WINDOW - writer.inFlight(); left > 0; left--) {
-            final UnsafeBuffer key = new UnsafeBuffer(Rows.bytes("s" + random.nextInt(KEYS)));
-            writer.put(0, key, 0, key.capacity(), value, 0, VALUE_BYTES);
+            put(random.nextInt(KEYS));
         }
         writer.poll((correlationId, status, index, buffer, offset, length) -> {
             if (status == ApplyStatus.OK) {
@@ -159,6 +166,17 @@ final class SickMinority {
             }
         }, WINDOW);
         cluster.onWork(writeMember.id());
+    }
+
+    private void put(final int number) {
+        if (isKeyValue) {
+            final UnsafeBuffer key = new UnsafeBuffer(Rows.bytes("s" + number));
+            writer.put(0, key, 0, key.capacity(), value, 0, VALUE_BYTES);
+        } else {
+            // The rows from 0 on belong to the VolumeFiller.
+            final DirectBuffer command = FillerTable.command(new int[] {-1 - number}, position -> value.byteArray());
+            writer.command(command, 0, command.capacity());
+        }
     }
 
     private void pollWatch() {

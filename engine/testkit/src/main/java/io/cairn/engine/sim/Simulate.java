@@ -28,7 +28,7 @@ public final class Simulate {
             options = SimulateOptions.parse(args);
             range = options.range();
         } catch (final IllegalArgumentException ex) {
-            System.err.println("usage: simulate [--seed N | --seeds A..B] [--minutes M] [--trace] | " +
+            System.err.println("usage: simulate [--seed N | --seeds A..B] [--minutes M] [--trace] [--timers] | " +
                 "--defects [--within SEEDS] | --defect PATTERN [--within SEEDS]");
             System.exit(2);
             return;
@@ -48,7 +48,11 @@ public final class Simulate {
 
     /** Runs one seed like {@link #failure(long)}, with the given kinds of fault disabled. */
     static String failure(final long seed, final Set<String> without) {
-        return new Simulation(seed, Reduction.NONE.withoutKinds(without)).outcome().failure();
+        return failure(seed, without, false);
+    }
+
+    static String failure(final long seed, final Set<String> without, final boolean timers) {
+        return new Simulation(seed, Reduction.NONE.withoutKinds(without).withTimers(timers)).outcome().failure();
     }
 
     /** Injects each defect whose name matches, or all if the pattern is null, and prints the results. Returns true if each was caught. */
@@ -73,7 +77,8 @@ public final class Simulate {
 
     private static boolean run(final SimulateOptions options, final SimulateOptions.Range range) throws InterruptedException {
         final PrintWriter err = new PrintWriter(System.err);
-        final Campaign campaign = new Campaign(range.first(), range.last(), 1, options.minutes, Integer.MAX_VALUE);
+        final Campaign campaign = new Campaign(range.first(), range.last(), 1, options.minutes, Integer.MAX_VALUE)
+            .reduction(Reduction.NONE.withTimers(options.timers));
         (options.trace ? campaign.tracing() : campaign).run(() -> campaign.printNewFailures(err));
         campaign.printNewFailures(err);
         campaign.printResult(new PrintWriter(System.out));

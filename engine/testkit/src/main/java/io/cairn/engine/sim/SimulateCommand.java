@@ -102,7 +102,7 @@ public final class SimulateCommand implements Callable<Integer> {
         if (options.seed == null && !reduction.equals(Reduction.NONE)) {
             throw new ParameterException(spec.commandLine(), "options that remove faults or clients need --seed");
         }
-        return reduction.onWindows(windows);
+        return reduction.onWindows(windows).withTimers(options.timers);
     }
 
     private int runOne(final long seed, final Reduction reduction) throws IOException {
@@ -178,7 +178,7 @@ public final class SimulateCommand implements Callable<Integer> {
             .put("operationsPerSecond", campaign.operationsPerSecond()).array("failures");
         for (final Map.Entry<Long, AssertionError> failed : campaign.failures().entrySet()) {
             document.object().put("seed", failed.getKey()).put("failure", failed.getValue().getMessage())
-                .put("again", replay(failed.getKey(), Reduction.NONE.onWindows(windows))).endObject();
+                .put("again", replay(failed.getKey(), Reduction.NONE.onWindows(windows).withTimers(options.timers))).endObject();
         }
         write(document.endArray(), campaign.coverage());
     }

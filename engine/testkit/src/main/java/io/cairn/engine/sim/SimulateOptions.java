@@ -21,6 +21,9 @@ final class SimulateOptions {
     @Option(names = "--trace", description = "Print each seed's trace hash, which is the same on every machine for the same code.")
     boolean trace;
 
+    @Option(names = "--timers", description = "Run a custom state machine with timers and events in place of the key-value machine.")
+    boolean timers;
+
     @Option(names = "--defects", description = "Inject known bugs into the product, one at a time; the simulator must detect each.")
     private boolean defects;
 
@@ -43,6 +46,7 @@ final class SimulateOptions {
                 case "--seeds" -> options.seeds = value(args, ++i);
                 case "--minutes" -> options.minutes = Double.parseDouble(value(args, ++i));
                 case "--trace" -> options.trace = true;
+                case "--timers" -> options.timers = true;
                 case "--defects" -> options.defects = true;
                 case "--defect" -> options.defect = value(args, ++i);
                 case "--within" -> options.seedsMax = Integer.parseInt(value(args, ++i));

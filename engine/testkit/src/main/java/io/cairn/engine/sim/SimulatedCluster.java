@@ -76,7 +76,7 @@ final class SimulatedCluster {
         logTime = new LogTimeChecker(mix, coverage);
         changes = new MemberChanges(shared, network, mix, random.current().split());
         views = new OpenViewChecker(shared, mix, random.current().split());
-        volume = mix.variant().hasVolume() && machine.isKeyValue() ? new FullVolumeChecker(shared, this, random.current().split()) : null;
+        volume = mix.variant().hasVolume() ? new FullVolumeChecker(shared, this, random.current().split()) : null;
         if (mix.isClockDrifting()) {
             coverage.add(Coverage.Event.CLOCK_DRIFT);
         }

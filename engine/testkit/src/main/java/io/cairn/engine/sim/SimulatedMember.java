@@ -95,7 +95,7 @@ final class SimulatedMember {
         this.machine = machine;
         settings = DrawnSettings.draw(mix);
         errors = new TransientErrors(clock, coverage);
-        capacityBytes = mix.variant().hasVolume() && machine.isKeyValue() ? mix.variant().volume() : CAPACITY_BYTES;
+        capacityBytes = mix.variant().hasVolume() ? mix.variant().volume() : CAPACITY_BYTES;
         attachDisk(newDisk(random.nextLong()));
         clocks = new MemberClocks(id, mix, random, clock, coverage);
         hooks = new MemberHooks(clocks, settings.thresholdDivisor(), coverage);

@@ -31,7 +31,7 @@ final class Simulation implements FeatureScenario.Host {
     private SimulatedCluster cluster;
 
     Simulation(final long seed, final Reduction reduction) {
-        this(seed, reduction, (mix, counts) ->
+        this(seed, reduction, (mix, counts) -> reduction.timers() ? new TimersUnderTest() :
             mix.variant().isUpgrade() ? new UpgradeUnderTest(mix, counts) : new KeyValueUnderTest(mix.variant()));
     }
 
@@ -106,7 +106,7 @@ final class Simulation implements FeatureScenario.Host {
         cluster.heal();
         final FinalChecks checks = new FinalChecks(shared, cluster);
         boolean isSettled = (cluster.volume == null || cluster.volume.finish(checks)) && checks.runUntilSettled();
-        if (isSettled && cluster.mix.variant().isSickDisk() && machine.isKeyValue() && new SickMinority(shared, cluster).check()) {
+        if (isSettled && cluster.mix.variant().isSickDisk() && machine.takesExtraLoad() && new SickMinority(shared, cluster).check()) {
             clients.forEach(SimulatedClient::resume);
             isSettled = checks.runUntilSettled();
         }

@@ -63,6 +63,11 @@ final class UpgradeUnderTest implements MachineUnderTest {
     }
 
     @Override
+    public boolean takesExtraLoad() {
+        return false;
+    }
+
+    @Override
     public boolean isSettled() {
         return checks.machineVersion() == NEW_VERSION;
     }

@@ -1,8 +1,10 @@
 package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.replay.StateSum;
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.SnapshotSource;
@@ -11,10 +13,12 @@ import io.cairn.fsm.StateMachineContext;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
 import io.cairn.memory.AnonymousExtentSource;
+import io.cairn.wal.io.PosixMemory;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -27,6 +31,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Checks one run of a user's state machine:
@@ -35,6 +40,7 @@ import java.util.function.LongSupplier;
  * <li>Each client receives the reply that was computed for its entry.
  * <li>Log order respects real-time order, so the log is a linearization of the history.
  * <li>No command takes effect twice.
+ * <li>No timer starves.
  * <li>All members end in the same state, and the user's own checks pass.
  * </ul>
  *
@@ -45,7 +51,11 @@ import java.util.function.LongSupplier;
 final class UserMachineUnderTest<M extends StateMachine> implements MachineUnderTest {
     private static final int PAGE_BYTES = 512;
     private static final int PAGES_MAX = 1 << 16;
-    private static final int ANSWER_MAX = 1 << 14;
+    /** The production default, so that replies have the same limit. Without native code every connection would have to zero that much. */
+    private static final int REPLY_RING_BYTES = PosixMemory.isAvailable() ? 16 << 20 : 1 << 20;
+    private static final int ANSWER_MAX = REPLY_RING_BYTES / 8 - ReplyDescriptor.HEADER_LENGTH;
+    /** Bounds the state of a machine that keeps something of every command. */
+    private static final int FLOOD_COMMANDS_MAX = 2_000;
     private static final int REFERENCE = -1;
 
     private final ClusterSimulation<M> simulation;
@@ -53,7 +63,10 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     private final AppliedHistory history = new AppliedHistory();
     private final Map<Integer, List<RecordingMachine>> machines = new HashMap<>();
     private final List<Exchange> exchanges = new ArrayList<>();
-    private long unknownCount;
+    private final TimerGate timers = new TimerGate();
+    /** The commands that were sent but got no reply. */
+    private final List<byte[]> unanswered = new ArrayList<>();
+    private int floodCount;
 
     UserMachineUnderTest(final ClusterSimulation<M> simulation) {
         this(simulation, member -> simulation.newMachine());
@@ -74,8 +87,9 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     public void configure(final int member, final EngineContext context) {
         final List<RecordingMachine> made = new ArrayList<>();
         machines.put(member, made);
+        context.set("reply.ring.size", Integer.toString(REPLY_RING_BYTES)).set("state.memory.max", Integer.toString(PAGES_MAX * PAGE_BYTES));
         context.stateMachine(simulation.name(), () -> {
-            final RecordingMachine machine = new RecordingMachine(member, factory.apply(member), history);
+            final RecordingMachine machine = new RecordingMachine(member, factory.apply(member), history, timers);
             made.add(machine);
             return machine.newProxy();
         });
@@ -87,19 +101,49 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     }
 
     @Override
+    public byte[] floodCommand(final SplittableRandom random) {
+        if (floodCount == FLOOD_COMMANDS_MAX) {
+            return null;
+        }
+        floodCount++;
+        final byte[] command = simulation.drawCommand(random);
+        unanswered.add(command);
+        return command;
+    }
+
+    @Override
+    public boolean fitsSmallVolume() {
+        return false;
+    }
+
+    @Override
+    public boolean hasTimers() {
+        return timers.hasTimers();
+    }
+
+    @Override
+    public void holdTimers() {
+        timers.isClosed(true);
+    }
+
+    @Override
     public void verify(final List<Integer> members) {
         verifyStates(members);
         verifyOrder();
         verifyAnswers();
-        if (history.commandCount() > appliedCommandCount() + unknownCount) {
-            throw new AssertionError("clients sent " + (appliedCommandCount() + unknownCount) + " commands, and " + history.commandCount() +
-                " took effect");
-        }
+        verifyAtMostOnce();
         new Reference().run();
     }
 
-    private long appliedCommandCount() {
-        return exchanges.stream().filter(exchange -> !exchange.isQuery() && exchange.isApplied()).count();
+    private void verifyAtMostOnce() {
+        final Map<ByteBuffer, Integer> sent = new HashMap<>();
+        Stream.concat(unanswered.stream(), exchanges.stream().filter(exchange -> !exchange.isQuery() && exchange.isApplied()).map(Exchange::request))
+            .forEach(command -> sent.merge(ByteBuffer.wrap(command), 1, Integer::sum));
+        history.entries().forEach((index, applied) -> {
+            if (applied.command() != null && sent.merge(ByteBuffer.wrap(applied.command()), -1, Integer::sum) < 0) {
+                throw new AssertionError("by entry " + index + ", " + Payloads.text(applied.command()) + " took effect more often than it was sent");
+            }
+        });
     }
 
     private void verifyStates(final List<Integer> members) {
@@ -160,7 +204,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
 
     @Override
     public long operationCount() {
-        return exchanges.size() + unknownCount;
+        return exchanges.size() + unanswered.size();
     }
 
     @Override
@@ -171,6 +215,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     /** Replays the entire log on a fresh machine without faults, and compares its replies with those that the cluster gave. */
     private final class Reference {
         private final M machine = simulation.newMachine();
+        private final StarvationChecker starvation = new StarvationChecker(machine, exchanges);
         private final LogEntry entry = new LogEntry();
         private final Reply reply = new Reply();
         private final UnsafeBuffer answer = new UnsafeBuffer(new byte[ANSWER_MAX]);
@@ -183,7 +228,9 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
                 }
             }
             try (PageArena arena = new PageArena(new AnonymousExtentSource(false), PAGE_BYTES, 128, PAGES_MAX); machine) {
-                machine.open(new StateMachineContext().tables(new Tables(arena)).conclude());
+                final Tables tables = new Tables(arena);
+                tables.listen(starvation);
+                machine.open(new StateMachineContext().tables(tables).conclude());
                 machine.restore(SnapshotSource.EMPTY);
                 history.entries().forEach(this::apply);
             }
@@ -202,6 +249,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
             final UnsafeBuffer buffer = new UnsafeBuffer(command == null ? new byte[0] : command);
             entry.wrap(index, applied.term(), applied.timestampMs(), buffer, 0, buffer.capacity());
             reply.wrap(answer, 0, ANSWER_MAX);
+            starvation.beforeEntry(entry, command == null);
             if (command == null) {
                 machine.tick(entry);
                 upgradeIfDue();
@@ -209,11 +257,15 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
                 machine.apply(entry, reply);
                 history.onApplied(REFERENCE, entry, reply);
             }
+            starvation.afterEntry(entry, command == null);
             simulation.demand(machine);
             for (final Exchange query : queries.getOrDefault(index, List.of())) {
                 reply.wrap(answer, 0, ANSWER_MAX);
                 machine.query(new UnsafeBuffer(query.request()), 0, query.request().length, applied.timestampMs(), reply);
-                final byte[] own = Payloads.copy(answer, reply.offset(), reply.length());
+                if (reply.hasOverflowed()) {
+                    reply.only(ApplyStatus.REPLY_TOO_LONG);
+                }
+                final byte[] own = Payloads.abbreviate(Payloads.copy(answer, reply.offset(), reply.length()));
                 if (reply.status() != query.status() || !Arrays.equals(own, query.answer())) {
                     throw new AssertionError(query + "; the state there answers status " + reply.status() + " and " + Payloads.text(own));
                 }
@@ -238,6 +290,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
 
         @Override
         public void next(final int life) {
+            timers.isClosed(false);
             request = simulation.drawQuery(random);
             isQuery = request != null;
             request = isQuery ? request : simulation.drawCommand(random);
@@ -259,13 +312,15 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
         public void onAnswer(final long index, final int status, final DirectBuffer buffer, final int offset, final int length) {
             final Exchange exchange = new Exchange(
                 client, isQuery, request, startNs, clock.getAsLong(), index, status, Payloads.copy(buffer, offset, length));
-            exchanges.add(exchange);
+            exchanges.add(new Exchange(client, isQuery, request, startNs, exchange.endNs(), index, status, Payloads.abbreviate(exchange.answer())));
             simulation.checkExchange(exchange);
         }
 
         @Override
         public void onUnknown() {
-            unknownCount += isQuery ? 0 : 1;
+            if (!isQuery) {
+                unanswered.add(request);
+            }
         }
 
         @Override

@@ -91,6 +91,7 @@ final class VolumeFiller implements ReplyHandler {
     private final Deque<Request> deletions = new ArrayDeque<>();
     /** The requests in flight that are local writes, by their negative ids, in the order in which they were sent. */
     private final Map<Long, LocalWrite> localWrites = new LinkedHashMap<>();
+    private final boolean isKeyValue;
     private final boolean writesLocally;
     private long lastLocalId;
     private boolean isDeletingRanges;
@@ -121,7 +122,8 @@ final class VolumeFiller implements ReplyHandler {
         isDeletingRanges = random.nextBoolean();
         load = VolumeLoad.draw(random);
         rows = new VolumeRows(load);
-        writesLocally = cluster.mix.variant().isSingleNode() && cluster.mix.variant().settings() % 2 == 0;
+        isKeyValue = shared.machine().isKeyValue();
+        writesLocally = isKeyValue && cluster.mix.variant().isSingleNode() && cluster.mix.variant().settings() % 2 == 0;
         final boolean mustKeepFallback = DrawnSettings.draw(cluster.mix).keepsFallback(false);
         loadedBytes = (long)(cluster.mix.variant().volume() * (mustKeepFallback ? LOADED_SHARE_BESIDE_FALLBACK : LOADED_SHARE));
     }
@@ -259,12 +261,22 @@ final class VolumeFiller implements ReplyHandler {
             writeLocally(request);
             return;
         }
-        final long correlationId = request.count() == 1 ? sendOne(request) : link.command(encode(request).buffer(), 0, batch.lengthBytes());
+        final long correlationId = isKeyValue ? sendToStore(request) : sendToFillerTable(request);
         if (correlationId >= 0) {
             inFlight.put(correlationId, request);
         } else {
             onFailed(request, (int)correlationId);
         }
+    }
+
+    private long sendToStore(final Request request) {
+        return request.count() == 1 ? sendOne(request) : link.command(encode(request).buffer(), 0, batch.lengthBytes());
+    }
+
+    private long sendToFillerTable(final Request request) {
+        final DirectBuffer command =
+            FillerTable.command(request.rows(), i -> request.isDelete() ? null : rows.value(request.rows()[i], request.version() + i));
+        return link.command(command, 0, command.capacity());
     }
 
     private void writeLocally(final Request request) {
