@@ -14,6 +14,7 @@ import io.cairn.engine.pipeline.mailbox.SnapshotHandover;
 import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.report.Invariants;
+import io.cairn.engine.pipeline.report.MachineGuard;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
@@ -87,6 +88,7 @@ public final class ApplierAgent implements Agent {
     private final StateAdmission admission;
     private final NanoClock clock;
     private final LookAhead lookAhead;
+    private final MachineGuard guard;
     private final QueryServer queries;
     private final ApplyTimer timer;
     private final EntryApplication application = new EntryApplication();
@@ -121,6 +123,7 @@ public final class ApplierAgent implements Agent {
         divergence = new DivergenceCheck(settings, positions.hashes);
         throttle = new WriteThrottle(positions, settings.nanoClock());
         cursor = storage.applierCursor();
+        guard = new MachineGuard(reports.statistics());
         lookAhead = new LookAhead(cursor);
         pending = path.pending();
         space = new SpaceCheck(positions, pending, storage.cache(), storage.state());
@@ -331,7 +334,7 @@ public final class ApplierAgent implements Agent {
                 final long left = limit - state.index;
                 // Even one entry may be a batch of many keys, whose disk reads can overlap.
                 final boolean isWorthIt = left >= LOOK_AHEAD_MIN || throttle.hasCacheMisses();
-                prefetchedTo += isWorthIt && state.machine.isLookingAhead() ? lookAhead.prefetch(state.machine, left) : left;
+                prefetchedTo += isWorthIt ? prefetch(left) : left;
             }
             if (!isReadable(ownIndex) || cursor.index() != ownIndex && !hasSpace()) {
                 break;
@@ -347,6 +350,16 @@ public final class ApplierAgent implements Agent {
         publishApplied();
         publishCounts(state.index - first);
         return (int)(state.index - first);
+    }
+
+    /** Returns the number of entries to apply before the next call. A command whose hint fails is applied like any other. */
+    private long prefetch(final long entries) {
+        try {
+            return state.machine.isLookingAhead() ? lookAhead.prefetch(state.machine, entries) : entries;
+        } catch (final Throwable ex) {
+            guard.onFailure(ex, state.memory);
+            return entries;
+        }
     }
 
     /**

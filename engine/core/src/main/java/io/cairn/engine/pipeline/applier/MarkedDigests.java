@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.pipeline.mailbox.DigestMailbox;
+import io.cairn.engine.pipeline.report.MachineGuard;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.ReadView;
@@ -41,7 +42,8 @@ final class MarkedDigests {
             if (!hasSeenSnapshot) {
                 observe(machine.snapshot()).close();
             }
-        } catch (final RuntimeException ex) {
+        } catch (final Throwable ex) {
+            MachineGuard.rethrowIfFatal(ex);
             mailbox.refuse(index, "the state machine cannot take a snapshot: " + ex);
             return;
         }

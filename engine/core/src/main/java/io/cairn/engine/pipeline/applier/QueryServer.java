@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
 import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.report.Invariants;
+import io.cairn.engine.pipeline.report.MachineGuard;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.ring.QueryDescriptor;
 import io.cairn.engine.pipeline.ring.RingRewind;
@@ -19,6 +20,7 @@ import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;
 import org.agrona.BitUtil;
+import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.AtomicBuffer;
 import org.agrona.concurrent.ControlledMessageHandler;
@@ -37,6 +39,7 @@ final class QueryServer implements ControlledMessageHandler {
     private final PipelinePositions positions;
     private final ReplyPublisher replies;
     private final AgentReports reports;
+    private final MachineGuard guard;
     private final DivergenceCheck divergence;
     private final Reply reply;
     private final UnsafeBuffer body;
@@ -62,6 +65,7 @@ final class QueryServer implements ControlledMessageHandler {
         this.divergence = divergence;
         this.reply = reply;
         this.body = body;
+        guard = new MachineGuard(reports.statistics());
         positions = path.positions();
         queries = path.queries();
         ring = queries.buffer();
@@ -100,32 +104,46 @@ final class QueryServer implements ControlledMessageHandler {
             return Action.CONTINUE;
         }
         checkAnswerable(QueryDescriptor.readIndex(buffer, offset), ticket);
-        divergence.eraseReply(reply);
-        reply.wrap(body, 0, Math.min(body.capacity(), replies.bodyBytesMax(clientId)));
         try {
             prefetch(offset);
-            machine.query(buffer, offset + QueryDescriptor.HEADER_LENGTH, length - QueryDescriptor.HEADER_LENGTH, timestampMs, reply);
+        } catch (final Throwable ex) {
+            MachineGuard.rethrowIfFatal(ex);
+            // Only a hint has failed. The query that caused this fails in its turn.
+        }
+        if (!tryAnswer(buffer, offset + QueryDescriptor.HEADER_LENGTH, length - QueryDescriptor.HEADER_LENGTH, replies.bodyBytesMax(clientId))) {
+            return Action.ABORT;
+        }
+        replies.send(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length(), ReplyStatus.BACK_PRESSURED);
+        return Action.CONTINUE;
+    }
+
+    /** Runs a query into {@link #reply}. Returns false if it must wait for the replacement of a damaged state. */
+    private boolean tryAnswer(final DirectBuffer query, final int offset, final int length, final int replyBytesMax) {
+        divergence.eraseReply(reply);
+        reply.wrap(body, 0, Math.min(body.capacity(), replyBytesMax));
+        try {
+            machine.query(query, offset, length, timestampMs, reply);
             if (reply.hasOverflowed()) {
-                reply.only(ApplyStatus.REPLY_TOO_LONG);
+                fail(ApplyStatus.REPLY_TOO_LONG);
             }
-        } catch (final RuntimeException ex) {
-            // A query modifies nothing, so the state is intact. Report the failure to this client and keep serving the others.
-            final boolean isDamage = memory.isDamaged() || ex instanceof DamagedPageException;
-            reply.only(isDamage ? ReplyStatus.DAMAGED : ReplyStatus.MACHINE_FAILED);
-            if (!isDamage) {
-                reports.statistics().onError(ex);
-            }
+        } catch (final Throwable ex) {
+            MachineGuard.rethrowIfFatal(ex);
+            fail(memory.isDamaged() || ex instanceof DamagedPageException ? ReplyStatus.DAMAGED : guard.onFailure(ex));
         }
         if (memory.isDamaged()) {
             if (!hasLostPages) {
-                return Action.ABORT;
+                return false;
             }
             memory.tolerateDamage();
-            reply.only(ReplyStatus.DAMAGED);
+            fail(ReplyStatus.DAMAGED);
         }
-        replies.send(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length(), ReplyStatus.BACK_PRESSURED);
         reports.counts().queries.set(++queryCount);
-        return Action.CONTINUE;
+        return true;
+    }
+
+    private void fail(final int status) {
+        divergence.eraseReply(reply);
+        reply.only(status);
     }
 
     private void checkAnswerable(final long readIndex, final long ticket) {

@@ -9,6 +9,7 @@ import io.cairn.engine.pipeline.mailbox.SnapshotHandover.FrozenState;
 import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.pipeline.mailbox.ViewMailbox;
 import io.cairn.engine.pipeline.report.Invariants;
+import io.cairn.engine.pipeline.report.MachineGuard;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
@@ -91,9 +92,10 @@ final class StateCaptures {
             final MachineSnapshot snapshot = digests.observe(state.machine.snapshot());
             to.capture(new FrozenState(
                 pin, snapshot, state.index, state.term, state.timestampMs, state.chain, state.logBytes, state.configuration, isCurrent));
-        } catch (final RuntimeException ex) {
+        } catch (final Throwable ex) {
             pin.release();
-            to.fail(ex);
+            MachineGuard.rethrowIfFatal(ex);
+            to.fail(ex instanceof RuntimeException known ? known : new EngineException("the state machine cannot take a snapshot: " + ex, ex));
         }
     }
 

@@ -18,7 +18,7 @@ import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.replication.PeerRoutes;
 import io.cairn.engine.pipeline.replication.SyncBarrier;
 import io.cairn.engine.pipeline.report.AgentReports;
-import io.cairn.engine.pipeline.report.EngineStatistics;
+import io.cairn.engine.pipeline.report.MachineGuard;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
@@ -73,7 +73,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final ReplyPublisher replies;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
-    private final EngineStatistics statistics;
+    private final MachineGuard guard;
     private final NodeStorage storage;
     private final boolean isMember;
     private final int baseRecordBytesMax;
@@ -108,7 +108,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         replies = new ReplyPublisher(clients);
         positions = path.positions();
         counts = reports.counts();
-        statistics = reports.statistics();
+        guard = new MachineGuard(reports.statistics());
         isMember = settings.member();
         baseRecordBytesMax = baseRecordBytesMax(settings.configuration());
         storage = member.storage;
@@ -252,10 +252,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             pages = machine.pagesBound(buffer, commandOffset, commandLength);
             growth = pages != 0 && stateAdmission.isFull(pages) ? machine.pagesGrowth(buffer, commandOffset, commandLength) : pages;
             tickCount = ticks.isTimerDue(tail.timestampMs()) ? machine.ticksBound(buffer, commandOffset, commandLength) : 0;
-        } catch (final RuntimeException ex) {
-            // Nothing is logged yet, so an exception during validation fails only this command.
-            statistics.onError(ex);
-            return ReplyStatus.MACHINE_FAILED;
+        } catch (final Throwable ex) {
+            return guard.onFailure(ex);
         }
         final long outcome =
             appendEntry(RecordDescriptor.COMMAND, flags, clientId, correlationId, pages, growth, payloadCrc, buffer, payloadOffset, payloadLength);
