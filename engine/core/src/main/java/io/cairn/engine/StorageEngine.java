@@ -156,8 +156,9 @@ public final class StorageEngine implements AutoCloseable {
         localReads = newLocalReads(cluster != null);
         stores = newStoreGroup(cluster != null)
             .loadingInto(LoadTarget.open(configuration, storage, pipeline.positions().space.holders))
+            .queryingWith(settings.runsMachineLocally() ? pipeline.localReader() : null)
             .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, CycleArbiter.Scheduler.THREADS) : null);
-        shutdown = new AutoCloseable[] {
+        shutdown = new AutoCloseable[] {stores::drainQueries,
             pipeline::giveUpLeadership, adminServer, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};
         isLaunched = true;
     }

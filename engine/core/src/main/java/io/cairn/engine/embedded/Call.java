@@ -5,6 +5,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -44,6 +45,14 @@ final class Call<T> implements CycleArbiter.Request {
         default long send(final CallWindow to) {
             encode(to.encoder());
             return to.client().command(to.encoder().buffer(), 0, to.encoder().length());
+        }
+    }
+
+    /** A query of a custom state machine, which either a connection or {@link LocalQueries} can run. */
+    record MachineQuery(UnsafeBuffer bytes) implements Request {
+        @Override
+        public long send(final CallWindow to) {
+            return to.client().query(bytes, 0, bytes.capacity());
         }
     }
 
@@ -186,6 +195,17 @@ final class Call<T> implements CycleArbiter.Request {
         } catch (final RuntimeException | VirtualMachineError | LinkageError ex) {
             failure = ex;
         }
+        finish();
+    }
+
+    /** Returns a blocking call that runs in place of this one, which {@link #completeAs} then ends. */
+    Call<T> blockingCopy(final Request copiedRequest) {
+        return new Call<>(kind, copiedRequest, decoder, null);
+    }
+
+    void completeAs(final Call<T> done) {
+        result = done.result;
+        failure = done.failure;
         finish();
     }
 

@@ -55,17 +55,12 @@ public final class EmbeddedMachineClient implements MachineClient {
 
     @Override
     public CompletableFuture<Answer> queryAsync(final byte[] query) {
-        return query(false, query);
+        return calls.machineQuery(false, query, DECODER);
     }
 
     @Override
     public Answer query(final byte[] query) {
-        return await(query(true, query));
-    }
-
-    private CompletableFuture<Answer> query(final boolean isAwaited, final byte[] query) {
-        final UnsafeBuffer buffer = new UnsafeBuffer(query);
-        return calls.query(isAwaited, out -> out.client().query(buffer, 0, buffer.capacity()), DECODER);
+        return await(calls.machineQuery(true, query, DECODER));
     }
 
     @Override
@@ -81,7 +76,7 @@ public final class EmbeddedMachineClient implements MachineClient {
     private static final class AnswerDecoder implements Call.Decoder<Answer> {
         @Override
         public Answer decode(final int status, final long index, final KeyValueReplies replies) {
-            return new Answer(status, index, replies.all(new Bytes()).toArray());
+            return new Answer(status, index, replies == null ? new byte[0] : replies.all(new Bytes()).toArray());
         }
 
         @Override

@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.threads.Threads;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -35,6 +36,8 @@ final class StoreCalls {
     private final StoreConnection commands;
     /** Null if commands use the connection. */
     private final LocalCommands localCommands;
+    /** Null if the queries of a custom state machine use a connection. */
+    private final LocalQueries localQueries;
     private final LocalReads localReads;
     private final boolean isInvoker;
     /** 0 for none. */
@@ -48,6 +51,7 @@ final class StoreCalls {
         final StoreGroup group, final StoreConnection commands, final LocalCommands localCommands, final LocalReads localReads,
         final boolean isInvoker) {
         this.localCommands = localCommands;
+        localQueries = group.localQueries();
         this.group = group;
         this.commands = commands;
         this.localReads = localReads;
@@ -64,6 +68,7 @@ final class StoreCalls {
     StoreCalls(final StoreCalls store, final long timeoutNs) {
         this.timeoutNs = timeoutNs;
         localCommands = null;
+        localQueries = null;
         localReads = null;
         group = store.group;
         commands = store.commands;
@@ -168,6 +173,12 @@ final class StoreCalls {
         return isBlocking ? submit(connection, kind, request, decoder) : submitAsync(connection, kind, null, request, decoder);
     }
 
+    /** Runs a query of a custom state machine. The future may be incomplete even if the caller awaits it. */
+    <T> CompletableFuture<T> machineQuery(final boolean isAwaited, final byte[] query, final Call.Decoder<T> decoder) {
+        final boolean prefersAsync = localQueries != null && localQueries.prefersAsync();
+        return query(isAwaited && !prefersAsync, new Call.MachineQuery(new UnsafeBuffer(query)), decoder);
+    }
+
     long sync() {
         final Call.Decoder<Long> decoder = (status, index, answer) -> index;
         return await(submit(commands, Call.Kind.SYNC, out -> out.client().sync(), decoder.unsupportedAs(ApplyStatus.SESSION_EXPIRED)));
@@ -215,6 +226,9 @@ final class StoreCalls {
     }
 
     private boolean route(final StoreConnection connection, final Call<?> call) {
+        if (localQueries != null && call.kind == Call.Kind.UNORDERED_QUERY && call.request instanceof Call.MachineQuery) {
+            return localQueries.submit(connection, call);
+        }
         return localCommands != null && call.kind == Call.Kind.COMMAND ? localCommands.submit(call) : connection.submit(call);
     }
 

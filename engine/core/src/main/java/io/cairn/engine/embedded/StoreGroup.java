@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.load.LoadTarget;
 import io.cairn.engine.load.StoreLoader;
+import io.cairn.engine.pipeline.link.MachineReader;
 import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.engine.versions.Version;
 import org.agrona.CloseHelper;
@@ -51,6 +52,8 @@ public final class StoreGroup implements AutoCloseable {
     private volatile LongSupplier historyId = () -> 0;
     private StoreWriter localWriter;
     private LocalCommands localCommands;
+    private MachineReader machineReader;
+    private volatile LocalQueries localQueries;
     private volatile StoreConnection commands;
     private volatile StoreConnection queries;
 
@@ -141,6 +144,27 @@ public final class StoreGroup implements AutoCloseable {
         return this;
     }
 
+    /**
+     * Makes machine clients run their queries through this reader, and their commands through the {@linkplain #writingWith writer}.
+     *
+     * @param reader null to send both through the connection.
+     */
+    public synchronized StoreGroup queryingWith(final MachineReader reader) {
+        machineReader = reader;
+        return this;
+    }
+
+    /** Waits for the queries that are accepted but unknown to the engine. Call it before the engine stops. */
+    public void drainQueries() {
+        if (localQueries != null) {
+            localQueries.drain();
+        }
+    }
+
+    LocalQueries localQueries() {
+        return localQueries;
+    }
+
     /** Tells the stores' loaders about the engine's limits and disk. */
     public StoreGroup loadingInto(final LoadTarget target) {
         loadTarget = target;
@@ -179,14 +203,15 @@ public final class StoreGroup implements AutoCloseable {
         return callbacks;
     }
 
-    /** Returns the calls of a new machine client, whose replies can have any length and therefore need the connection. */
+    /** Returns the calls of a new machine client. Those of the key-value machine carry leases, which rely on the order of one connection. */
     synchronized StoreCalls newMachineCalls() {
-        return new StoreCalls(this, commands(), null, localReads, isInvoker);
+        return machineReader != null ? newStoreCalls() : new StoreCalls(this, commands(), null, localReads, isInvoker);
     }
 
     synchronized StoreCalls newStoreCalls() {
         if (localWriter != null && localCommands == null) {
             localCommands = new LocalCommands(localWriter, commands().client());
+            localQueries = machineReader == null ? null : new LocalQueries(machineReader, localCommands.slots, callbacks, areRepliesSlow);
         }
         return new StoreCalls(this, commands(), localCommands, localReads, isInvoker);
     }

@@ -10,6 +10,7 @@ import io.cairn.engine.pipeline.applier.ApplierAgent;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.MachineReader;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.local.BlockedCallers;
@@ -252,7 +253,7 @@ public final class Pipeline implements AutoCloseable {
     }
 
     /**
-     * Returns a writer for the stores of a single node with the key-value machine, in {@code callers} mode or without background threads.
+     * Returns a writer for the stores of a single node, in {@code callers} mode or without background threads.
      *
      * @param isServing returns false once writes must be refused.
      */
@@ -260,6 +261,11 @@ public final class Pipeline implements AutoCloseable {
         final WriteWindow window = new WriteWindow(
             (int)configuration.integer(ConfigKeys.CLIENT_INFLIGHT_MAX), Math.min(WINDOW_BYTES_MAX, path.ingress().capacity()));
         return new LocalWriter(cycle, arbiter, window, isServing, commitsWaitForFsync(), scheduler);
+    }
+
+    /** Returns a reader of a custom state machine in {@code callers} mode. */
+    public MachineReader localReader() {
+        return new LocalReader(cycle, arbiter, this::isOpen);
     }
 
     /** Registers a client in this process and returns its channel. */

@@ -62,6 +62,11 @@ public record NodeSettings(
 
     /** Returns true if stores write on their callers' threads, without a session. */
     public boolean writesLocally() {
-        return stateMachineSupplier == KEY_VALUE_MACHINE && threads().mode() == ThreadingMode.CALLERS;
+        return threads().mode() == ThreadingMode.CALLERS;
+    }
+
+    /** Returns true if the commands and queries of a custom state machine run on their callers' threads. */
+    public boolean runsMachineLocally() {
+        return stateMachineSupplier != KEY_VALUE_MACHINE && writesLocally();
     }
 }

@@ -200,7 +200,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "if (isNewMillisecond()) {", "if (false) {", 60, mix -> mix.variant().isSingleNode()).startingAt(12),
             new Defect("read-past-the-stores-asynchronous-write", PIPELINE + "sequencer/RequestAdmission.java",
                 "write.readerChannel().lastAppendedIndex(index);", "", 60, mix -> mix.variant().isSingleNode()).startingAt(2),
-            new Defect("lose-the-reply-of-a-local-write", PIPELINE + "local/LocalWrites.java", "if (reply.length() > 0) {", "if (false) {", 60,
+            new Defect("lose-the-reply-of-a-local-write", PIPELINE + "local/LocalWrites.java", "write.tryCopy(reply)", "true", 60,
                 mix -> mix.variant().hasCallerClients() && !mix.variant().isUpgrade()).startingAt(2),
             new Defect("commit-a-transaction-over-a-phantom", EMBEDDED + "ReadSet.java",
                 "scans.forEach(scan -> batch.ifCount(", "scans.forEach(scan -> new WriteBatch().ifCount(", 60, mix -> mix.variant().isSingleNode())

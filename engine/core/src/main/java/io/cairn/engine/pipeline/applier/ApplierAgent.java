@@ -5,9 +5,11 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.OffHeapRequests;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
+import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.engine.pipeline.local.LocalWrites;
 import io.cairn.engine.pipeline.mailbox.ApplierRequests;
 import io.cairn.engine.pipeline.mailbox.SnapshotHandover;
@@ -80,6 +82,7 @@ public final class ApplierAgent implements Agent {
     private final boolean appliesOnlySynced;
     private final PendingCommands pending;
     private final LocalWrites localWrites;
+    private final OffHeapRequests localRequests;
     private final ReplyPublisher replies;
     private final PipelinePositions positions;
     private final PipelineCounts counts;
@@ -128,6 +131,7 @@ public final class ApplierAgent implements Agent {
         pending = path.pending();
         space = new SpaceCheck(positions, pending, storage.cache(), storage.state());
         localWrites = path.localWrites();
+        localRequests = new OffHeapRequests(settings.runsMachineLocally(), path);
         admission = path.admission();
         replies = new ReplyPublisher(path.clients());
         handover = requests.snapshot();
@@ -208,6 +212,24 @@ public final class ApplierAgent implements Agent {
         } catch (final RuntimeException ex) {
             rethrowUnlessDamaged(ex);
             return 1;
+        } finally {
+            used.endBatch();
+        }
+    }
+
+    /** Answers a caller's own query from the applied state. Returns false if that state cannot be read now. */
+    public boolean tryQuery(final LocalWrite query) {
+        final PageMemory used = state.memory;
+        if (used.isDamaged() || state.isCatchingUp()) {
+            return false;
+        }
+        used.beginBatch();
+        try {
+            flush();
+            return queries.tryAnswerLocal(localRequests.bufferOf(query), query.length(), state.timestampMs) && query.tryAnswer(state.index, reply);
+        } catch (final RuntimeException ex) {
+            rethrowUnlessDamaged(ex);
+            return false;
         } finally {
             used.endBatch();
         }

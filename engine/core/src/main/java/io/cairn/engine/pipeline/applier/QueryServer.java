@@ -47,7 +47,7 @@ final class QueryServer implements ControlledMessageHandler {
     private StateMachine machine;
     private PageMemory memory;
     private boolean hasLostPages;
-    /** The index and the log time of the state that answers the queries. Valid only during {@link #serve}. */
+    /** The index and the log time of the state that answers the queries. Valid only while they are served. */
     private long applied;
     private long timestampMs;
     /** The published read index when {@link #serve} began. It may have grown since, but never falls. */
@@ -115,6 +115,12 @@ final class QueryServer implements ControlledMessageHandler {
         }
         replies.send(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length(), ReplyStatus.BACK_PRESSURED);
         return Action.CONTINUE;
+    }
+
+    /** Answers a query that has not come through the ring, into {@link #reply}. Returns false if the state is damaged. */
+    boolean tryAnswerLocal(final DirectBuffer query, final int length, final long appliedTimestampMs) {
+        timestampMs = appliedTimestampMs;
+        return tryAnswer(query, 0, length, body.capacity());
     }
 
     /** Runs a query into {@link #reply}. Returns false if it must wait for the replacement of a damaged state. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.local;
 
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.fsm.Reply;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -9,7 +10,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * A command of a store in the engine's own process, and then its result. It needs no session, because nothing can lose or repeat it.
+ * A command of a store in the engine's own process, and then its result. It needs no session, because nothing can lose or repeat it. It can also
+ * carry a query, which its caller runs and the engine never accepts.
  *
  * <p>The caller owns it until it is accepted, and again once it {@linkplain #isDone() is done}. In between it belongs to {@link LocalWrites}, even if
  * the caller has stopped waiting.
@@ -138,6 +140,35 @@ public final class LocalWrite implements CycleArbiter.Request {
     /** Returns false if the write is done already. */
     boolean tryAbandon(final int heldPermits) {
         return UnsafeApi.compareAndSetInt(this, STATE, AWAITED, heldPermits);
+    }
+
+    /**
+     * Copies a reply over the request, into a new array if it is longer than the buffer.
+     *
+     * @return false, with the request unchanged, if the heap has no room for it.
+     */
+    boolean tryCopy(final Reply reply) {
+        if (reply.length() > buffer.capacity()) {
+            try {
+                buffer.wrap(new byte[reply.length()]);
+            } catch (final OutOfMemoryError ex) {
+                return false;
+            }
+        }
+        buffer.putBytes(0, reply.buffer(), reply.offset(), reply.length());
+        return true;
+    }
+
+    /** Completes a query on its caller's thread. Returns false if the heap has no room for the reply. */
+    public boolean tryAnswer(final long appliedIndex, final Reply reply) {
+        if (!tryCopy(reply)) {
+            return false;
+        }
+        status = reply.status();
+        index = appliedIndex;
+        length = reply.length();
+        state = DONE;
+        return true;
     }
 
     /** Completes a write that is in no list of {@link LocalWrites}. */

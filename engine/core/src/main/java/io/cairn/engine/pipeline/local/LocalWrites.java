@@ -153,10 +153,8 @@ public final class LocalWrites {
     public void onApplied(final long index, final Reply reply) {
         final LocalWrite write = logged.first;
         if (write != null && write.index == index) {
-            if (reply.length() > 0) {
-                write.buffer().putBytes(0, reply.buffer(), reply.offset(), reply.length());
-            }
-            finish(logged.poll(), reply.status(), reply.length());
+            final boolean isKept = reply.length() == 0 || write.tryCopy(reply);
+            finish(logged.poll(), isKept ? reply.status() : ReplyStatus.RESULT_DROPPED, isKept ? reply.length() : 0);
         }
     }
 

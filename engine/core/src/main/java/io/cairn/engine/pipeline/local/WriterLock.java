@@ -155,6 +155,22 @@ public final class WriterLock {
         UnsafeApi.compareAndSetReference(this, SUCCESSOR, self, null);
     }
 
+    /** Takes the lock ahead of the queue, for a caller that cannot leave its work to a later holder. Returns false if the thread is interrupted. */
+    public boolean lockAhead() {
+        final Thread self = Thread.currentThread();
+        try {
+            while (!tryReserveAndLock(self)) {
+                if (self.isInterrupted()) {
+                    return false;
+                }
+                LockSupport.parkNanos(this, POLL_NS);
+            }
+            return true;
+        } finally {
+            UnsafeApi.compareAndSetReference(this, SUCCESSOR, self, null);
+        }
+    }
+
     /** Releases the lock, with the effect of a full fence. */
     public void unlock() {
         if (isHeldByCycle) {

@@ -7,6 +7,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.OffHeapRequests;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
@@ -69,6 +70,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final EntryCost cost;
     private final PendingCommands pending;
     private final LocalWrites localWrites;
+    private final OffHeapRequests localRequests;
     private final ClientRegistry clients;
     private final ReplyPublisher replies;
     private final PipelinePositions positions;
@@ -104,6 +106,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         stateAdmission = path.admission();
         pending = path.pending();
         localWrites = path.localWrites();
+        localRequests = new OffHeapRequests(settings.runsMachineLocally(), path);
         clients = path.clients();
         replies = new ReplyPublisher(clients);
         positions = path.positions();
@@ -175,7 +178,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
 
     private boolean take(final LocalWrite write) {
         final long index = tail.lastIndex() + 1;
-        final long outcome = onCommand(NO_CLIENT, 0, 0, write.crc(), write.buffer(), 0, write.length());
+        final long outcome = onCommand(NO_CLIENT, 0, 0, write.crc(), localRequests.bufferOf(write), 0, write.length());
         if (outcome == WAIT) {
             return false;
         }
