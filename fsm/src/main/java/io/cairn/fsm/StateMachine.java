@@ -14,6 +14,8 @@ import org.agrona.DirectBuffer;
  * Applier thread calls all other methods. With {@code threading.mode=callers}, application threads take turns as the Applier, one at a time.
  *
  * <p>An exception from {@code apply}, {@code tick}, {@code upgrade} or {@code restore} stops the node, because its state may have diverged.
+ * One from a method that only reads, such as {@code query} or {@code validate}, fails at most that request. So does an {@link AssertionError},
+ * {@link LinkageError}, {@link StackOverflowError} or {@link OutOfMemoryError}.
  */
 public interface StateMachine extends AutoCloseable {
 

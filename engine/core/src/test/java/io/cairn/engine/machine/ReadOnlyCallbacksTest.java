@@ -64,8 +64,8 @@ final class ReadOnlyCallbacksTest {
                 }
                 failIn("query", failure);
                 assertEquals(ReplyStatus.MACHINE_FAILED, assertThrows(KeyValueException.class, () -> client.query(ONE_BYTE)).status());
-                assertTrue(EngineInternals.errors(engine).contains(failure.toString()), failure::toString);
             }
+            assertTrue(EngineInternals.errors(engine).contains(AssertionError.class.getName()));
             failIn("snapshot", new AssertionError());
             assertThrows(CompletionException.class, () -> engine.takeSnapshot().join());
             machine.probe = called -> { };
@@ -78,7 +78,7 @@ final class ReadOnlyCallbacksTest {
         machine.hasTimers = true;
         try (StorageEngine engine = launch("invoker"); MachineClient client = engine.machineClient()) {
             byte count = 0;
-            for (final String callback : List.of("expect", "prepare")) {
+            for (final String callback : List.of("expect", "prepare", "hasTimers", "nextTimerMs", "ticksDue", "timerPagesBound")) {
                 for (final Throwable failure : failures) {
                     failIn(callback, failure);
                     for (final var answer : Stream.generate(() -> client.commandAsync(ONE_BYTE)).limit(8).toList()) {

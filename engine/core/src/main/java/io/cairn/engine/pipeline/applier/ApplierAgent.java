@@ -41,6 +41,8 @@ import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.concurrent.TimeUnit;
+
 /**
  * Applies committed entries in order, directly from the mapped log segment, and replies to their clients. Between entries it answers queries, and
  * freezes the state for snapshots and read views.
@@ -101,6 +103,12 @@ public final class ApplierAgent implements Agent {
 
     /** The time of the next expiry, as last published in {@link #positions}. */
     private long nextTimerMs = PipelinePositions.NO_TIMER;
+    /**
+     * A session causes ticks until it expires, and a custom machine may rely on those for log time. Its local commands have no session, so each keeps
+     * the ticks going for as long, until {@link #localTicksEndMs}. It is 0 for other nodes.
+     */
+    private final long localTicksMs;
+    private long localTicksEndMs;
     private long appliedCount;
 
     /**
@@ -132,6 +140,8 @@ public final class ApplierAgent implements Agent {
         space = new SpaceCheck(positions, pending, storage.cache(), storage.state());
         localWrites = path.localWrites();
         localRequests = new OffHeapRequests(settings.runsMachineLocally(), path);
+        localTicksMs =
+            settings.runsMachineLocally() ? TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.SESSION_TIMEOUT)) : 0;
         admission = path.admission();
         replies = new ReplyPublisher(path.clients());
         handover = requests.snapshot();
@@ -503,6 +513,9 @@ public final class ApplierAgent implements Agent {
         }
         if (clientId < 0) {
             localWrites.onApplied(index, reply);
+            if (localTicksMs > 0 && type == RecordDescriptor.COMMAND) {
+                localTicksEndMs = state.timestampMs + localTicksMs;
+            }
         } else {
             replies.send(
                 clientId, pending.correlationId(index), application.replyIndex(), reply.status(), body, reply.offset(), reply.length(),
@@ -540,22 +553,33 @@ public final class ApplierAgent implements Agent {
 
     /** Publishes when the next timer of a session or of the machine is due, so that the Sequencer can log a tick at that time. */
     private void publishTimers() {
-        final long timerPages = state.machine.timerPagesBound();
-        admission.timerPages(timerPages);
-        space.timerPages(timerPages);
-        admission.ticksDue(state.machine.ticksDue(state.timestampMs, TICK_BURST_MAX));
-        final long machineMs =
-            state.machine.hasTimers() ? Math.min(PipelinePositions.UNKNOWN_TIMER, state.machine.nextTimerMs()) : PipelinePositions.NO_TIMER;
+        final long machineMs = readMachineTimers();
         final long sessionMs =
             state.sessions.hasTimers() ? Math.min(PipelinePositions.UNKNOWN_TIMER, state.sessions.nextDeadlineMs()) : PipelinePositions.NO_TIMER;
         final boolean isCustom = !(state.machine instanceof KeyValueStateMachine) && !application.isPartial();
         if (isCustom && machineMs != positions.customTimerMs.getPlain()) {
             positions.customTimerMs.set(machineMs);
         }
-        final long dueMs = Math.min(machineMs, sessionMs);
+        final long localMs = state.timestampMs < localTicksEndMs ? localTicksEndMs : PipelinePositions.NO_TIMER;
+        final long dueMs = Math.min(machineMs, Math.min(sessionMs, localMs));
         if (dueMs != nextTimerMs) {
             nextTimerMs = dueMs;
             positions.nextTimerMs.set(dueMs);
+        }
+    }
+
+    /** Returns when the machine's next timer is due. A machine that fails to tell gets a tick at every interval, so that its timers still fire. */
+    private long readMachineTimers() {
+        try {
+            final long timerPages = state.machine.timerPagesBound();
+            admission.timerPages(timerPages);
+            space.timerPages(timerPages);
+            admission.ticksDue(state.machine.ticksDue(state.timestampMs, TICK_BURST_MAX));
+            return state.machine.hasTimers() ? Math.min(PipelinePositions.UNKNOWN_TIMER, state.machine.nextTimerMs()) : PipelinePositions.NO_TIMER;
+        } catch (final Throwable ex) {
+            guard.onFailure(ex, state.memory);
+            admission.ticksDue(0);
+            return PipelinePositions.UNKNOWN_TIMER;
         }
     }
 

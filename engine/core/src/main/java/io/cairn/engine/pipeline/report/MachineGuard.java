@@ -2,6 +2,7 @@ package io.cairn.engine.pipeline.report;
 
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.page.PageMemory;
+import io.cairn.fsm.page.PageStateException;
 import org.agrona.LangUtil;
 
 import java.util.Arrays;
@@ -46,7 +47,7 @@ public final class MachineGuard {
 
     /** The same for a callback that serves no request and may read pages. A damaged page is not the machine's fault, and is left to the Applier. */
     public void onFailure(final Throwable thrown, final PageMemory memory) {
-        if (memory.isDamaged()) {
+        if (memory.isDamaged() || thrown instanceof PageStateException) {
             LangUtil.rethrowUnchecked(thrown);
         }
         onFailure(thrown);
