@@ -4,7 +4,9 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.cli.CliRun;
 import io.cairn.engine.cli.command.Arguments;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.EchoMachine;
 import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -64,6 +66,23 @@ final class WatchCommandTest {
             {"change": "put", "table": "default", "key": "a\\tb", "value": "grün"}
             {"change": "increment", "table": "default", "key": "n", "delta": 3}
             """, watch("--from=1", "--limit=2", "--json"));
+    }
+
+    @Test
+    void shouldPrintTheEventsOfACustomMachineUntilAGap() {
+        assertTrue(CliRun.of("watch", "--cluster", members.endpoint(0), "--events").err.contains("emits no events"));
+        assertEquals(2, CliRun.of("watch", "--cluster", members.endpoint(0), "--events", "--table=users").code);
+        members.close();
+        members.engine(context -> context.stateMachine("echo", EchoMachine::new)).launch(dir.resolve("echo"), false, 1);
+        try (CairnClient client = CairnClient.connect(members.context()); MachineClient machine = client.machineClient()) {
+            machine.command(EchoMachine.command("a", 1, 0));
+            machine.command(EchoMachine.command("b", 2, 1));
+            machine.command(EchoMachine.command("c", 2, 60_000));
+        }
+        assertEquals("event\tb\t\\x02\nevent\tb\t\\x03\n", watch("--events", "--from=1", "--limit=1", "--prefix=b"));
+        final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), "--events", "--from=1", "--prefix=a", "--json");
+        assertTrue(run.out.contains("\"change\": \"event\", \"key\": \"a\", \"value\": \"\", \"history\": "), run.out);
+        assertTrue(run.code == 1 && run.err.contains("exceeded the limit"), run.err);
     }
 
     @Test

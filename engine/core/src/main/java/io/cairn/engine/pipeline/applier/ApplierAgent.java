@@ -531,7 +531,7 @@ public final class ApplierAgent implements Agent {
             final ChangeDetails details = application.details();
             positions.outcomes.record(index, type != RecordDescriptor.COMMAND || application.tookEffect(), details.buffer(), details.length());
             if (details.hasEvents()) {
-                throttle.events.onEmitted();
+                positions.outcomes.onEvents();
             }
         }
     }

@@ -16,8 +16,6 @@ final class EventBacklog {
 
     private final PipelinePositions positions;
     private final NanoClock clock;
-    /** Never cleared, because outcomes without events take the same memory. */
-    private boolean hasEmitted;
     /** True if every check since {@link #fullSinceNs} has found the backlog full. */
     private boolean isFull;
     private long fullSinceNs;
@@ -27,13 +25,9 @@ final class EventBacklog {
         this.clock = clock;
     }
 
-    void onEmitted() {
-        hasEmitted = true;
-    }
-
     /** Returns true if the next entry must not be applied yet. */
     boolean mustWait() {
-        if (!hasEmitted || !positions.outcomes.isBacklogged()) {
+        if (!positions.outcomes.isBacklogged()) {
             isFull = false;
             return false;
         }

@@ -32,8 +32,7 @@ final class WriteThrottle {
     /** Shorter pauses are accumulated, because a thread cannot sleep accurately for less than this. */
     private static final long DEBT_MAX_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    final EventBacklog events;
-
+    private final EventBacklog events;
     private final PipelinePositions positions;
     private final NanoClock clock;
     private final Span stallSpan = new Span(Operation.WRITE_STALL);

@@ -13,7 +13,10 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -41,6 +44,8 @@ final class OutcomeFiles implements AutoCloseable {
     private final Object lock;
     /** The index ranges of the completed files, in ascending order. Adjacent ranges may overlap. */
     private final Deque<Range> finishedRanges = new ArrayDeque<>();
+    /** The sizes of those files, as far as {@link #trim} has needed them. */
+    private final Map<Range, Long> sizes = new HashMap<>();
     private final UnsafeBuffer writeHeader = new UnsafeBuffer(new byte[HEADER_LENGTH]);
     private final UnsafeBuffer readHeader = new UnsafeBuffer(new byte[HEADER_LENGTH]);
     /** The temporary file and its length; null and 0 if none is open. */
@@ -49,6 +54,11 @@ final class OutcomeFiles implements AutoCloseable {
     /** The entries that the temporary file covers; {@link #temporaryLastIndex} is 0 if there are none. Written under the {@link #lock}. */
     private long temporaryFirstIndex;
     private long temporaryLastIndex;
+    /** The sum of {@link #sizes}, and the volume's free space when the last of them was added. */
+    private long sizesBytes;
+    private long usableBytes;
+    /** False if a file has been completed since then. */
+    private boolean isMeasured;
 
     private record Range(long first, long last) {
     }
@@ -121,6 +131,8 @@ final class OutcomeFiles implements AutoCloseable {
             superseded = !finishedRanges.isEmpty() && finishedRanges.getLast().first >= range.first ? finishedRanges.removeLast() : null;
             finishedRanges.add(range);
         }
+        forgetSize(superseded);
+        isMeasured = false;
         io.forceDirectory(dir);
         if (superseded != null && !superseded.equals(range)) {
             deleteIfExists(path(superseded));
@@ -136,8 +148,38 @@ final class OutcomeFiles implements AutoCloseable {
         synchronized (lock) {
             range = finishedRanges.removeFirst();
         }
+        forgetSize(range);
         deleteIfExists(path(range));
         return true;
+    }
+
+    /** Deletes the oldest file if the files take more than both {@code keptBytes} and half of the spare space. Returns true if it did. */
+    boolean trim(final long spareBytes, final long keptBytes) {
+        if (!isMeasured && !finishedRanges.isEmpty()) {
+            // Set first, so that a failure is retried only with the next file.
+            isMeasured = true;
+            usableBytes = io.usableSpaceBytes(dir);
+            for (final Iterator<Range> each = finishedRanges.descendingIterator(); each.hasNext() && sizes.size() < finishedRanges.size();) {
+                sizes.computeIfAbsent(each.next(), this::measure);
+            }
+        }
+        return sizesBytes > Math.max(keptBytes, Math.min(spareBytes, usableBytes) / 2) && deleteOneBelow(Long.MAX_VALUE);
+    }
+
+    private long measure(final Range range) {
+        if (!io.exists(path(range))) {
+            return 0;
+        }
+        try (StorageFile file = io.open(path(range), OpenMode.READ)) {
+            final long bytes = file.size();
+            sizesBytes += bytes;
+            return bytes;
+        }
+    }
+
+    private void forgetSize(final Range range) {
+        final Long bytes = sizes.remove(range);
+        sizesBytes -= bytes == null ? 0 : bytes;
     }
 
     /** Loads the block that covers an entry into the cursor. Returns false if there is no intact block. */

@@ -16,6 +16,8 @@ import java.util.function.Consumer;
  *
  * <p>A failed write is reported, and the outcomes in that file become unknown. The node and its snapshots continue, because a snapshot may be needed
  * to free a full disk.
+ *
+ * <p>No command reserves space for its events. So the oldest are deleted early if they would take the space that the state and the log need.
  */
 public final class OutcomeWriter implements AutoCloseable {
     /** The subdirectory of the data directory that holds the outcomes. */
@@ -23,6 +25,8 @@ public final class OutcomeWriter implements AutoCloseable {
 
     /** Files are kept small so that their fsync only briefly delays an fsync of the log. */
     private static final int FILE_BYTES = 2 << 20;
+    /** What stays of the newest events however short space is, for subscribers that keep up. */
+    private static final int KEPT_BYTES_MIN = 3 * FILE_BYTES;
 
     private final Outcomes outcomes;
     private final OutcomeFiles files;
@@ -31,6 +35,7 @@ public final class OutcomeWriter implements AutoCloseable {
     private OutcomeBlock oldestBlock;
     /** True from a failed write until the next successful {@link #sync}. */
     private boolean isFailing;
+    private long spareBytes = Long.MAX_VALUE;
 
     /**
      * Recovers the stored outcomes. Must run before any entry is applied.
@@ -46,10 +51,15 @@ public final class OutcomeWriter implements AutoCloseable {
         oldestBlock = outcomes.oldest();
     }
 
-    /** Writes completed blocks, and deletes at most one file whose entries all precede the log's first index. */
+    /** Sets the free space beyond all reserves, which bounds the files of a machine that emits events. */
+    public void spareBytes(final long bytes) {
+        spareBytes = bytes;
+    }
+
+    /** Writes completed blocks, and deletes the oldest file if its entries all precede the log's first index or its space is needed. */
     public int doWork(final long firstLogIndex) {
         try {
-            final int deleted = files.deleteOneBelow(firstLogIndex) ? 1 : 0;
+            final int deleted = files.deleteOneBelow(firstLogIndex) || trim() ? 1 : 0;
             return deleted + (oldestBlock.next == null ? 0 : writeBlocksBefore(outcomes.lastIndex() + 1));
         } catch (final StorageException ex) {
             onFailure(ex);
@@ -87,7 +97,12 @@ public final class OutcomeWriter implements AutoCloseable {
     private void write(final long last) {
         if (last >= oldestBlock.firstIndex && files.append(oldestBlock, last) >= FILE_BYTES) {
             files.finish();
+            trim();
         }
+    }
+
+    private boolean trim() {
+        return outcomes.hasEvents() && files.trim(spareBytes, KEPT_BYTES_MIN);
     }
 
     private void onFailure(final StorageException cause) {

@@ -35,6 +35,8 @@ public final class Outcomes {
     private OutcomeBlock head;
     /** Null until {@link #attach}. Guarded by the monitor. */
     private OutcomeFiles files;
+    /** Set by the Applier at the first event, and never cleared. */
+    private volatile boolean hasEvents;
 
     public Outcomes(final long appliedIndex) {
         recordedIndex = new Position(appliedIndex);
@@ -80,9 +82,20 @@ public final class Outcomes {
         return true;
     }
 
-    /** Returns true if so much awaits the disk that the Applier should pause. */
+    /** Notes that the machine emits events, which can be far longer than the log that causes them. Called by the Applier. */
+    public void onEvents() {
+        if (!hasEvents) {
+            hasEvents = true;
+        }
+    }
+
+    boolean hasEvents() {
+        return hasEvents;
+    }
+
+    /** Returns true if the machine emits events, and so much awaits the disk that the Applier should pause. */
     public boolean isBacklogged() {
-        return bufferedBytes.get() >= BACKLOG_BYTES;
+        return hasEvents && bufferedBytes.get() >= BACKLOG_BYTES;
     }
 
     /** Returns the last recorded index. No client has received a reply for a later entry. Any thread may call this. */

@@ -383,6 +383,7 @@ public final class SnapshotterAgent implements Agent {
         }
         final boolean isFollowing = transfers != null && !transferMailbox.isLeading() && transferMailbox.leaderId() >= 0;
         schedule.replan(nowNs, rebuild.snapshotIndex(), localSnapshots, isClosing, isFollowing, isReceiving());
+        outcomes.spareBytes(plan.headroomBytes);
         if (transfers != null) {
             transfers.limitIncrementalFile(space.temporaryBytesMax());
             if (space.mustAbortTransfers()) {
