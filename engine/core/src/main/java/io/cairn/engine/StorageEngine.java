@@ -340,6 +340,7 @@ public final class StorageEngine implements AutoCloseable {
      * @throws EngineException if the engine is closed or has failed.
      */
     public ReadView readView() {
+        StoreGroup.beforeDirectRead();
         return pipeline.readView();
     }
 

@@ -127,8 +127,8 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
 
     /**
      * Runs a serializable, optimistic transaction over any keys and tables. If data that the body read has changed by commit time, the body runs
-     * again, up to 64 times, so it must have no other side effects. An attempt that will be retried may see inconsistent values; its result or
-     * exception is discarded. An exception from any other attempt aborts the transaction.
+     * again, up to 64 times, so it must have no other side effects. An attempt that will be retried may see inconsistent or uncommitted values; its
+     * result or exception is discarded. An exception from any other attempt aborts the transaction.
      *
      * <p>If the body's thread writes to the same engine or cluster through a store or table instead of the transaction, that write takes effect at
      * once, and a warning is logged. The body then never runs again: the attempt commits if it can.

@@ -17,8 +17,10 @@ final class BatchCall implements Call.Command, Call.Decoder<BatchResult> {
     private final int length;
     private final int conditions;
     private final int operations;
+    private final Runnable onQueued;
 
-    BatchCall(final WriteBatch batch, final ClientChannel channel) {
+    BatchCall(final WriteBatch batch, final ClientChannel channel, final Runnable onQueued) {
+        this.onQueued = onQueued;
         this.channel = channel;
         length = batch.lengthBytes();
         command = batch.buffer();
@@ -37,6 +39,11 @@ final class BatchCall implements Call.Command, Call.Decoder<BatchResult> {
     @Override
     public long send(final CallWindow to) {
         return to.client().command(command, 0, length);
+    }
+
+    @Override
+    public Runnable onQueued() {
+        return onQueued;
     }
 
     @Override

@@ -34,6 +34,11 @@ final class Call<T> implements CycleArbiter.Request {
     interface Request {
         /** Returns the correlation id, or a negative status if nothing was sent. */
         long send(CallWindow to);
+
+        /** Returns what a blocking caller runs before it waits, once later calls follow this one; null for nothing. A refusal may skip it. */
+        default Runnable onQueued() {
+            return null;
+        }
     }
 
     /** A request that changes the state. It only encodes itself, so that either a connection or {@link LocalCommands} can run it. */

@@ -75,7 +75,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private boolean isClosed;
     private boolean isBlockingCall;
     private int queryFlags;
-    private boolean isStackChecked;
+    private boolean belongsToStore;
     private Call<?> copyTarget;
 
     /**
@@ -141,6 +141,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long get(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
+        confirmGuesses(false);
         if (localGet != null && inFlight == 0 && !isClosed && localGet.tryRead(nextCorrelationId(), tableId, key, keyOffset, keyLength)) {
             return occupySlot(0);
         }
@@ -350,7 +351,20 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return commit(claim, flags, length, 0);
     }
 
+    /** A store's own client sends for other threads too, and the store has done this for each of them. */
+    private void confirmGuesses(final boolean isWrite) {
+        if (belongsToStore) {
+            return;
+        }
+        if (isWrite) {
+            Guesses.beforeWrite();
+        } else {
+            Guesses.beforeRead();
+        }
+    }
+
     private int claim(final int typeId, final int payloadLength) {
+        confirmGuesses(typeId == IngressDescriptor.COMMAND);
         if (isClosed || !isOpen.getAsBoolean()) {
             return ReplyStatus.CLOSED;
         }
@@ -362,7 +376,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
             return ReplyStatus.BACK_PRESSURED;
         }
         // Probe the stack first: an overflow between claim and commit would block the ring forever.
-        if (!isStackChecked) {
+        if (!belongsToStore) {
             StackGuard.requireForRequest(nextSequence);
         }
         final int claim = ingress.tryClaim(typeId, IngressDescriptor.HEADER_LENGTH + payloadLength);
@@ -461,9 +475,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         }
     }
 
-    /** Disables the stack probe before each request, for an owner that probes the stack itself. */
-    void skipStackCheck() {
-        isStackChecked = true;
+    /** Disables the stack probe and the confirmation of guesses before each request, because a store does both itself. */
+    void dedicateToStore() {
+        belongsToStore = true;
     }
 
     @Override

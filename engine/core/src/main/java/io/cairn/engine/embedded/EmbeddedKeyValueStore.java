@@ -213,8 +213,14 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     }
 
     private CompletableFuture<BatchResult> write(final boolean isAwaited, final WriteBatch batch) {
-        final BatchCall call = new BatchCall(batch, calls.channel());
+        final BatchCall call = new BatchCall(batch, calls.channel(), null);
         return calls.command(isAwaited ? null : calls.pending.marksOfBatch(batch.buffer(), batch.lengthBytes()), call, call);
+    }
+
+    /** Like {@link #write(WriteBatch)}, with a {@linkplain Call.Request#onQueued task} to run before the wait. */
+    BatchResult write(final WriteBatch batch, final Runnable onQueued) {
+        final BatchCall call = new BatchCall(batch, calls.channel(), onQueued);
+        return await(calls.command(true, call, call));
     }
 
     /** Evaluates a batch of conditions as a query, blocking. It does not wait for this store's asynchronous writes. */

@@ -2,7 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.fsm.ApplyStatus;
+import io.cairn.engine.client.TransactionConflictException;
 
 import java.util.Arrays;
 import java.util.Comparator;
@@ -170,7 +170,7 @@ final class KeyQueues {
             while (!isNext()) {
                 final long leftNs = waitMaxNs - waitedNs - (System.nanoTime() - startNs);
                 if (leftNs <= 0) {
-                    throw new KeyValueException(ApplyStatus.NOT_MATCHED, "the transaction waited " + TimeUnit.NANOSECONDS.toSeconds(waitMaxNs) +
+                    throw new TransactionConflictException("the transaction waited " + TimeUnit.NANOSECONDS.toSeconds(waitMaxNs) +
                         " s for other transactions on its keys and changed nothing; run fewer at once, or try again");
                 }
                 try {

@@ -36,7 +36,7 @@ final class LocalCommands {
         try (WriteSlots.Slot slot = slots.take()) {
             ((Call.Command)call.request).encode(slot.encoder);
             final LocalWrite write = slot.prepare();
-            writer.write(write);
+            writer.write(write, call.request.onQueued());
             if (write.isDone()) {
                 complete(call, write, new KeyValueReplies().wrap(write.buffer(), 0, write.length()));
             }

@@ -66,6 +66,8 @@ final class OptimisticTransaction {
     private boolean hasRefusedToDefer;
     /** Null until the body writes past its transaction. */
     private OutsideWrites outsideWrites;
+    /** Null unless the attempt has its turn on a contended key. */
+    private Guesses guesses;
     /** What undoes the reads of the innermost tentative task; null outside such tasks. */
     private List<Runnable> discards;
     private boolean hasInconsistentReads;
@@ -106,6 +108,7 @@ final class OptimisticTransaction {
 
     /** Tells the attempts whose bodies are running on this thread about a write. Every command of a store must pass here, on its caller's thread. */
     static void onCommand(final StoreGroup group) {
+        Guesses.beforeWrite();
         for (OptimisticTransaction attempt = CURRENT.get(); attempt != null; attempt = attempt.outer) {
             if (attempt.outsideWrites == null) {
                 attempt.outsideWrites = new OutsideWrites();
@@ -313,6 +316,8 @@ final class OptimisticTransaction {
     }
 
     void yieldKeys() {
+        // Others would change the keys before a later confirmation.
+        confirmGuesses();
         locker.close();
     }
 
@@ -334,11 +339,32 @@ final class OptimisticTransaction {
         return new StoredReads(pinned);
     }
 
+    void guessWith(final Guesses source) {
+        guesses = source;
+    }
+
+    void confirmGuesses() {
+        if (guesses != null) {
+            guesses.confirm();
+        }
+    }
+
+    /** A tentative read may never become a condition. */
+    private boolean mayGuess() {
+        return guesses != null && guesses.isGuessing() && !isTentative();
+    }
+
     Row row(final EmbeddedTable table, final byte[] key) {
+        if (mayGuess()) {
+            return guesses.row(table, key);
+        }
         return openReads == null ? stored.row(table, key) : openReads.row(table, key);
     }
 
     List<Row> rows(final EmbeddedTable table, final List<byte[]> keys) {
+        if (mayGuess()) {
+            return guesses.rows(table, keys);
+        }
         return openReads == null ? stored.rows(table, keys) : openReads.rows(table, keys);
     }
 
@@ -442,6 +468,19 @@ final class OptimisticTransaction {
         final Map<KeyQueues.Key, KeyQueues.Access> keys = new HashMap<>();
         tables.values().forEach(table -> table.addWrittenKeys(keys));
         return keys;
+    }
+
+    /** Returns the rows as they will be after the commit, and null for a delete. */
+    Map<KeyQueues.Key, Row> writtenRows() {
+        final Map<KeyQueues.Key, Row> rows = new HashMap<>();
+        tables.forEach((id, table) -> table.writes().forEach((key, write) -> rows.put(new KeyQueues.Key(id, key, null), write.toRow(key))));
+        return rows;
+    }
+
+    Map<KeyQueues.Key, Row> readRows() {
+        final Map<KeyQueues.Key, Row> rows = new HashMap<>();
+        tables.values().forEach(table -> table.reads().addRows(rows));
+        return rows;
     }
 
     void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {

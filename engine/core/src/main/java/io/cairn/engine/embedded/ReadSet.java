@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 
 import java.util.Arrays;
@@ -66,7 +67,17 @@ final class ReadSet {
         } else if (usesExpiry) {
             expiriesRead.add(key);
         }
-        return rows.get(key);
+        final Row row = rows.get(key);
+        return usesExpiry && row != null && row.expiryMs() == Transaction.EXPIRY_UNKNOWN ? readExpiryOfGuess(key) : row;
+    }
+
+    /** The row is that of a put in flight, whose time to live starts at its commit. */
+    private Row readExpiryOfGuess(final byte[] key) {
+        transaction.confirmGuesses();
+        expiriesRead.remove(key);
+        final Row stored = transaction.row(table, key);
+        add(key, stored, true);
+        return stored;
     }
 
     void add(final byte[] key, final Row row, final boolean usesExpiry) {
@@ -161,6 +172,10 @@ final class ReadSet {
             }
         });
         scans.forEach(scan -> batch.ifCount(table.id(), scan.covered.low(), scan.covered.high(), scan.rowCount));
+    }
+
+    void addRows(final Map<KeyQueues.Key, Row> all) {
+        rows.forEach((key, row) -> all.put(new KeyQueues.Key(table.id(), key, null), row));
     }
 
     void addKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {

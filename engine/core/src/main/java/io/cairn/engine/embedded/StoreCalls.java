@@ -86,11 +86,13 @@ final class StoreCalls {
 
     /** Pins a state that includes the entry at {@code leastIndex}. */
     Version version(final long leastIndex) {
+        Guesses.beforeRead();
         return group.version(leastIndex);
     }
 
     /** Returns the reader of the live state, or null if there is none. A read may use it only if no {@link #pending} write concerns it. */
     LocalReads localReads() {
+        Guesses.beforeRead();
         return localReads != null && !isClosed.get() && localReads.isAvailable() ? localReads : null;
     }
 
@@ -129,7 +131,7 @@ final class StoreCalls {
         }
         try (WriteSlots.Slot slot = localCommands.slots.take()) {
             slot.encoder.put(tableId, key, value, ttlMs);
-            localCommands.writer.write(slot.prepare());
+            localCommands.writer.write(slot.prepare(), null);
             return indexOf(slot.write);
         } finally {
             openCalls.decrement();
@@ -168,6 +170,7 @@ final class StoreCalls {
 
     /** @param followsWrites true if a {@link #pending} write may change the result. */
     <T> CompletableFuture<T> query(final boolean isBlocking, final boolean followsWrites, final Call.Request request, final Call.Decoder<T> decoder) {
+        Guesses.beforeRead();
         final StoreConnection connection = followsWrites ? commands : group.queries();
         final Call.Kind kind = followsWrites ? Call.Kind.QUERY : Call.Kind.UNORDERED_QUERY;
         return isBlocking ? submit(connection, kind, request, decoder) : submitAsync(connection, kind, null, request, decoder);

@@ -78,7 +78,7 @@ final class StoreConnection implements AutoCloseable {
         window = new CallWindow(client, sessionTimeoutNs);
         arbiter = client.channel().groupCommitArbiter();
         inFlight = client::inFlight;
-        client.skipStackCheck();
+        client.dedicateToStore();
         if (!isInvoker) {
             client.channel().listener(this::combine);
         }
@@ -101,7 +101,11 @@ final class StoreConnection implements AutoCloseable {
      */
     boolean submit(final Call<?> call) {
         try {
+            final Runnable onQueued = call.request.onQueued();
             Outlined.call(admitFunction, call, 0);
+            if (onQueued != null && !call.isDone) {
+                onQueued.run();
+            }
             return await(call);
         } finally {
             if (!call.isDone && (call.isBlocking() || !call.isSent)) {

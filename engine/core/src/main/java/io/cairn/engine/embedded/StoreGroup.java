@@ -35,7 +35,6 @@ public final class StoreGroup implements AutoCloseable {
     final PinnedStores pinnedStores = new PinnedStores();
 
     private final CallbackExecutor callbacks = new CallbackExecutor();
-    private final KeyQueues keyQueues;
     private final AtomicInteger sessionUsers = new AtomicInteger();
     private final Supplier<EmbeddedClient> clients;
     private final long sessionTimeoutNs;
@@ -50,6 +49,8 @@ public final class StoreGroup implements AutoCloseable {
     private final Map<BulkLoader, KeyValueStore> loaders = new ConcurrentHashMap<>();
     private volatile LoadTarget loadTarget = LoadTarget.REMOTE;
     private volatile LongSupplier historyId = () -> 0;
+    private volatile KeyQueues keyQueues;
+    private volatile CommitChains commitChains;
     private StoreWriter localWriter;
     private LocalCommands localCommands;
     private MachineReader machineReader;
@@ -103,6 +104,7 @@ public final class StoreGroup implements AutoCloseable {
         this.versions = versions;
         keyQueues = isInvoker ? KeyQueues.forInvokerMode() : new KeyQueues();
         openTransactionPins = new Semaphore(kind == Kind.REMOTE ? REMOTE_OPEN_PINS_MAX : Integer.MAX_VALUE);
+        commitChains = areRepliesSlow && !isInvoker ? new CommitChains() : null;
         pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
@@ -264,8 +266,24 @@ public final class StoreGroup implements AutoCloseable {
         return PinnedReads.tryOpenAtOnce(openTransactionPins, readIndex, this::version);
     }
 
+    /** Replaces the queues and chains, to give them other time limits. Call it while no transaction runs. */
+    void queueWith(final KeyQueues queues, final CommitChains chains) {
+        keyQueues = queues;
+        commitChains = chains;
+    }
+
     KeyQueues keyQueues() {
         return keyQueues;
+    }
+
+    /** Returns null if commits are not chained, because they wait for nothing or one thread makes all. */
+    CommitChains commitChains() {
+        return commitChains;
+    }
+
+    /** Must precede a read that bypasses the stores, so that it sees all that a transaction's body on this thread has seen. */
+    public static void beforeDirectRead() {
+        Guesses.beforeRead();
     }
 
     /** Returns the cluster's history id; 0 on a single node, and before the cluster's first reply. */

@@ -4,13 +4,14 @@ import io.cairn.engine.client.BatchResult;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.fsm.ApplyStatus;
 
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -20,7 +21,8 @@ import java.util.function.Function;
  * Runs the attempts of one transaction on the caller's thread.
  * <ul>
  * <li>An attempt with writes commits only while it holds its keys in the {@link KeyQueues}. If another transaction holds them, the attempt logs
- * nothing, waits for the keys and runs again. The body itself never waits for another transaction.</li>
+ * nothing, waits for the keys and runs again. The body itself never waits for another's body.</li>
+ * <li>An attempt that has waited may use {@link Guesses}. Unless its batch checks them, they are confirmed before its outcome is used.</li>
  * <li>The outcome of an attempt that is read-only or throws stands if it passes the {@link ReadValidation}. Otherwise the next attempt reads a pinned
  * version or, if none can be pinned, queues for its keys.</li>
  * <li>An attempt whose body wrote past the transaction is the last one, because another would repeat that write.</li>
@@ -34,8 +36,7 @@ final class TransactionRunner {
 
     private final EmbeddedKeyValueStore store;
     private final KeyQueues.Locker locker;
-    /** The keys of all attempts so far, so that a body whose keys vary eventually holds all that it needs. */
-    private final Map<KeyQueues.Key, KeyQueues.Access> keysToLock = new HashMap<>();
+    private final TransactionTurn turn;
     private int conflicts;
     private int versionsLost;
     private boolean canPin = true;
@@ -47,6 +48,7 @@ final class TransactionRunner {
     private TransactionRunner(final EmbeddedKeyValueStore store, final KeyQueues.Locker locker) {
         this.store = store;
         this.locker = locker;
+        turn = new TransactionTurn(store, locker);
     }
 
     static <T> T run(final EmbeddedKeyValueStore store, final Function<Transaction, T> body) {
@@ -60,13 +62,17 @@ final class TransactionRunner {
     private <T> T run(final Function<Transaction, T> body) {
         NextStep next = NextStep.LIVE;
         for (int count = 0; count < ATTEMPTS_MAX; count++) {
+            final boolean guesses = turn.prepare(next == NextStep.LIVE);
             final OptimisticTransaction attempt = new OptimisticTransaction(store, next == NextStep.PINNED ? pin() : null, locker, defersDuplicates);
             final T result;
             final WriteBatch batch;
             try {
-                result = attempt.run(body);
+                result = guesses ? turn.runGuessing(attempt, body) : attempt.run(body);
                 batch = attempt.toBatch();
             } catch (final Throwable thrown) {
+                if (!isOutage(thrown) && !turn.confirm()) {
+                    continue;
+                }
                 if (attempt.outsideWrite() != null) {
                     ApiEvents.onWriteOutsideTransaction(attempt.outsideWrite());
                     if (thrown instanceof Exception && !isOutage(thrown) && !finishUnrepeatable(attempt, null)) {
@@ -82,6 +88,9 @@ final class TransactionRunner {
                     throw thrown;
                 }
                 next = NextStep.PINNED;
+                continue;
+            }
+            if (batch == null ? !turn.confirm() : turn.hasWrongGuess()) {
                 continue;
             }
             if (attempt.outsideWrite() != null) {
@@ -102,7 +111,7 @@ final class TransactionRunner {
                 return result;
             }
         }
-        throw new KeyValueException(ApplyStatus.NOT_MATCHED,
+        throw new TransactionConflictException(
             "the transaction conflicted with other writes " + ATTEMPTS_MAX + " times and changed nothing; read fewer keys in it, or try again");
     }
 
@@ -115,7 +124,7 @@ final class TransactionRunner {
             return false;
         }
         try {
-            return batch == null ? ReadValidation.holds(store, attempt) : write(attempt, batch);
+            return batch == null ? ReadValidation.holds(store, attempt) : write(attempt, attempt.writtenKeys().keySet(), batch);
         } catch (final KeyValueException ex) {
             final int status = ex.status() == ApplyStatus.MALFORMED ? ReplyStatus.UNSUPPORTED : ex.status();
             throw new KeyValueException(status,
@@ -124,8 +133,8 @@ final class TransactionRunner {
     }
 
     /** Returns false on a conflict. */
-    private boolean write(final OptimisticTransaction attempt, final WriteBatch batch) {
-        final BatchResult result = CheckedCommit.write(store::write, attempt, batch, attempt::toBatch);
+    private boolean write(final OptimisticTransaction attempt, final Set<KeyQueues.Key> keys, final WriteBatch batch) {
+        final BatchResult result = CheckedCommit.write(checked -> turn.write(attempt, keys, checked), attempt, batch, attempt::toBatch);
         return result != null && attempt.onWritten(result);
     }
 
@@ -152,7 +161,7 @@ final class TransactionRunner {
             return true;
         }
         onConflict(attempt);
-        locker.acquire(keysToLock);
+        turn.await(Map.of());
         return false;
     }
 
@@ -180,12 +189,15 @@ final class TransactionRunner {
         final Map<KeyQueues.Key, KeyQueues.Access> written = attempt.writtenKeys();
         if (attempt.hasInconsistentReads()) {
             onConflict(attempt);
-        } else if (locker.tryAcquire(written)) {
+        } else if (turn.tryTake(attempt, written)) {
             try {
-                if (write(attempt, batch)) {
+                if (write(attempt, written.keySet(), batch)) {
                     return NextStep.DONE;
                 }
             } catch (final KeyValueException ex) {
+                if (isRefusal(ex.status()) && !turn.confirm()) {
+                    return NextStep.LIVE;
+                }
                 if (ex.status() == ApplyStatus.MALFORMED) {
                     // Older releases reject the condition types that they do not support as malformed.
                     throw new KeyValueException(ReplyStatus.UNSUPPORTED);
@@ -195,10 +207,11 @@ final class TransactionRunner {
                 }
                 return NextStep.PINNED;
             }
-            onConflict(attempt);
+            if (!turn.followsFailure()) {
+                onConflict(attempt);
+            }
         }
-        written.forEach((key, use) -> keysToLock.merge(key, use, (before, now) -> before == KeyQueues.Access.READ ? before : now));
-        locker.acquire(keysToLock);
+        turn.await(written);
         return NextStep.LIVE;
     }
 
@@ -208,9 +221,7 @@ final class TransactionRunner {
      * retry is right after a conflict.
      */
     private void onConflict(final OptimisticTransaction attempt) {
-        if (++conflicts > 1) {
-            attempt.addReadKeys(keysToLock);
-        }
+        turn.onConflict(attempt, ++conflicts > 1);
         if (conflicts % 2 == 0) {
             LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(BACKOFF_FIRST_NS << Math.min(conflicts, BACKOFF_DOUBLINGS_MAX)));
         }
@@ -224,5 +235,14 @@ final class TransactionRunner {
     private static boolean isInvalidBatch(final int status) {
         return status == ApplyStatus.KEY_EMPTY || status == ApplyStatus.KEY_TOO_LONG || status == ApplyStatus.VALUE_TOO_LONG ||
             status == ApplyStatus.UNKNOWN_TABLE || status == ReplyStatus.TOO_LARGE || status == ApplyStatus.BATCH_TOO_LARGE;
+    }
+
+    /** Returns true for rejections that guarantee that nothing changed, and that a body which wrote nothing would not have met. */
+    private static boolean isRefusal(final int status) {
+        return switch (status) {
+            case ReplyStatus.NO_SPACE, ApplyStatus.STATE_FULL, ReplyStatus.DAMAGED, ReplyStatus.NOT_LEADER, ReplyStatus.READ_ONLY,
+                ReplyStatus.PERMISSION_DENIED, ReplyStatus.UNSUPPORTED, ApplyStatus.MALFORMED -> true;
+            default -> isInvalidBatch(status);
+        };
     }
 }

@@ -25,6 +25,9 @@ final class WriteSet {
 
     /** A null value is a delete. A put has a time to live, a preserved expiry, or neither. */
     record Write(byte[] value, Duration timeToLive, long expiryMs) {
+        Row toRow(final byte[] key) {
+            return value == null ? null : new Row(key, value, timeToLive.isZero() ? expiryMs : Transaction.EXPIRY_UNKNOWN);
+        }
     }
 
     private static final class Slot {
@@ -83,8 +86,7 @@ final class WriteSet {
         if (first == null || !bounds.contains(first.getKey())) {
             return null;
         }
-        final Write put = first.getValue();
-        return new Row(first.getKey(), put.value(), put.timeToLive().isZero() ? put.expiryMs() : Transaction.EXPIRY_UNKNOWN);
+        return first.getValue().toRow(first.getKey());
     }
 
     Set<byte[]> unindexedKeys() {

@@ -49,7 +49,7 @@ public final class LocalWriter implements StoreWriter {
     }
 
     @Override
-    public void write(final LocalWrite write) {
+    public void write(final LocalWrite write, final Runnable onQueued) {
         final boolean mayRunEngine = probe();
         while (window.isFullOfAbandoned() && isOpen.getAsBoolean()) {
             if (scheduler.givesUp()) {
@@ -59,6 +59,9 @@ public final class LocalWriter implements StoreWriter {
         }
         try {
             submit(write, commitsWaitForFsync ? null : write.lockWaiter(), mayRunEngine);
+            if (onQueued != null && !write.isDone()) {
+                onQueued.run();
+            }
             if (!mayRunEngine && !commitsWaitForFsync) {
                 spinIfAlone(write);
             }

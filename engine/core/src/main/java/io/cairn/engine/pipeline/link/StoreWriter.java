@@ -11,7 +11,12 @@ public interface StoreWriter {
      * Runs a blocking write. It is done afterwards, unless the thread was interrupted or the engine has failed; its outcome is then unknown, and it
      * must not be reused.
      */
-    void write(LocalWrite write);
+    default void write(final LocalWrite write) {
+        write(write, null);
+    }
+
+    /** @param onQueued runs on this thread before it waits, once no later write can overtake this one; null for none. */
+    void write(LocalWrite write, Runnable onQueued);
 
     /** Appends or queues an asynchronous write, once the {@code WriteWindow} has room. The engine's thread commits and applies it. */
     void writeAsync(LocalWrite write);

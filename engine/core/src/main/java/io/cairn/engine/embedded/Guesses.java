@@ -1,0 +1,215 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.embedded.CommitChains.Commit;
+import io.cairn.engine.embedded.KeyQueues.Key;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Answers the gets of one attempt from the batches in flight and from an earlier attempt, without asking the store. A guess must become a condition
+ * of the attempt's batch. Before it has any other effect, the attempt must be {@linkplain #confirm confirmed}. See docs/decisions/hot-keys.md.
+ * Owned by the transaction's thread.
+ */
+final class Guesses {
+    /** The guesses of the body on this thread. Unlike its attempt, they stay set during a detached task. */
+    private static final ThreadLocal<Guesses> CURRENT = new ThreadLocal<>();
+    /** The number of threads with guesses. While it is 0, calls of stores skip the thread-local lookup. */
+    private static final AtomicInteger RUNNING = new AtomicInteger();
+
+    private final CommitChains chains;
+    private final Collection<Key> heldKeys;
+    private final EarlierReads earlier;
+    private final ReadSpan span;
+    private final List<Guess> made = new ArrayList<>();
+    private final List<Commit> sources = new ArrayList<>();
+    private State state = State.GUESSING;
+    /** True during a get of the attempt itself, which becomes a condition and so needs no confirmation. */
+    private boolean isReading;
+
+    private enum State { GUESSING, CONFIRMED, WRONG }
+
+    /** What an attempt read after a {@linkplain CommitChains#clock time}. The row of an absent key is null. */
+    record EarlierReads(Map<Key, Row> rows, long time) {
+        static final EarlierReads NONE = new EarlierReads(Map.of(), 0);
+    }
+
+    private record Guess(EmbeddedTable table, Key key, Row row) {
+        boolean matches(final Row stored) {
+            if (row == null || stored == null) {
+                return row == stored;
+            }
+            final boolean hasSameExpiry = row.expiryMs() == Transaction.EXPIRY_UNKNOWN || row.expiryMs() == stored.expiryMs();
+            return hasSameExpiry && Arrays.equals(row.value(), stored.value());
+        }
+    }
+
+    /** Of no type that the libraries over transactions handle, so that none of them repeats the write. */
+    private static final class DiscardedAttemptException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        DiscardedAttemptException() {
+            super("this write was not made, because the transaction around it has conflicted; let this exception pass, and the body runs again");
+        }
+    }
+
+    /** @param span the attempt's record of the versions that it has read. */
+    Guesses(final CommitChains chains, final Collection<Key> heldKeys, final EarlierReads earlier, final ReadSpan span) {
+        this.chains = chains;
+        this.heldKeys = heldKeys;
+        this.earlier = earlier;
+        this.span = span;
+    }
+
+    /** Returns the guesses of the body that is running on this thread, or null. */
+    static Guesses current() {
+        return RUNNING.get() == 0 ? null : CURRENT.get();
+    }
+
+    /** Every read of a store must pass here first, on its caller's thread. */
+    static void beforeRead() {
+        final Guesses guesses = current();
+        if (guesses != null && !guesses.isReading) {
+            guesses.confirm();
+        }
+    }
+
+    /** Every write to a store must pass here first, on its caller's thread. Throws if it may stem from a wrong guess. */
+    static void beforeWrite() {
+        final Guesses guesses = current();
+        if (guesses != null && !guesses.confirm()) {
+            throw new DiscardedAttemptException();
+        }
+    }
+
+    /** Runs the body. No other may be {@link #current}. */
+    <T> T during(final Supplier<T> body) {
+        RUNNING.incrementAndGet();
+        try {
+            CURRENT.set(this);
+            return body.get();
+        } finally {
+            CURRENT.set(null);
+            RUNNING.decrementAndGet();
+        }
+    }
+
+    /** Returns false on any other thread than the body's, where calls past the transaction would go unnoticed. */
+    boolean isGuessing() {
+        return state == State.GUESSING && current() == this;
+    }
+
+    Row row(final EmbeddedTable table, final byte[] key) {
+        final Guess guess = guess(table, key);
+        return guess == null ? read(() -> table.readRow(key, span)) : guess.row();
+    }
+
+    /** Has the contract of {@link StoredReads#rows}. */
+    List<Row> rows(final EmbeddedTable table, final List<byte[]> keys) {
+        final List<Guess> guessed = new ArrayList<>();
+        final List<byte[]> others = new ArrayList<>();
+        for (final byte[] key : keys) {
+            final Guess guess = guess(table, key);
+            guessed.add(guess);
+            if (guess == null) {
+                others.add(key);
+            }
+        }
+        final List<Row> found = others.isEmpty() ? List.of() : read(() -> new StoredReads(null, span).rows(table, others));
+        if (found.size() < others.size()) {
+            return List.of();
+        }
+        final Iterator<Row> stored = found.iterator();
+        return guessed.stream().map(guess -> guess == null ? stored.next() : guess.row()).toList();
+    }
+
+    /** Returns null if the key must be read from the store. */
+    private Guess guess(final EmbeddedTable table, final byte[] bytes) {
+        final Key key = new Key(table.id(), bytes, null);
+        final Commit last = chains.last(key);
+        final Map<Key, Row> rows;
+        if (last != null && !last.isDoubtful() && last.rows.containsKey(key)) {
+            sources.add(last);
+            rows = last.rows;
+        } else {
+            if (last != null) {
+                chains.awaitAnswers(List.of(key));
+            }
+            if (!earlier.rows().containsKey(key) || chains.hasChangedSince(key, earlier.time())) {
+                return null;
+            }
+            rows = earlier.rows();
+        }
+        final Guess guess = new Guess(table, key, rows.get(key));
+        made.add(guess);
+        return guess;
+    }
+
+    private <T> T read(final Supplier<T> get) {
+        isReading = true;
+        try {
+            return get.get();
+        } finally {
+            isReading = false;
+        }
+    }
+
+    /** Ends the guessing, and returns true if every guess has now been read from the store. If a read fails, the guesses count as wrong. */
+    boolean confirm() {
+        if (state == State.GUESSING) {
+            state = State.WRONG;
+            final Set<Key> keys = new HashSet<>(heldKeys);
+            made.forEach(guess -> keys.add(guess.key()));
+            chains.awaitAnswers(keys);
+            if (made.stream().collect(Collectors.groupingBy(Guess::table)).values().stream().allMatch(this::areStored)) {
+                state = State.CONFIRMED;
+                sources.clear();
+            }
+        }
+        return state == State.CONFIRMED;
+    }
+
+    private boolean areStored(final List<Guess> ofTable) {
+        try {
+            final List<Row> stored = ofTable.get(0).table().readRows(ofTable.stream().map(guess -> guess.key().start()).toList(), span);
+            return IntStream.range(0, ofTable.size()).allMatch(i -> ofTable.get(i).matches(stored.get(i)));
+        } catch (final KeyValueException ex) {
+            if (ReadValidation.isOutage(ex)) {
+                throw ex;
+            }
+            // The refusal itself may stem from a guess, such as a key that is too long.
+            return false;
+        }
+    }
+
+    boolean isWrong() {
+        return state == State.WRONG;
+    }
+
+    /** Returns the batches whose values were used and are not confirmed. */
+    List<Commit> sources() {
+        return sources;
+    }
+
+    boolean hasDoubtfulSource() {
+        for (final Commit source : sources) {
+            if (source.isDoubtful()) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,80 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.fixture.Members;
+
+import java.util.Arrays;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+import static io.cairn.engine.fixture.StoreRig.bytes;
+import static io.cairn.engine.fixture.StoreRig.number;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+/** Builds a chain on one key step by step, while the test holds up the commits. No turn or wait runs out, so no step depends on time. */
+final class ChainRig {
+    private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
+
+    final CommitChains chains = new CommitChains(HOUR_NS);
+
+    private final KeyValueStore store;
+    private final byte[] key;
+
+    record Task<T>(Thread thread, FutureTask<T> future) {
+        T result() throws Exception {
+            return future.get();
+        }
+
+        Throwable failure() {
+            return assertThrows(ExecutionException.class, future::get).getCause();
+        }
+    }
+
+    ChainRig(final KeyValueStore store, final byte[] key) {
+        this.store = store;
+        this.key = key;
+        ((EmbeddedTable)store).group().queueWith(new KeyQueues(HOUR_NS, HOUR_NS), chains);
+        chains.onContention();
+    }
+
+    int increment(final Transaction tx) {
+        final int sum = number(tx.get(key)) + 1;
+        tx.put(key, bytes(sum));
+        return sum;
+    }
+
+    /** Starts a transaction, and returns once its batch is in flight. */
+    <T> Task<T> send(final Function<Transaction, T> body) {
+        return send(store.id(), () -> store.transaction(body));
+    }
+
+    <T> Task<T> send(final int tableId, final Callable<T> call) {
+        final KeyQueues.Key name = new KeyQueues.Key(tableId, key, null);
+        final CommitChains.Commit before = chains.last(name);
+        final Task<T> task = start(call);
+        Members.await(() -> chains.last(name) != before);
+        return task;
+    }
+
+    /** Starts a call, and returns once it waits for the batches in flight. */
+    static <T> Task<T> block(final Callable<T> call) {
+        final Task<T> task = start(call);
+        Members.await(() -> task.future.isDone() ||
+            Arrays.stream(task.thread.getStackTrace()).anyMatch(frame -> "awaitAnswers".equals(frame.getMethodName())));
+        assertFalse(task.future.isDone(), "it ended before the commit");
+        return task;
+    }
+
+    static <T> Task<T> start(final Callable<T> call) {
+        final FutureTask<T> future = new FutureTask<>(call);
+        final Thread thread = new Thread(future);
+        thread.setDaemon(true);
+        thread.start();
+        return new Task<>(thread, future);
+    }
+}
