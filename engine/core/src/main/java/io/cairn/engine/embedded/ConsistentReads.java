@@ -11,7 +11,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Keeps all checked reads of an open transaction at one version, because the application acts on each of them at once, and may never commit.
@@ -22,6 +21,7 @@ import java.util.function.Predicate;
  */
 final class ConsistentReads implements AutoCloseable {
     private static final int LIVE_CONDITIONS_MAX = 32;
+    private static final int LIVE_TRIES_MAX = 2;
     private static final int TRIES_MAX = 16;
     private static final long PIN_MIN_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long PIN_MAX_NS = TimeUnit.SECONDS.toNanos(60);
@@ -51,23 +51,23 @@ final class ConsistentReads implements AutoCloseable {
     }
 
     Row row(final EmbeddedTable table, final byte[] key) {
-        return read(state -> state.row(table, key), row -> moveByQuery(NewRead.of(table, List.of(key), Collections.singletonList(row))));
+        return read(state -> state.row(table, key), row -> NewRead.of(table, List.of(key), Collections.singletonList(row)));
     }
 
     List<Row> rows(final EmbeddedTable table, final List<byte[]> keys) {
-        return read(state -> state.rows(table, keys), rows -> moveByQuery(NewRead.of(table, keys, rows)));
+        return read(state -> state.rows(table, keys), rows -> NewRead.of(table, keys, rows));
     }
 
     List<Row> leadingRows(final EmbeddedTable table, final List<byte[]> keys) {
-        return read(state -> state.leadingRows(table, keys), rows -> moveByQuery(NewRead.of(table, keys, rows)));
+        return read(state -> state.leadingRows(table, keys), rows -> NewRead.of(table, keys, rows));
     }
 
     Page page(final EmbeddedTable table, final KeyRange range) {
-        return read(state -> state.page(table, range), page -> moveByQuery(NewRead.of(table, range, page)));
+        return read(state -> state.page(table, range), page -> NewRead.of(table, range, page));
     }
 
-    /** @param movesWith tries to move to a version in which a result holds too, so that it need not be read again. */
-    private <T> T read(final Function<StoredReads, T> read, final Predicate<T> movesWith) {
+    /** @param describe gives the conditions under which the read has the same result. */
+    private <T> T read(final Function<StoredReads, T> read, final Function<T, NewRead> describe) {
         store.requireOpen();
         for (int tries = 0; tries < TRIES_MAX; tries++) {
             final TimedPin held = pin;
@@ -85,11 +85,23 @@ final class ConsistentReads implements AutoCloseable {
                 close();
             } else if (live.span().isOneVersion()) {
                 final T result = read.apply(live);
-                if (live.span().isOneVersion() || movesWith.test(result)) {
+                if (live.span().isOneVersion()) {
+                    return result;
+                }
+                if (prefersQuery() && moveByQuery(describe.apply(result))) {
                     return result;
                 }
             }
-            move(tries > 1);
+            if (tries >= LIVE_TRIES_MAX || isLarge()) {
+                if (moveToPin()) {
+                    continue;
+                }
+                final T result = read.apply(live);
+                if (moveByQuery(describe.apply(result))) {
+                    return result;
+                }
+            }
+            moveByReadingAgain();
         }
         throw transaction.abort(new TransactionConflictException(
             "other writes came between the transaction's reads, and no member can pin a version for it; it changed nothing, so begin it again"));
@@ -98,16 +110,22 @@ final class ConsistentReads implements AutoCloseable {
     /** A lookup discards some of its reads before its check stands in for them, so a move during the lookup has validated neither. */
     void onCheckExtended() {
         if (moveCount != moveCountAtLastCheck) {
-            require(moveByQuery(NewRead.NONE) || read(transaction::checksHoldIn, holds -> false));
+            final boolean hasMoved = prefersQuery() && moveByQuery(NewRead.NONE);
+            require(hasMoved || read(transaction::checksHoldIn, holds -> NewRead.NONE));
             moveCountAtLastCheck = moveCount;
         }
     }
 
     /** Beside a writer, two queries rarely see one version, so reading again would end in a pin. Reads on the caller's thread are quick enough. */
+    private boolean prefersQuery() {
+        return pin == null && !live.span().isLocal() && !isLarge();
+    }
+
+    private boolean isLarge() {
+        return transaction.conditionCount() > LIVE_CONDITIONS_MAX;
+    }
+
     private boolean moveByQuery(final NewRead newRead) {
-        if (pin != null || live.span().isLocal() || transaction.conditionCount() > LIVE_CONDITIONS_MAX) {
-            return false;
-        }
         final long index = ReadValidation.findVersion(store, transaction, newRead);
         if (index == ReadSpan.UNKNOWN) {
             return false;
@@ -118,20 +136,25 @@ final class ConsistentReads implements AutoCloseable {
         return true;
     }
 
-    private void move(final boolean prefersPin) {
+    private void moveByReadingAgain() {
+        final StoredReads later = new StoredReads(null);
+        require(transaction.holdsIn(later));
         moveCount++;
-        final boolean isLarge = transaction.conditionCount() > LIVE_CONDITIONS_MAX;
-        final PinnedReads pinned = prefersPin || isLarge ? store.tryPinForOpenTransaction() : null;
+        live = later;
+    }
+
+    /** Returns false if no version can be pinned. */
+    private boolean moveToPin() {
+        final PinnedReads pinned = store.tryPinForOpenTransaction();
         if (pinned == null) {
-            final StoredReads later = new StoredReads(null);
-            require(transaction.holdsIn(later));
-            live = later;
-            return;
+            return false;
         }
+        moveCount++;
         try {
             final long startNs = System.nanoTime();
             require(transaction.holdsIn(new StoredReads(pinned)));
             pin = new TimedPin(pinned, Math.min(PIN_MAX_NS, Math.max(PIN_MIN_NS, PIN_TIME_PER_MOVE_TIME * (System.nanoTime() - startNs))));
+            store.closeWithStore(pin);
         } catch (final KeyValueException ex) {
             requireLost(pinned, ex);
         } finally {
@@ -139,6 +162,7 @@ final class ConsistentReads implements AutoCloseable {
                 pinned.close();
             }
         }
+        return true;
     }
 
     /** The loss of a version, as in a failover, only causes another move. */

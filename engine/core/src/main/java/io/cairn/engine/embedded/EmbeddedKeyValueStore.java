@@ -243,6 +243,10 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         return TransactionRunner.run(this, body);
     }
 
+    void closeWithStore(final TimedPin pin) {
+        group.pinnedStores.add(pin, calls::isClosed);
+    }
+
     void requireOpen() {
         if (calls.isClosed()) {
             throw new KeyValueException(ReplyStatus.CLOSED);

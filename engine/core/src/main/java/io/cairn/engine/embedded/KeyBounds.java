@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
+import io.cairn.fsm.Limits;
 import io.cairn.fsm.key.RangeBounds;
 
 import java.util.Arrays;
@@ -64,6 +65,9 @@ record KeyBounds(byte[] low, byte[] high) {
 
     /** Returns bounds that match the same keys, but do not exceed the maximum key length that a request allows. */
     KeyBounds shortened() {
+        if (low.length <= Limits.KEY_BYTES_MAX && high.length <= Limits.KEY_BYTES_MAX) {
+            return this;
+        }
         final byte[] shortLow = RangeBounds.shortened(low);
         if (shortLow.length == 0 && low.length != 0) {
             // The lower bound is above the greatest possible key, so the range is empty.

@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.versions.Version;
+import org.agrona.CloseHelper;
 
 import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
@@ -13,7 +14,7 @@ import java.util.function.BooleanSupplier;
 /** Creates the results of {@link KeyValueStore#pin}, and releases each when it is closed or abandoned, or its store is closed. Thread-safe. */
 final class PinnedStores implements AutoCloseable {
     /** Each value tells whether the store that made the pin is closed. */
-    private final Map<VersionReaders, BooleanSupplier> open = new ConcurrentHashMap<>();
+    private final Map<AutoCloseable, BooleanSupplier> open = new ConcurrentHashMap<>();
     private volatile boolean isClosed;
 
     /** Returns a store that owns the version. */
@@ -41,9 +42,15 @@ final class PinnedStores implements AutoCloseable {
         });
     }
 
-    private void release(final VersionReaders readers) {
-        readers.close();
-        open.remove(readers);
+    /** Releases the version of an open transaction too when its store is closed. If that has just happened, its timer does. */
+    void add(final TimedPin pin, final BooleanSupplier isOwnerClosed) {
+        open.put(pin, isOwnerClosed);
+        pin.onEnd(() -> open.remove(pin));
+    }
+
+    private void release(final AutoCloseable pin) {
+        CloseHelper.close(pin);
+        open.remove(pin);
     }
 
     void releaseOfClosedOwners() {

@@ -8,7 +8,9 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.versions.Version;
@@ -86,6 +88,11 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
     }
 
     @Override
+    public OpenTransaction begin() {
+        return new OpenReader((ReadOnlyStore)pin());
+    }
+
+    @Override
     public KeyValueStore pin() {
         return pinnedStores.open(versions.open(0), () -> false);
     }
@@ -115,8 +122,33 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
         CloseHelper.closeAll(pinnedStores, owned);
     }
 
+    /** It reads through a pinned store, which is released with this one, and refuses reads once it is closed. */
+    private final class OpenReader extends Reader implements OpenTransaction {
+        private final ReadOnlyStore pinned;
+        private boolean isEnded;
+
+        OpenReader(final ReadOnlyStore pinned) {
+            super(PinnedReads.of(pinned.versions.open(0)), pinned.id());
+            this.pinned = pinned;
+        }
+
+        @Override
+        public void commit() {
+            if (isEnded) {
+                throw new IllegalStateException("the transaction is over: begin another after commit() or close()");
+            }
+            close();
+        }
+
+        @Override
+        public void close() {
+            isEnded = true;
+            pinned.close();
+        }
+    }
+
     /** One table of a transaction, which reads one version and so never conflicts. */
-    private final class Reader implements Transaction {
+    private class Reader implements Transaction {
         private final PinnedReads reads;
         private final int tableId;
 
@@ -162,6 +194,16 @@ final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
                 }
                 rest = range.after(rows.get(rows.size() - 1).key());
             }
+        }
+
+        @Override
+        public RowIterator iterate(final KeyRange range) {
+            return new VersionRows(reads, tableId, range);
+        }
+
+        @Override
+        public Transaction unchecked() {
+            return this;
         }
 
         @Override

@@ -7,6 +7,7 @@ import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,9 +31,10 @@ final class ReadSet {
     private final Map<byte[], Row> rows = new TreeMap<>(Arrays::compareUnsigned);
     /** The keys whose expiry the application has seen. For other keys, the commit checks only the value. */
     private final Set<byte[]> expiriesRead = new TreeSet<>(Arrays::compareUnsigned);
-    private final Set<ScannedRange> scans = new LinkedHashSet<>();
+    /** Both sets are created by the first scan. */
+    private Set<ScannedRange> scans = Collections.emptySet();
     /** Those of {@link #scans} that no longer grow, so that a repeated scan adds no condition. */
-    private final Set<ScannedRange> finishedScans = new TreeSet<>(BY_CONDITION);
+    private Set<ScannedRange> finishedScans = Collections.emptySet();
 
     /** A scanned range and its row count, for detecting phantoms: if the rows read and the count are unchanged, no key was inserted. */
     static final class ScannedRange {
@@ -63,8 +65,11 @@ final class ReadSet {
     Row read(final byte[] key, final boolean usesExpiry) {
         final boolean mayHaveOldExpiry = usesExpiry && transaction.moveCount() > 0 && !expiriesRead.contains(key);
         if (mayHaveOldExpiry || !rows.containsKey(key)) {
-            add(key, transaction.row(table, key), usesExpiry);
-        } else if (usesExpiry) {
+            final Row row = transaction.row(table, key);
+            add(key, row, usesExpiry);
+            return row;
+        }
+        if (usesExpiry) {
             expiriesRead.add(key);
         }
         final Row row = rows.get(key);
@@ -81,23 +86,22 @@ final class ReadSet {
     }
 
     void add(final byte[] key, final Row row, final boolean usesExpiry) {
-        if (!rows.containsKey(key)) {
-            rows.put(key, row);
+        final int count = rows.size();
+        final Row before = rows.put(key, row);
+        if (rows.size() > count) {
             if (transaction.isTentative()) {
                 transaction.onDiscard(() -> rows.remove(key));
             }
-        } else if (!matches(key, row)) {
+        } else if (!matches(key, before, row)) {
+            rows.put(key, before);
             transaction.onInconsistentRead();
-        } else if (usesExpiry) {
-            rows.put(key, row);
         }
         if (usesExpiry) {
             expiriesRead.add(key);
         }
     }
 
-    private boolean matches(final byte[] key, final Row now) {
-        final Row before = rows.get(key);
+    private boolean matches(final byte[] key, final Row before, final Row now) {
         if (before == null || now == null) {
             return before == now;
         }
@@ -106,6 +110,10 @@ final class ReadSet {
     }
 
     ScannedRange beginScan(final KeyBounds requested) {
+        if (scans.isEmpty()) {
+            scans = new LinkedHashSet<>();
+            finishedScans = new TreeSet<>(BY_CONDITION);
+        }
         final ScannedRange scan = new ScannedRange(requested);
         scans.add(scan);
         return scan;
@@ -142,7 +150,7 @@ final class ReadSet {
             final List<byte[]> part = keys.subList(from, Math.min(keys.size(), from + MultiGet.KEYS_MAX));
             final List<Row> now = stored.rows(table, part);
             for (int i = 0; i < part.size(); i++) {
-                if (!matches(part.get(i), now.isEmpty() ? stored.row(table, part.get(i)) : now.get(i))) {
+                if (!matches(part.get(i), rows.get(part.get(i)), now.isEmpty() ? stored.row(table, part.get(i)) : now.get(i))) {
                     return false;
                 }
             }

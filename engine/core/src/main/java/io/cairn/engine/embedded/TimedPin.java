@@ -20,6 +20,10 @@ final class TimedPin implements AutoCloseable {
         end.completeOnTimeout(null, lifetimeNs, TimeUnit.NANOSECONDS);
     }
 
+    void onEnd(final Runnable task) {
+        end.thenRun(task);
+    }
+
     /** Returns the version, or null if it was released. Either way, {@link #exit} must follow. */
     PinnedReads enter() {
         lock.lock();

@@ -106,7 +106,7 @@ final class TransactionRows implements RowIterator {
     }
 
     private void pass(final Row row) {
-        unreturned = after(unreturned, row.key(), false);
+        unreturned = row == reached ? unread : after(unreturned, row.key(), false);
         reached = row == reached ? null : reached;
         rowsLeft--;
     }
@@ -171,7 +171,7 @@ final class TransactionRows implements RowIterator {
         unread = after(unread, row.key(), false);
         if (reads != null) {
             reads.add(row.key(), row, isVisible && !isScan);
-            cover(before(section, row.key(), true), 1);
+            cover(isReversed ? new KeyBounds(unread.high(), section.high()) : new KeyBounds(section.low(), unread.low()), 1);
         }
         return isVisible;
     }

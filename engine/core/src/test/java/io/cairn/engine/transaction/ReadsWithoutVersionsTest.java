@@ -5,7 +5,9 @@ import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.AfterEach;
@@ -94,6 +96,17 @@ final class ReadsWithoutVersionsTest {
                 attempt < 3 ? new WriteBatch().put(A, bytes(-attempt)).put(B, bytes(-attempt)) : new WriteBatch().put(bytes("other"), A)));
             throw new ArithmeticException("difference " + (first - number(tx.get(B))));
         })).getMessage());
+    }
+
+    @Test
+    void shouldKeepALargeOpenTransactionAtOneVersion() {
+        try (OpenTransaction tx = store.begin()) {
+            tx.multiGet(IntStream.range(0, 40).mapToObj(i -> bytes(i)).toList());
+            store.put(A, A);
+            assertArrayEquals(A, tx.get(A));
+            store.write(new WriteBatch().put(A, B).put(B, B));
+            assertThrows(TransactionConflictException.class, () -> tx.get(B));
+        }
     }
 
     @Test
