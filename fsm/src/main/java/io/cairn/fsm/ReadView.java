@@ -78,6 +78,15 @@ public final class ReadView implements AutoCloseable {
         return logTimeMs;
     }
 
+    /**
+     * Returns true if the store serves what is left of a state with lost pages.
+     *
+     * @hidden
+     */
+    public boolean hasLostPages() {
+        return partial != null;
+    }
+
     /** Returns the id of the named user table, or -1 if it does not exist. */
     public int tableId(final String name) {
         beginRead();

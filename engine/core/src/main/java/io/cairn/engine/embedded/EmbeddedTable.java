@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.versions.Version;
@@ -178,7 +179,15 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
      * round.
      */
     private long awaitReadIndex(final boolean followsWrites) {
-        return await(blockingView.get(ANY_KEY, followsWrites, (status, index, answer) -> index));
+        try {
+            return await(blockingView.get(ANY_KEY, followsWrites, (status, index, answer) -> index));
+        } catch (final KeyValueException ex) {
+            if (ex.status() != ReplyStatus.DAMAGED) {
+                throw ex;
+            }
+            // The dummy key is on a lost page, but the list of tables needs no rows.
+            return await(calls.query(true, followsWrites, out -> out.client().listTables(), (status, index, answer) -> index));
+        }
     }
 
     @Override

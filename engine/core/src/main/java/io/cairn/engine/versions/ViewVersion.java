@@ -35,6 +35,10 @@ public final class ViewVersion implements Version {
         return version;
     }
 
+    public boolean hasLostPages() {
+        return view.hasLostPages();
+    }
+
     @Override
     public long index() {
         return view.index();

@@ -1,11 +1,13 @@
 package io.cairn.engine.damage;
 
+import io.cairn.engine.CairnClient;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.MemoryDirectory;
 import io.cairn.engine.pipeline.replication.PendingChange;
 import org.junit.jupiter.api.Tag;
@@ -67,6 +69,30 @@ final class SoleMemberLostPagesTest {
 
             assertTrue(answer.join().contains("lost pages"), answer.join());
             assertEquals(1, cluster.status(0).configuration().membership().members());
+        }
+    }
+
+    @Test
+    void shouldKeepAPinnedVersionThatMeetsLostPages() throws IOException {
+        try (Members members = new Members()) {
+            members.engine(context -> context.set("snapshot.fallback", "false").set("log.trailing.entries", "0").set("snapshot.close.timeout", "0")
+                .set("wal.segment.size", "64k").set("wal.record.max", "4k")).launch(dir, false, 1);
+            try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore remote = client.keyValueStore()) {
+                IntStream.range(0, 150).forEach(i -> remote.put(bytes("key/" + i), new byte[900]));
+                members.engine(0).compact().join();
+                remote.put(bytes("logged"), bytes("value"));
+            }
+            members.stop(0);
+            new ChainDamage(members.directory(0), 0).hitRoot(members.directory(0), "default");
+            members.launch(0);
+            try (CairnClient client = CairnClient.connect(members.context())) {
+                for (final KeyValueStore store : List.of(client.keyValueStore(), members.engine(0).keyValueStore())) {
+                    assertEquals(ReplyStatus.DAMAGED, assertThrows(KeyValueException.class, () -> store.get(bytes("key/1"))).status());
+                    final KeyValueStore pinned = store.pin();
+                    assertEquals(ReplyStatus.DAMAGED, assertThrows(KeyValueException.class, () -> pinned.get(bytes("key/1"))).status());
+                    assertArrayEquals(bytes("value"), pinned.get(bytes("logged")));
+                }
+            }
         }
     }
 

@@ -1,10 +1,12 @@
 package io.cairn.engine.rpc.server;
 
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
+import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.threads.Threads;
 
 import java.security.SecureRandom;
@@ -146,6 +148,12 @@ public final class VersionService implements AutoCloseable {
             final Version.Answer answer = request.query().length == 0 ? new Version.Answer(0, VersionReply.empty(0, "").body()) :
                 pinned.version.query(request.query());
             return new VersionReply(VersionReply.OK, id, pinned.version.index(), answer.status(), "", answer.body());
+        } catch (final DamagedPageException ex) {
+            // Other damage ends the version, because another member or a rebuilt state may have the page.
+            if (pinned.version instanceof ViewVersion view && view.hasLostPages()) {
+                return new VersionReply(VersionReply.OK, id, view.index(), ReplyStatus.DAMAGED, "", VersionReply.empty(0, "").body());
+            }
+            throw ex;
         } finally {
             if (request.isLast()) {
                 pinned.version.close();
