@@ -23,6 +23,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  */
 final class LogAppender {
     private static final int STAGE_LENGTH_MIN = 1 << 20;
+    private static final int STAGE_KEPT_LENGTH_MAX = 16 << 20;
     private static final int RESERVE_MAX = 64 << 10;
     private static final int RESERVE_SHARE = 16;
 
@@ -80,9 +81,10 @@ final class LogAppender {
         payloadMax = context.recordBytesMax();
         preparesInline = context.prepareInline();
         usesEndMarks = context.usesEndMarks();
+        final int usualPayload = Math.min(payloadMax, context.usualRecordBytes());
         stagingBuffer = context.forceMethod() == ForceMethod.PWRITE_FDATASYNC ?
             new UnsafeBuffer(NativeMemory.allocate(
-                Math.max(Math.min(STAGE_LENGTH_MIN, context.segmentBytes()), RecordDescriptor.alignedLength(payloadMax)) + EndMark.LENGTH)) :
+                Math.max(Math.min(STAGE_LENGTH_MIN, context.segmentBytes()), RecordDescriptor.alignedLength(usualPayload)) + EndMark.LENGTH)) :
             null;
     }
 
@@ -186,6 +188,10 @@ final class LogAppender {
     private long stageAddress(final int at, final int alignedLength) {
         if (at - stagedFrom + alignedLength + EndMark.LENGTH > stagingBuffer.capacity()) {
             writeStaged();
+            if (alignedLength + EndMark.LENGTH > stagingBuffer.capacity()) {
+                NativeMemory.release(stagingBuffer.byteBuffer());
+                stagingBuffer.wrap(NativeMemory.allocate(alignedLength + alignedLength / 4 + EndMark.LENGTH));
+            }
         }
         return stagingBuffer.addressOffset() + at - stagedFrom;
     }
@@ -214,6 +220,9 @@ final class LogAppender {
                     failure);
             }
             stagedFrom = offset;
+            if (length > STAGE_KEPT_LENGTH_MAX) {
+                NativeMemory.release(stagingBuffer.byteBuffer());
+            }
         }
     }
 
@@ -247,7 +256,7 @@ final class LogAppender {
             allocator.prepareForRoll();
         }
         if (alignedLength > tailLimit - offset || mustRollEarly(type, term)) {
-            return roll();
+            return allocator.longSegments.isLong(alignedLength) ? rollForLongRecord(alignedLength) : roll();
         }
         return type == RecordDescriptor.NO_OP || type == RecordDescriptor.CONFIGURATION || allocator.readyCount() > 0 ? 0 : noSegmentStatus();
     }
@@ -256,11 +265,25 @@ final class LogAppender {
         return allocator.isOutOfSpace() ? WriteAheadLog.NO_SPACE : WriteAheadLog.NOT_READY;
     }
 
+    /** An empty segment cannot be ended, because the next one would have the same base index. */
+    private long rollForLongRecord(final int alignedLength) {
+        final boolean isEmpty = offset == SegmentDescriptor.RECORDS_OFFSET;
+        final Segment next = isEmpty ? null : allocator.longSegments.take(alignedLength);
+        if (next != null) {
+            return rollTo(next);
+        }
+        if (!allocator.longSegments.request(alignedLength)) {
+            return WriteAheadLog.NO_SPACE_FOR_RECORD;
+        }
+        return isEmpty ? WriteAheadLog.SEGMENT_EMPTY : WriteAheadLog.NOT_READY;
+    }
+
     private long roll() {
         final Segment next = allocator.take();
-        if (next == null) {
-            return noSegmentStatus();
-        }
+        return next == null ? noSegmentStatus() : rollTo(next);
+    }
+
+    private long rollTo(final Segment next) {
         if (!next.canBegin()) {
             health.fail();
             next.close();

@@ -37,6 +37,8 @@ final class PreparationThrottle {
     private long freeAtBeginBytes;
     /** Set when the log is closing, and never cleared. */
     private volatile boolean isUnthrottled;
+    /** True while the appender waits for one of the {@link LongSegments}. */
+    private volatile boolean isAwaited;
 
     /**
      * @param hasSpaceToFree returns true if the allocator has files to delete, which must wait until this segment is finished.
@@ -60,6 +62,10 @@ final class PreparationThrottle {
     /** Disables all further pauses. Any thread may call this. */
     void unthrottle() {
         isUnthrottled = true;
+    }
+
+    void awaited(final boolean value) {
+        isAwaited = value;
     }
 
     void beginSegment(final int length) {
@@ -121,6 +127,9 @@ final class PreparationThrottle {
      * large record.
      */
     private boolean isUrgent() {
+        if (isAwaited) {
+            return true;
+        }
         final Segment next = ready.peek();
         if (isUnthrottled || next != null && next.length() >= segmentBytes) {
             return isUnthrottled;

@@ -42,6 +42,7 @@ public final class SegmentAllocator implements Agent {
     /** If pre-faulting is enabled, this many appended entries wake the idle allocator. An occasional tick entry does not. */
     private static final int WAKING_ENTRIES = 16;
 
+    final LongSegments longSegments;
     private final WalContext context;
     private final StorageIo storageIo;
     private final Path dir;
@@ -118,6 +119,7 @@ public final class SegmentAllocator implements Agent {
         preTouch = new PreTouch(context, cursors);
         throttle = new PreparationThrottle(context.isPreparationThrottled(), budget, preTouch, ready, this::hasSpaceToFree, this::freeDeleted);
         factory = new SegmentFactory(context, clusterId, metadata, health, throttle, diskBytes, this::onDiskFull, this::onNoDescriptor);
+        longSegments = new LongSegments(context, ready, sparePool, factory, throttle, alarm, this::measureSpace);
     }
 
     private void onDiskFull(final StorageException failure) {
@@ -160,6 +162,7 @@ public final class SegmentAllocator implements Agent {
         }
         updateSizing();
         int work = collectRetired();
+        readyLengthMax = Math.max(readyLengthMax, longSegments.prepare());
         if (ready.size() < context.segmentsAhead()) {
             work += prepareOne(false);
         }
@@ -243,9 +246,11 @@ public final class SegmentAllocator implements Agent {
         return oversizedTail;
     }
 
-    private void measureSpace() {
+    /** Returns the usable bytes. */
+    private long measureSpace() {
         spaceCheckedMs = nowMs;
         sizing.measure(logBytes.getAsLong(), quotaRoomBytes.getAsLong());
+        return sizing.usableBytes();
     }
 
     /** Returns how long the calling thread may park after a duty cycle without work. The thread is unparked when new work arrives. */
@@ -400,7 +405,7 @@ public final class SegmentAllocator implements Agent {
      * full.
      */
     private int replaceOversized() {
-        if (!sizing.isOversized(readyLengthMax)) {
+        if (longSegments.awaitsRecord(nowMs) || !sizing.isOversized(readyLengthMax)) {
             return 0;
         }
         readyLengthMax = 0;

@@ -18,6 +18,7 @@ public final class WalContext {
     private int segmentBytesMin;
     private boolean sizingByLoad;
     private int recordBytesMax;
+    private int usualRecordBytes = Integer.MAX_VALUE;
     private ForceMethod forceMethod = ForceMethod.MSYNC_RANGE;
     private long clusterId;
     private long newClusterId;
@@ -61,12 +62,12 @@ public final class WalContext {
             recordBytesMax = Math.min(RECORD_BYTES_MAX_DEFAULT, fits);
         }
         require(
-            recordBytesMax > 0 && recordBytesMax <= fits,
+            recordBytesMax > 0 && Math.min(usualRecordBytes, recordBytesMax) <= fits,
             "recordBytesMax",
             recordBytesMax,
             "from 1 to " + fits + ", what a segment of " + segmentBytes + " bytes holds");
         segmentBytesMin = sizingByLoad ? SegmentDescriptor.SEGMENT_BYTES_MIN : segmentBytes;
-        while (SegmentDescriptor.payloadMax(segmentBytesMin) < recordBytesMax) {
+        while (SegmentDescriptor.payloadMax(segmentBytesMin) < Math.min(usualRecordBytes, recordBytesMax)) {
             segmentBytesMin = Math.min(segmentBytes, 2 * segmentBytesMin);
         }
         require(forceMethod != null, "forceMethod", "null", "one of MSYNC_RANGE, FDATASYNC, PWRITE_FDATASYNC");
@@ -357,6 +358,22 @@ public final class WalContext {
         checkOpen();
         sizingByLoad = value;
         return this;
+    }
+
+    /**
+     * With {@link #sizingByLoad}, sets the payload that every segment must hold. A longer record may have to wait for a segment of its own, which may
+     * exceed {@link #segmentBytes()}. Only for a log that is never repaired from other members.
+     *
+     * @hidden
+     */
+    public WalContext usualRecordBytes(final int value) {
+        checkOpen();
+        usualRecordBytes = value;
+        return this;
+    }
+
+    int usualRecordBytes() {
+        return usualRecordBytes;
     }
 
     int segmentBytesMin() {

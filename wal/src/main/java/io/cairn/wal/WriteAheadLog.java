@@ -37,6 +37,21 @@ public final class WriteAheadLog implements AutoCloseable {
     /** Result of {@link #append}: the payload is longer than {@link WalContext#recordBytesMax()}. */
     public static final long TOO_LARGE = -3;
 
+    /**
+     * Result of {@link #append} beyond {@link WalContext#usualRecordBytes}: the disk has no room for this record. Shorter ones may fit.
+     *
+     * @hidden
+     */
+    public static final long NO_SPACE_FOR_RECORD = -4;
+
+    /**
+     * Result of {@link #append} beyond {@link WalContext#usualRecordBytes}: the last segment is too short and still empty. Append a short record, or
+     * let the allocator work and reset the log. Then try again.
+     *
+     * @hidden
+     */
+    public static final long SEGMENT_EMPTY = -5;
+
     private final WalContext context;
     private final StorageIo storageIo;
     private final Path dir;

@@ -75,7 +75,7 @@ public final class ConfigKeys {
     /** The maximum size of a log segment. */
     public static final ConfigKey WAL_SEGMENT_SIZE = register(ConfigKey.size("wal.segment.size", "32m").between("64k", "1g").powerOfTwo()
         .auto().doc("Maximum size of a log segment. Segments are smaller while little is written or the volume is short of space, down to what one "
-            + "record of wal.record.max needs. auto is 32m, or more if wal.record.max needs it.")
+            + "record of wal.record.max needs, or to 2m if that is 16m or more. auto is 32m, or more if wal.record.max needs it.")
         .cost("Larger segments take more disk under load and a longer scan of the tail at start; smaller ones roll more often."));
 
     /** The number of log segments to preallocate. */
@@ -277,7 +277,7 @@ public final class ConfigKeys {
     public static final ConfigKey REPLY_RING_SIZE = register(ConfigKey.size("reply.ring.size", "16m").between("16k", "1g").powerOfTwo()
         .auto().doc("Capacity of the ring from the Applier to a client, at least eight of the longest commands (wal.record.max); while it is full, "
             + "no more requests of that client are accepted. auto is 16m, or more if wal.record.max needs it.")
-        .cost("Each client takes this much memory once its ring has wrapped around."));
+        .cost("Each client takes this much memory once its ring has wrapped around; an embedded one that keeps up uses only about 16m."));
 
     /** The maximum number of commands in flight per client. */
     public static final ConfigKey CLIENT_INFLIGHT_MAX = register(ConfigKey.integer("client.inflight.max", "8192").between("1", "1048576").powerOfTwo()

@@ -2,12 +2,14 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -20,11 +22,13 @@ import java.util.function.LongSupplier;
 final class NewLog implements AutoCloseable {
     private static final int APPEND_ATTEMPTS_MAX = 1_000_000;
     private static final long FSYNC_BYTES = 8 << 20;
+    /** The highest {@code wal.record.max}. */
+    private static final int RECORD_BYTES_CAP = 64 << 20;
 
     private final Path dir;
     private final WriteAheadLog log;
     private final SnapshotCopy.Progress progress;
-    private long startIndex;
+    private LogPoint start;
     private long endIndex;
     private long appendedBytes;
     private long syncedBytes;
@@ -35,15 +39,19 @@ final class NewLog implements AutoCloseable {
     NewLog(final NodeSettings settings, final Path dir, final long logId, final SnapshotCopy.Progress progress) {
         this.dir = dir;
         this.progress = progress;
-        log = new WriteAheadLog(NodeStorage.walContext(settings).dir(dir).singleMember(true).throttlePreparation(false)
-            .newClusterId(logId).conclude());
+        final WalContext context = NodeStorage.walContext(settings);
+        if (!settings.configuration().setting(ConfigKeys.WAL_RECORD_MAX).isSetByUser()) {
+            // The source may have had a higher limit. A node reads such records whatever its own is.
+            context.usualRecordBytes(context.recordBytesMax()).recordBytesMax(RECORD_BYTES_CAP);
+        }
+        log = new WriteAheadLog(context.dir(dir).singleMember(true).throttlePreparation(false).newClusterId(logId).conclude());
     }
 
     /** Starts the log after a snapshot, if there is one. It is durable once the entry at {@code lastIndex} has been appended. */
     void begin(final LogPoint start, final long lastIndex) {
-        startIndex = start.index();
+        this.start = start;
         endIndex = lastIndex;
-        if (startIndex > 0) {
+        if (start.index() > 0) {
             log.reset(start.index(), start.term(), start.chain());
         }
     }
@@ -57,7 +65,7 @@ final class NewLog implements AutoCloseable {
         if (appendedBytes - syncedBytes >= FSYNC_BYTES || entry.index() == endIndex) {
             sync();
             syncedBytes = appendedBytes;
-            LogArchive.reportProgress(progress, appendedBytes, entry.index() - startIndex, endIndex - startIndex);
+            LogArchive.reportProgress(progress, appendedBytes, entry.index() - start.index(), endIndex - start.index());
         }
     }
 
@@ -84,6 +92,12 @@ final class NewLog implements AutoCloseable {
 
     private void append(final long index, final int length, final LongSupplier attempt) {
         long result = attempt.getAsLong();
+        if (result == WriteAheadLog.SEGMENT_EMPTY && index == start.index() + 1) {
+            // The first entry needs a longer segment, in which the log begins again.
+            log.allocator().doWork();
+            log.reset(start.index(), start.term(), start.chain());
+            result = attempt.getAsLong();
+        }
         for (int i = 0; result == WriteAheadLog.NOT_READY && i < APPEND_ATTEMPTS_MAX; i++) {
             sync();
             log.allocator().doWork();

@@ -398,6 +398,14 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (result == WriteAheadLog.NO_SPACE) {
             return spaceAdmission.awaitSpace(costBytes, false, payloadCrc) == Verdict.REFUSE ? ReplyStatus.NO_SPACE : WAIT;
         }
+        if (result == WriteAheadLog.NO_SPACE_FOR_RECORD) {
+            spaceAdmission.refuse(costBytes);
+            return ReplyStatus.NO_SPACE;
+        }
+        if (result == WriteAheadLog.SEGMENT_EMPTY) {
+            tail.appendControl(RecordDescriptor.TICK, 0);
+            return WAIT;
+        }
         return result == WriteAheadLog.NOT_READY ? WAIT : ReplyStatus.TOO_LARGE;
     }
 
