@@ -5,6 +5,8 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Limits;
 import org.agrona.collections.MutableInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,6 +36,29 @@ final class BatchFeatureLevelTest {
             });
         }
         return result.get();
+    }
+
+    @Test
+    void shouldRefuseALargeBatchAsAnOlderLeaderDoesUntilEveryMemberIsUpgraded(@TempDir final Path dir) {
+        final WriteBatch batch = new WriteBatch();
+        for (int i = 0; i <= Limits.BATCH_RANGES_MAX; i++) {
+            batch.ifCount(KEY, KEY, 0);
+        }
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 2, 2).set("wal.record.max", "6k")) {
+            cluster.advertise(0, FeatureLevel.INDEX_NOTES);
+            cluster.advertise(1, FeatureLevel.INDEX_NOTES);
+            cluster.launch(0);
+            cluster.launch(1);
+            cluster.lead(0);
+            cluster.advertise(0, FeatureLevel.CURRENT);
+            cluster.driveFor(1_000);
+            assertEquals(ApplyStatus.BATCH_TOO_LARGE, write(cluster, batch.put(KEY, KEY)));
+
+            cluster.advertise(1, FeatureLevel.CURRENT);
+            cluster.driveFor(1_000);
+            assertEquals(ReplyStatus.OK, write(cluster, batch));
+            cluster.awaitEqualStates();
+        }
     }
 
     @Test

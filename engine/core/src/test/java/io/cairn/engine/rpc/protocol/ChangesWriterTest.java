@@ -42,6 +42,21 @@ final class ChangesWriterTest {
     }
 
     @Test
+    void shouldDropTooManyConditionsAndRefuseTooManyWrites() {
+        final WriteBatch reads = new WriteBatch();
+        final WriteBatch writes = new WriteBatch();
+        for (int i = 0; i < 4_097; i++) {
+            reads.ifAbsent(KEY);
+            writes.delete(KEY);
+        }
+        final ChangesReply reply = reply(reads.delete(KEY), writes);
+
+        assertEquals(new WriteBatch().delete(KEY).lengthBytes(), reply.entry(0).commandLength());
+        assertEquals(6, reply.nextIndex());
+        assertTrue(reply(writes).text().startsWith("entry 5 is a batch of more than 4096 writes"));
+    }
+
+    @Test
     void shouldRefuseAtAnUnknownOperation() {
         final ChangesReply reply = reply(new WriteBatch().deleteRange(KEY, KEY));
         assertEquals(ChangesReply.REFUSED, reply.code());

@@ -1,0 +1,242 @@
+package io.cairn.engine.transaction;
+
+import io.cairn.engine.Backup;
+import io.cairn.engine.Cairn;
+import io.cairn.engine.CairnClient;
+import io.cairn.engine.ChangeStream;
+import io.cairn.engine.Checkpoint;
+import io.cairn.engine.EngineContext;
+import io.cairn.engine.KeyValueChanges;
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.OpenTransaction;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Jdks;
+import io.cairn.fsm.Limits;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import static io.cairn.engine.transaction.LargeCommitProgram.ROWS;
+import static io.cairn.engine.transaction.LargeCommitProgram.batch;
+import static io.cairn.engine.transaction.LargeCommitProgram.bytes;
+import static io.cairn.engine.transaction.LargeCommitProgram.context;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Commits of many rows, in a cache that is smaller than they are. Only the store that writes them has a raised {@code wal.record.max}. */
+@Tag("full")
+@Timeout(300)
+final class LargeCommitTest {
+    @TempDir
+    private Path dir;
+
+    private Cairn openLarge() {
+        return Cairn.open(context(dir.resolve("data")).set("wal.record.max", "64m").set("snapshot.trigger.ratio", "0"));
+    }
+
+    /** Returns the generation that all rows have, or 0 if there are no rows. */
+    private static int generation(final KeyValueStore store) {
+        final byte[] first = store.get(bytes(0));
+        int count = 0;
+        try (RowIterator rows = store.iterate(KeyRange.all())) {
+            for (; rows.hasNext(); count++) {
+                assertArrayEquals(first, rows.next().value());
+            }
+        }
+        assertEquals(first == null ? 0 : ROWS, count);
+        return first == null ? 0 : ByteBuffer.wrap(first).getInt();
+    }
+
+    private int generationOf(final String name) {
+        try (Cairn store = Cairn.open(context(dir.resolve(name)))) {
+            return generation(store);
+        }
+    }
+
+    /** Reads a stream up to an index, and returns the number of changes of each entry that has any. */
+    private static List<Integer> changeCounts(final ChangeStream stream, final long lastIndex) {
+        final Map<Long, Integer> counts = new TreeMap<>();
+        final KeyValueChanges handler = new KeyValueChanges(change -> counts.merge(change.index(), 1, Integer::sum));
+        try (stream) {
+            while (stream.nextIndex() <= lastIndex) {
+                assertTrue(stream.poll(handler, 1, Duration.ofSeconds(1)) >= 0);
+            }
+        }
+        return List.copyOf(counts.values());
+    }
+
+    /** The kills are spread over the second commit, by the time that the first took. {@code -Dlarge.kills} gives more. */
+    @Test
+    void shouldBeWholeOrAbsentAfterAKill() throws IOException, InterruptedException {
+        final int kills = Integer.getInteger("large.kills", 2);
+        for (int kill = 0; kill < kills; kill++) {
+            final List<String> output = writeAndKill(dir.resolve("killed" + kill), (kill + 0.25) / kills);
+            final int found = generationOf("killed" + kill);
+            assertTrue(output.contains("begin " + found), () -> found + " after " + output);
+            assertFalse(output.contains("done " + (found + 1)), () -> found + " after " + output);
+            System.out.println("killed after '" + output.get(output.size() - 1) + "', found generation " + found);
+        }
+    }
+
+    private static List<String> writeAndKill(final Path data, final double share) throws IOException, InterruptedException {
+        final Process child = new ProcessBuilder(
+            Jdks.CURRENT.resolve("bin/java").toString(), "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "-XX:+UseSerialGC", "-Xmx96m",
+            "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), LargeCommitProgram.class.getName(), data.toString())
+            .redirectErrorStream(true).start();
+        final List<String> output = new ArrayList<>();
+        try (BufferedReader lines = child.inputReader()) {
+            long startNs = 0;
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                output.add(line);
+                if (line.equals("begin 1")) {
+                    startNs = System.nanoTime();
+                } else if (line.equals("begin 2")) {
+                    LockSupport.parkNanos((long)(share * (System.nanoTime() - startNs)));
+                    child.toHandle().destroyForcibly();
+                }
+            }
+        } finally {
+            child.destroyForcibly().waitFor();
+        }
+        assertTrue(output.contains("begin 2"), output::toString);
+        return output;
+    }
+
+    @Test
+    void shouldBeWholeOrAbsentInAStreamABackupAndACheckpoint() {
+        final Backup backup = new Backup(dir.resolve("backup")).includeLog(true);
+        final long index;
+        // A cache that holds the rows, so that no snapshot takes the place of their entry.
+        try (Cairn store = Cairn.open(new EngineContext().dataDirectory(dir.resolve("data")).set("wal.record.max", "64m")
+            .set("snapshot.trigger.ratio", "0"))) {
+            final long first = store.engine().takeSnapshot().join().index() + 1;
+            index = store.write(batch(ROWS, 1)).index();
+            final WriteBatch failing = new WriteBatch().ifAbsent(bytes(ROWS - 1));
+            IntStream.range(0, ROWS).forEach(i -> failing.delete(bytes(i)));
+            assertEquals(List.of(ROWS), changeCounts(store.engine().subscribe(first), store.write(failing).index()));
+        }
+        backup.take(dir.resolve("data"));
+        assertEquals(List.of(), backup.verify());
+        backup.restoreUntil(context(dir.resolve("before")), null, index - 1);
+        assertEquals(0, generationOf("before"));
+        assertTrue(backup.restore(context(dir.resolve("after"))).snapshot().index() < index);
+        assertEquals(1, generationOf("after"));
+        new Checkpoint(dir.resolve("checkpoint")).take(dir.resolve("data"));
+        try (KeyValueStore copy = Cairn.openReadOnly(dir.resolve("checkpoint"))) {
+            assertEquals(1, generation(copy));
+        }
+    }
+
+    @Test
+    void shouldCommitATransactionOfManyScansAndWritesUnlessOneScanHasAPhantom() {
+        try (Cairn store = openLarge(); OpenTransaction late = store.begin()) {
+            for (int i = 5_000; i > 0; i--) {
+                assertEquals(List.of(), late.scan(KeyRange.prefix(bytes(ROWS - 2 + i))));
+            }
+            late.put(bytes(-1), bytes(1));
+            store.runTransaction(tx -> {
+                for (int i = 0; i < ROWS; i++) {
+                    tx.put(bytes(i), bytes(1 + (i % 10 == 0 ? tx.scan(KeyRange.prefix(bytes(i))).size() : 0)));
+                }
+            });
+            assertEquals(ApplyStatus.NOT_MATCHED, assertThrows(KeyValueException.class, late::commit).status());
+            assertEquals(1, generation(store));
+        }
+    }
+
+    @Test
+    void shouldStartSmallAndTakeACommitOfExactlyTheLimit() {
+        final WriteBatch batch = new WriteBatch();
+        IntStream.range(0, 65_000).forEach(i -> batch.put(bytes(i), new byte[1_000]));
+        batch.put(bytes(-1), new byte[(64 << 20) - batch.lengthBytes() - 25]);
+        assertEquals(64 << 20, batch.lengthBytes());
+        try (Cairn store = openLarge()) {
+            store.put(bytes(0), bytes(0));
+            assertTrue(Stream.of(dir.resolve("data/wal").toFile().listFiles()).mapToLong(File::length).sum() < 8 << 20);
+            assertTrue(store.write(batch).isApplied());
+            assertRefused(store, batch.delete(bytes(0)), "65002 operations and 0 conditions in 67108889 bytes, and wal.record.max is 67108864");
+            assertEquals(65_001, store.count());
+        }
+    }
+
+    private static void assertRefused(final KeyValueStore store, final WriteBatch batch, final String text) {
+        final KeyValueException refusal = assertThrows(KeyValueException.class, () -> store.write(batch));
+        assertEquals(ApplyStatus.BATCH_TOO_LARGE, refusal.status());
+        assertTrue(refusal.getMessage().contains(text), refusal::getMessage);
+    }
+
+    @Test
+    void shouldBeAbsentOnAFullDiskAndWholeOnceThereIsRoom() {
+        final WriteBatch batch = batch(ROWS, 1);
+        try (VolumeRig rig = new VolumeRig(1, 16 << 20).set("wal.record.max", "64m").set("state.memory.max", "256m")) {
+            Stream.of("wal.segment.size", "ingress.ring.size", "reply.ring.size", "cluster.log.term").forEach(key -> rig.set(key, "auto"));
+            rig.launch();
+            assertEquals(ReplyStatus.NO_SPACE, write(rig, batch));
+            assertEquals(ReplyStatus.OK, write(rig, new WriteBatch().ifCount(new byte[0], new byte[0], 0).put(bytes(0), bytes(0))));
+            rig.disks[0].capacityBytes(128 << 20);
+            rig.driveFor(2_000);
+            assertEquals(ReplyStatus.OK, write(rig, batch));
+            rig.crash(0, true);
+            rig.launch(0);
+            assertEquals(ReplyStatus.OK, write(rig, new WriteBatch().ifCount(new byte[0], new byte[0], ROWS)));
+        }
+    }
+
+    private static int write(final VolumeRig rig, final WriteBatch batch) {
+        return rig.call(client -> client.command(batch.buffer(), 0, batch.lengthBytes()));
+    }
+
+    /** A busy machine causes elections too. A commit that caused them would do so every time, so one quiet round is enough. */
+    @Test
+    void shouldKeepTheLeaderThroughTheLargestCommitOfACluster() {
+        final int rows = Limits.CLUSTER_BATCH_ROWS_MAX;
+        try (Members members = new Members()) {
+            members.launch(dir, false, 3);
+            Members.await(() -> members.status(members.leader()).configuration().featureLevel() == FeatureLevel.CURRENT);
+            try (CairnClient client = CairnClient.connect(members.context().bufferLength(16 << 20)); KeyValueStore store = client.keyValueStore()) {
+                assertRefused(store, batch(rows + 1, 1), "a cluster allows 16384 operations and conditions");
+                assertRefused(store, batch(60_000, 1), "in 1740016 bytes, and wal.record.max is 1607680");
+                final WriteBatch largest = new WriteBatch();
+                new SplittableRandom(1).ints(rows).forEach(i -> largest.put(0, bytes(i), new byte[73], Duration.ofDays(1)));
+                long term = 0;
+                long index = 0;
+                for (int round = 0; term != members.status(members.leader()).term(); round++) {
+                    assertTrue(round < 30, "every commit was followed by an election");
+                    term = members.status(members.leader()).term();
+                    final long committed = store.write(largest).index();
+                    Members.await(() -> IntStream.range(0, 3).allMatch(id -> members.engine(id).appliedIndex() >= committed));
+                    System.out.println("the largest commit began in term " + term);
+                    index = committed;
+                }
+                assertEquals(List.of(rows), changeCounts(client.subscribe(index), index));
+            }
+        }
+    }
+}
