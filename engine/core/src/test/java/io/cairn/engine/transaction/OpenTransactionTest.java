@@ -1,5 +1,6 @@
 package io.cairn.engine.transaction;
 
+import io.cairn.engine.CairnClient;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.Codec;
@@ -18,6 +19,7 @@ import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.lease.Lease;
 import io.cairn.engine.lease.Leases;
 import io.cairn.fsm.ApplyStatus;
@@ -302,6 +304,26 @@ final class OpenTransactionTest {
         } finally {
             isOver.set(true);
             writer.join();
+        }
+    }
+
+    @Test
+    void shouldGoOnAfterTheMemberWithItsVersionHasRestarted(@TempDir final Path dir) {
+        try (Members members = new Members()) {
+            members.launch(dir, false, 1);
+            try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore remote = client.keyValueStore();
+                OpenTransaction tx = remote.begin()) {
+                store = remote;
+                fill(200);
+                final RowIterator rows = tx.iterate(KeyRange.all().to(A));
+                IntStream.range(0, 50).forEach(i -> tx.delete(rows.next().key()));
+                store.put(A, A);
+                assertArrayEquals(A, tx.get(A));
+                members.restart(0);
+                rows.forEachRemaining(row -> tx.delete(row.key()));
+                tx.commit();
+                assertEquals(1, store.count());
+            }
         }
     }
 
