@@ -44,7 +44,6 @@ public final class ThreadedTransactions {
         try (ThreadedNodes nodes = new ThreadedNodes(directory, members)) {
             final ThreadedTransactions run = new ThreadedTransactions(nodes, seed);
             String violation = null;
-            missing.remove(Event.UNCOMMITTED_INPUT);
             for (int round = 0; violation == null && !missing.isEmpty(); round++) {
                 assertTrue(round < ROUNDS_MAX, missing + " never happened: " + run.log);
                 violation = run.runRound("round-" + round, round == 2 ? run::fillDisks : run::kill);

@@ -30,6 +30,12 @@ final class TransactionHistoryTest {
     }
 
     @Test
+    void shouldCatchADirtyRead() throws Exception {
+        expectCaught(new Defect("use-a-guess-without-confirming-it", EMBEDDED + "Guesses.java",
+            "boolean confirm() {", "boolean confirm() { state = State.CONFIRMED;", 1));
+    }
+
+    @Test
     void shouldCatchAPhantom() throws Exception {
         expectCaught(new Defect("leave-ranges-out-of-the-conditions", EMBEDDED + "ReadSet.java", "batch.ifCount(", "new WriteBatch().ifCount(", 1));
     }
