@@ -123,6 +123,11 @@ final class OrderBookTest {
                 final int ask = book.bestPrice(Messages.SELL);
                 assertTrue(ask == 0 || book.bestPrice(Messages.BUY) < ask, "the book is crossed");
             })
+            .events((book, events) -> {
+                final BookView view = new BookView();
+                events.forEach(view::apply);
+                IntStream.range(0, TRADERS).forEach(trader -> assertEquals(book.shares(trader), view.bought(trader)));
+            })
             .run(1, 3);
     }
 }

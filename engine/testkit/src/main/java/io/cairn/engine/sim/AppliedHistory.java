@@ -13,6 +13,8 @@ import java.util.TreeMap;
  * otherwise the machine is not deterministic. Single-threaded.
  */
 final class AppliedHistory {
+    final EventHistory events = new EventHistory();
+
     private final TreeMap<Long, Applied> entries = new TreeMap<>();
     private final TreeMap<Long, Integer> upgrades = new TreeMap<>();
 

@@ -1,9 +1,12 @@
 package io.cairn.engine.sim;
 
+import io.cairn.fsm.Event;
 import io.cairn.fsm.StateMachine;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -28,6 +31,7 @@ import java.util.function.Supplier;
  * <li>An operation that starts after another has finished takes effect after it.
  * <li>No command takes effect twice.
  * <li>No timer starves.
+ * <li>Each entry emits the same events everywhere, within their limit. Subscribers receive exactly those, or an error.
  * <li>Once the faults end, the cluster makes progress and all members reach the same state.
  * </ul>
  *
@@ -49,6 +53,7 @@ public final class ClusterSimulation<M extends StateMachine> {
     private Function<SplittableRandom, byte[]> queries;
     private Consumer<Exchange> answers = exchange -> { };
     private Consumer<M> invariant = machine -> { };
+    private BiConsumer<M, List<Event>> events = (machine, all) -> { };
 
     /**
      * Creates a simulation for a state machine.
@@ -86,6 +91,12 @@ public final class ClusterSimulation<M extends StateMachine> {
     /** Sets a check of the machine's state that runs after every entry. It should throw an {@link AssertionError} on a violation. */
     public ClusterSimulation<M> invariant(final Consumer<M> check) {
         invariant = check;
+        return this;
+    }
+
+    /** Sets a check that gets the final state of each seed and all its events, in order. It should throw an {@link AssertionError} on a violation. */
+    public ClusterSimulation<M> events(final BiConsumer<M, List<Event>> check) {
+        events = check;
         return this;
     }
 
@@ -148,6 +159,10 @@ public final class ClusterSimulation<M extends StateMachine> {
 
     void checkExchange(final Exchange exchange) {
         answers.accept(exchange);
+    }
+
+    void checkEvents(final M machine, final List<Event> all) {
+        events.accept(machine, all);
     }
 
     void demand(final M machine) {

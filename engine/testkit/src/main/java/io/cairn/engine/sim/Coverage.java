@@ -106,6 +106,8 @@ final class Coverage {
         MIRROR_SAW_EXPIRY,
         MIRROR_SAW_RANGE,
         MIRROR_SAW_DROP,
+        EVENT_DELIVERED,
+        EVENT_GAP_REPORTED,
         EXPIRY_BURST,
         BACKUP_VERIFIED,
         BACKUP_OF_A_FOLLOWER,
@@ -187,10 +189,10 @@ final class Coverage {
         HEALED
     }
 
-    /** Possible consequences of faults. They are counted, but a campaign is not required to reach them. */
+    /** Possible consequences of faults or of a machine. They are counted, but a campaign is not required to reach them. */
     private static final Set<Event> CONSEQUENCES = EnumSet.of(
         Event.DAMAGE_STOPPED_A_MEMBER, Event.LEFT_TO_A_PERSON, Event.START_OVER_DAMAGE, Event.RECORDS_REPAIRED, Event.STATE_REBUILT,
-        Event.RESTART_NEEDED_AFTER_ERRORS, Event.BLOCKED_CHANGE_ABANDONED, Event.VOLUME_ENLARGED);
+        Event.RESTART_NEEDED_AFTER_ERRORS, Event.BLOCKED_CHANGE_ABANDONED, Event.VOLUME_ENLARGED, Event.EVENT_DELIVERED, Event.EVENT_GAP_REPORTED);
 
     private final long[] counts = new long[Event.values().length];
     private final Map<Event, Long> runs = new EnumMap<>(Event.class);

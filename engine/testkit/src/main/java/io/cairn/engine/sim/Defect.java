@@ -298,6 +298,10 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
         return Stream.of(
             new Defect("starve-a-timer-while-commands-arrive", PIPELINE + "sequencer/TickSchedule.java", " || isCustomTickDue(nowMs, term)", "", 60,
                 mix -> isCalm(mix) && mix.clients() <= 3 && mix.latencyNs() < Timeline.MS).startingAt(551),
+            new Defect("lose-the-events-of-a-timer", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
+                "(isCommand || handler.wantsDetails())", "isCommand", 60),
+            new Defect("lose-the-event-that-starts-a-block", PIPELINE + "outcome/Outcomes.java",
+                "|| roll(index, length))", "|| roll(index, length) && detailsLength == 0)", 60).startingAt(20),
             new Defect("fire-a-timer-early", timers, "firstMs <= tickMs", "firstMs <= tickMs + 1", 60),
             new Defect("forget-timers-at-a-restart", timers, "table.size() / 2", "0", 60))
             .map(Defect::withTimers).toList();

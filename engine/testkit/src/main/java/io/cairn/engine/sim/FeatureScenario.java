@@ -34,6 +34,7 @@ final class FeatureScenario {
     private final Host host;
     private final AcknowledgedWrites acknowledged;
     private final List<Mirror> mirrors = new ArrayList<>();
+    private final List<EventSubscriber> subscribers = new ArrayList<>();
     private Application application;
     private BackupChecker backups;
     private BackupChecker backupsOfLostCluster;
@@ -67,6 +68,19 @@ final class FeatureScenario {
         }
     }
 
+    /** Adds a fast and a slow subscriber, unless the history is null. */
+    void addSubscribers(final EventHistory history) {
+        if (history != null) {
+            subscribers.add(new EventSubscriber(members, history, random.split(), FAST_WATCHER_NS, coverage));
+            subscribers.add(new EventSubscriber(members, history, random.split(), SLOW_WATCHER_NS, coverage));
+        }
+    }
+
+    /** Lets the subscribers read the last events, before the machine's final checks. */
+    void drainSubscribers(final List<SimulatedMember> survivors) {
+        subscribers.forEach(subscriber -> subscriber.follow(survivors.get(random.nextInt(survivors.size()))));
+    }
+
     private BackupChecker newBackups() {
         return new BackupChecker(members, mix, random.split(), acknowledged, coverage, host);
     }
@@ -76,6 +90,9 @@ final class FeatureScenario {
     }
 
     void stepWatchers() {
+        for (final EventSubscriber subscriber : subscribers) {
+            subscriber.step(host.simulatedNs());
+        }
         for (final Mirror mirror : mirrors) {
             mirror.step(host.simulatedNs());
         }

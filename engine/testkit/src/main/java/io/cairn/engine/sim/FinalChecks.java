@@ -219,6 +219,7 @@ final class FinalChecks {
                     first.appliedIndex() + ", member " + member.id() + " " + Long.toHexString(own) + " at entry " + engine.appliedIndex());
             }
         }
+        shared.features().drainSubscribers(survivors);
         shared.machine().verify(survivors.stream().map(SimulatedMember::id).toList());
         if (cluster.volume != null) {
             cluster.volume.verify(shared.machine().isKeyValue() ? Rows.copyOf(first) : new FillerTable(EngineAccess.tables(first)).copy());

@@ -67,6 +67,11 @@ interface MachineUnderTest {
     default void holdTimers() {
     }
 
+    /** Returns where subscribers record the machine's events, or null if the run has no subscribers. */
+    default EventHistory events() {
+        return null;
+    }
+
     /** Returns the list in which clients record operations for the linearizability check. Only the key-value machine has one. */
     default List<Operation> history() {
         throw new UnsupportedOperationException();

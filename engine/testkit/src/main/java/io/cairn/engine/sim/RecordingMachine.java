@@ -88,6 +88,7 @@ final class RecordingMachine implements InvocationHandler {
                 case "upgrade" -> history.onUpgrade(member, entry);
                 default -> throw new AssertionError("the simulator cannot record " + method);
             }
+            history.events.onApplied(member, entry);
         }
         return result;
     }

@@ -48,6 +48,7 @@ final class Simulation implements FeatureScenario.Host {
         features = new FeatureScenario(members, mix, machine.isKeyValue(), new SplittableRandom(~seed), coverage, this);
         shared = new SimulatedCluster.Shared(timeline, random, coverage, machine, features, members, clients);
         features.addApplication(shared, new SplittableRandom(Long.reverse(seed)));
+        features.addSubscribers(machine.events());
         readers = new ReaderChecker(new SplittableRandom(Long.reverseBytes(~seed)), coverage);
         faults = new FaultSchedule(shared, random.current().split());
         cluster = new SimulatedCluster(shared, mix, reduction);

@@ -31,6 +31,11 @@ final class TimersUnderTest implements MachineUnderTest {
     }
 
     @Override
+    public EventHistory events() {
+        return checks.events();
+    }
+
+    @Override
     public void verify(final List<Integer> members) {
         checks.verify(members);
     }

@@ -41,6 +41,7 @@ import java.util.stream.Stream;
  * <li>Log order respects real-time order, so the log is a linearization of the history.
  * <li>No command takes effect twice.
  * <li>No timer starves.
+ * <li>Subscribers receive the reference machine's events, or an error.
  * <li>All members end in the same state, and the user's own checks pass.
  * </ul>
  *
@@ -124,6 +125,11 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     @Override
     public void holdTimers() {
         timers.isClosed(true);
+    }
+
+    @Override
+    public EventHistory events() {
+        return history.events;
     }
 
     @Override
@@ -233,6 +239,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
                 machine.open(new StateMachineContext().tables(tables).conclude());
                 machine.restore(SnapshotSource.EMPTY);
                 history.entries().forEach(this::apply);
+                simulation.checkEvents(machine, history.events.verify());
             }
         }
 
@@ -258,6 +265,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
                 history.onApplied(REFERENCE, entry, reply);
             }
             starvation.afterEntry(entry, command == null);
+            history.events.onReferenceApplied(entry);
             simulation.demand(machine);
             for (final Exchange query : queries.getOrDefault(index, List.of())) {
                 reply.wrap(answer, 0, ANSWER_MAX);
