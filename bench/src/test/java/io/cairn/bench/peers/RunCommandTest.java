@@ -59,6 +59,13 @@ final class RunCommandTest {
         "1|tail --variant profile=fast|unknown profile",
         "1|tail --config DIR/production.properties|wal.dir is set",
         "2|tail --cluster 127.0.0.1:1 --profile small|a cluster has its own settings",
+        "2|--machine Bank|name it with --commands",
+        "2|--commands Payments|needs --machine or --cluster",
+        "2|tail --machine Bank --commands Payments|replaces the workload file",
+        "2|--machine Bank --commands Payments --peers lmdb|is for a workload file",
+        "1|--machine Bank --commands Payments|no class Payments; name its jars",
+        "1|--machine Bank --commands java.lang.String|must implement",
+        "1|--machine Bank --commands io.cairn.bench.peers.EvenNumbers$Requests|run: no class Bank",
         "2|tail --secret-file DIR/secret|name it with --cluster"
     })
     void shouldRefuseOnOneLineBeforeAnythingIsMeasured(final int code, final String line, final String words) throws IOException {
@@ -139,6 +146,33 @@ final class RunCommandTest {
         assertEquals(List.of("load", "load on rocksdb", "workload A", "workload A on rocksdb"),
             Document.fromJson(Json.read(Files.readString(directory.resolve("out")))).results().stream()
                 .map(result -> result.extraFields().get(Result.VARIANT)).distinct().toList());
+    }
+
+    private Document runMachine(final String where) throws IOException {
+        final String requests = EvenNumbers.Requests.class.getName();
+        assertEquals(0, run(where + " --commands " + requests + " --queries " + requests + " --load " + EvenNumbers.LOADED
+            + " --threads 2 --rate 1000 --duration 50ms --warmup 0 --runs 2 --no-timeline --json DIR/out.json"), err.toString());
+        final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
+        assertEquals(List.of("all", "command", "query"), document.results().stream().map(Result::operation).distinct().toList());
+        return document;
+    }
+
+    @Test
+    void shouldMeasureAnEmbeddedMachine() throws IOException {
+        final Document document =
+            runMachine("--machine " + EvenNumbers.class.getName() + " --profile small --durability os --variant threading.mode=callers");
+        assertEquals(List.of(6, 6), document.runs().stream().map(List::size).toList());
+        assertEquals(EvenNumbers.class.getName(), document.configuration().get("machine"));
+        assertTrue(out.toString().contains("calls with an error status"), out.toString());
+    }
+
+    @Test
+    @Timeout(240)
+    void shouldMeasureTheMachineOfACluster() throws IOException {
+        final List<String> arguments = List.of("--profile", "small", "--machine", EvenNumbers.class.getName());
+        try (MemberProcesses members = new MemberProcesses(1, directory, arguments, TimeUnit.MINUTES.toNanos(2))) {
+            runMachine("--cluster " + members.endpoints());
+        }
     }
 
     /** The user's tables hold the very keys that the workload writes. */

@@ -42,8 +42,8 @@ public record Result(
     public static final double COMPILER_CORES_SETTLED = 0.05;
 
     /** The fields of {@link #extraFields} that count something, and so add up over runs. */
-    private static final Set<String> COUNTS = Set.of("unsent", "backPressured", "missed", "snapshots", "flushes", "compactions");
-    private static final Pattern READS = Pattern.compile("(get|multiget|scan|read|restart)\\b.*");
+    private static final Set<String> COUNTS = Set.of("unsent", "backPressured", "missed", "refused", "snapshots", "flushes", "compactions");
+    private static final Pattern READS = Pattern.compile("(get|multiget|query|scan|read|restart)\\b.*");
 
     /**
      * Combines the runs of one series. Latencies come from the merged histograms, and the rate is that of all runs together. Of the numbers in

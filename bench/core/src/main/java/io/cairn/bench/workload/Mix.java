@@ -12,7 +12,9 @@ import java.util.stream.Stream;
 public final class Mix {
     /** The type of a call to the store. */
     public enum Operation {
-        GET(false), SCAN(false), PUT(true), BATCH(true), TRANSACTION(true), DELETE(true), MULTIGET(false), PUTASYNC(true), INCREMENT(true);
+        GET(false), SCAN(false), PUT(true), BATCH(true), TRANSACTION(true), DELETE(true), MULTIGET(false), PUTASYNC(true), INCREMENT(true),
+        /** The calls of a custom state machine, which a workload file cannot name. */
+        COMMAND(true), QUERY(false);
 
         final TracedOperation traced;
 
@@ -37,13 +39,20 @@ public final class Mix {
         for (final Notation.Share share : Notation.shares(text, "get 95%, put 5%")) {
             final String name = share.item().replaceFirst("(?<=batch)es$|s$", "").replaceFirst("^(rmw|read.modify.write)$", "transaction")
                 .replaceFirst("^multi.get$", "multiget").replaceFirst("^(put.async|async.put)$", "putasync");
-            Notation.require(Stream.of(OPERATIONS).map(Figures::name).anyMatch(name::equals),
+            Notation.require(Stream.of(OPERATIONS).limit(Operation.COMMAND.ordinal()).map(Figures::name).anyMatch(name::equals),
                 "expected get, scan, put, batch, transaction, delete, multiget, putasync or increment, or several with percentages, "
                     + "such as get 95%, put 5%");
             final int index = Notation.choice(name, OPERATIONS).ordinal();
             Notation.require(parts[index] == 0, name + " is named twice");
             parts[index] = share.parts();
         }
+        return new Mix(parts);
+    }
+
+    static Mix ofMachine(final int queryPercent) {
+        final int[] parts = new int[OPERATIONS.length];
+        parts[Operation.QUERY.ordinal()] = Notation.HUNDRED_PERCENT / 100 * queryPercent;
+        parts[Operation.COMMAND.ordinal()] = Notation.HUNDRED_PERCENT - parts[Operation.QUERY.ordinal()];
         return new Mix(parts);
     }
 

@@ -33,6 +33,11 @@ public final class RemoteCairn implements SharedStore {
         return "a running cluster with its own settings; one shared CairnClient.keyValueStore(), a temporary table";
     }
 
+    @Override
+    public boolean isRemote() {
+        return true;
+    }
+
     /** Connects and creates the table. Both arguments are ignored, because the cluster has its own directories and durability. */
     @Override
     public synchronized void open(final Path directory, final boolean isSynced) {

@@ -30,7 +30,11 @@ public final class SharedCairn implements SharedStore {
 
     @Override
     public String configuration() {
-        return "one shared KeyValueStore, " + (settings.profile() == null ? "default settings" : "profile " + settings.profile())
+        return "one shared KeyValueStore, " + describe(settings);
+    }
+
+    static String describe(final EngineSettings settings) {
+        return (settings.profile() == null ? "default settings" : "profile " + settings.profile())
             + (settings.file() == null ? "" : " with " + settings.file()) + (settings.overrides().isEmpty() ? "" : " except " + settings.overrides())
             + (settings.durability() == null ? "; with fsync: durability=group (the default), without: os" : "");
     }
@@ -54,6 +58,10 @@ public final class SharedCairn implements SharedStore {
 
     @Override
     public Map<String, Long> backgroundWork() {
+        return backgroundWork(engine);
+    }
+
+    static Map<String, Long> backgroundWork(final StorageEngine engine) {
         return Map.of("snapshots",
             engine.status().counters().stream().filter(sample -> sample.counter() == EngineCounter.SNAPSHOTS).mapToLong(CounterSample::value).sum());
     }

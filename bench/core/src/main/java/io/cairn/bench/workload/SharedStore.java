@@ -87,6 +87,16 @@ public interface SharedStore {
             throw new UnsupportedOperationException("no suite scans this store");
         }
 
+        /** Generates the next command or query of a custom state machine. */
+        default byte[] nextRequest(final boolean isQuery) {
+            throw new UnsupportedOperationException("the store has no custom state machine");
+        }
+
+        /** Sends such a request. Returns false if the machine answers with an error status of its own. */
+        default boolean send(final boolean isQuery, final byte[] request) {
+            throw new UnsupportedOperationException("the store has no custom state machine");
+        }
+
         @Override
         default void close() {
         }
@@ -97,6 +107,11 @@ public interface SharedStore {
 
     /** Returns true for a baseline. It is not compared like a product, and it is not reopened after the load, because it keeps no data. */
     default boolean isBaseline() {
+        return false;
+    }
+
+    /** Returns true for a running cluster, which has its own directories and durability. */
+    default boolean isRemote() {
         return false;
     }
 

@@ -86,6 +86,19 @@ public final class Workload implements Cloneable {
         return new Workload("puts").withSetting("mix", "put");
     }
 
+    /** Returns a workload of a custom state machine's commands and queries. It has no keys or values of its own. */
+    public static Workload ofMachine(final String name, final int queryPercent) {
+        final Workload workload = new Workload(name);
+        workload.keys = 1;
+        workload.mix = Mix.ofMachine(queryPercent);
+        return workload;
+    }
+
+    /** Returns true for a workload from {@link #ofMachine}. */
+    public boolean isOfMachine() {
+        return uses(Mix.Operation.COMMAND) || uses(Mix.Operation.QUERY);
+    }
+
     /** Returns a shallow copy, which is enough because no value of a field is ever modified. */
     private Workload copy() {
         try {
@@ -214,6 +227,9 @@ public final class Workload implements Cloneable {
         settings.put("warmup", Notation.duration(warmUpNs()));
         if (durability != null) {
             settings.put("durability", Figures.name(durability));
+        }
+        if (isOfMachine()) {
+            List.of("keys", "value.size", "value.kind", "distribution").forEach(settings::remove);
         }
         return settings;
     }

@@ -53,7 +53,9 @@ final class WorkloadCalls {
 
     void prepare(final Mix.Operation next) {
         operation = next;
-        if (operation == Mix.Operation.BATCH) {
+        if (operation == Mix.Operation.COMMAND || operation == Mix.Operation.QUERY) {
+            value = client.nextRequest(operation == Mix.Operation.QUERY);
+        } else if (operation == Mix.Operation.BATCH) {
             batch.clear();
             while (batch.size() < workload.batchPuts()) {
                 number = numbers.next(operation, chooser.getAsInt());
@@ -101,7 +103,7 @@ final class WorkloadCalls {
         return isPut() ? key.length + value.length : 0;
     }
 
-    /** Makes the prepared call. Returns false if it read a key that is absent, where the workload allows that. */
+    /** Makes the prepared call. Returns false if it read a key that is absent, where the workload allows that, or if a machine refused it. */
     boolean execute() throws Exception {
         switch (operation) {
             case GET -> {
@@ -122,6 +124,9 @@ final class WorkloadCalls {
                     hasAll &= check(values.get(i));
                 }
                 return hasAll;
+            }
+            case COMMAND, QUERY -> {
+                return client.send(operation == Mix.Operation.QUERY, value);
             }
             case PUTASYNC -> asyncPuts.add(client.putAsync(key, value, timeToLive));
             case INCREMENT -> client.increment(key);

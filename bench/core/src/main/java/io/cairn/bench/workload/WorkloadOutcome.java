@@ -21,6 +21,8 @@ public final class WorkloadOutcome {
     public static final String UNSENT = "unsent";
     /** Result field where keys come and go: the number of reads that found their key absent. */
     public static final String MISSED = "missed";
+    /** Result field of a custom state machine: the number of calls that it answered with an error status of its own. */
+    public static final String REFUSED = "refused";
 
     final Map<Mix.Operation, Tally> tallies = new EnumMap<>(Mix.Operation.class);
     final Tally writerPuts = new Tally();
@@ -100,12 +102,16 @@ public final class WorkloadOutcome {
         if (workload.removesKeys() || workload.isAscending()) {
             more.put(MISSED, tally.missed);
         }
+        if (workload.isOfMachine()) {
+            more.put(REFUSED, tally.missed);
+        }
         if (isPaced) {
             more.put(TIMER_DELAY, timerDelays.getValueAtPercentile(50));
             more.put(UNSENT, tally.unsent);
         }
         // Report allocation only for read-only workloads. With puts, the runner's own value arrays would be counted against the store.
-        final Double allocated = workload.hasWrites() ? null : Double.valueOf((double) allocatedBytes / Math.max(1, calls()));
+        final Double allocated = workload.hasWrites() || workload.isOfMachine() ? null :
+            Double.valueOf((double) allocatedBytes / Math.max(1, calls()));
         final Long rate = isPaced ? Long.valueOf(Math.round(workload.rate() * shareOfRate)) : null;
         return new Result(
             operation, mode, rate, tally.completed * 1e9 / durationNs, tally.completed, Latency.fromHistogram(tally.latencies), allocated, more);

@@ -12,7 +12,6 @@ import io.cairn.bench.peers.PeersRun;
 import io.cairn.bench.peers.service.WorkloadPeer;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.timeline.TimelineRecorder;
-import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadFile;
@@ -36,6 +35,7 @@ import java.util.stream.Stream;
     name = "run",
     description = {
         "Runs a workload file on Cairn, embedded or remote, and on RocksDB and LMDB.",
+        "With --commands, it measures your own state machine instead.",
         "The stores take turns. At a fixed rate each call is timed from when it was due. The report has all runs together, their medians and "
             + "ranges, processor time, and the worst spikes with their causes; --html plots latency over time."
     },
@@ -116,10 +116,12 @@ final class RunCommand extends DirectoryCommand {
         if (isList) {
             return print(WorkloadFile.BUILT_IN.stream().map(name -> String.format("%-15s%s", name, WorkloadFile.summary(name))));
         }
-        require(workloadName != null, "give a workload file, or one of " + String.join(", ", WorkloadFile.BUILT_IN));
-        requireAtMost("--runs", runs, RUNS_MAX);
         selection.check(spec.commandLine());
-        final Workload given = overridden(WorkloadFile.read(workloadName));
+        final boolean isMachine = selection.machine().isSelected();
+        require(workloadName == null || !isMachine, "--commands replaces the workload file: use --threads, --rate and --duration");
+        require(workloadName != null || isMachine, "give a workload file, or one of " + String.join(", ", WorkloadFile.BUILT_IN));
+        requireAtMost("--runs", runs, RUNS_MAX);
+        final Workload given = overridden(isMachine ? selection.machine().workload() : WorkloadFile.read(workloadName));
         selection.checkLimits(given);
         if (isPrint) {
             return print(given.settings().entrySet().stream().map(setting -> setting.getKey() + " = " + setting.getValue()));
@@ -157,7 +159,7 @@ final class RunCommand extends DirectoryCommand {
             final List<WorkloadPeer> turns = new ArrayList<>();
             stores.forEach((name, store) -> turns.add(
                 new WorkloadPeer(name, store, workload,
-                    (label, outcome) -> timelines.add(label, workload.isSynced(), store instanceof SharedCairn, outcome.traces()))));
+                    (label, outcome) -> timelines.add(label, workload.isSynced(), selection.configurations().containsKey(name), outcome.traces()))));
             final List<Peer> peers = List.copyOf(turns);
             final PeersRun run = new PeersRun(PeersPlan.forWorkload(workload.keys(), (int) runs, SEED), place, progress::show, floors::measureSlice);
             if (workload.isSynced() && workload.hasWrites()) {

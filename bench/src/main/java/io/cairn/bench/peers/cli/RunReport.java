@@ -45,6 +45,9 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
                 findings.add(result.label() + ": " + Figures.count(missed) + " of " + Figures.count(result.count())
                     + " calls did not find their key");
             }
+            if (result.extraFields().get(WorkloadOutcome.REFUSED) instanceof final Long refused && refused > 0 && !"all".equals(result.operation())) {
+                findings.add(result.label() + ": the machine answered " + Figures.count(refused) + " calls with an error status");
+            }
         }
         if (workload.hasWrites()) {
             findings.addAll(BackgroundWork.findings(run.runs()));
@@ -82,6 +85,7 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
     private Map<String, Object> configuration(final EffectiveConfiguration embedded) {
         final Map<String, Object> configuration = new LinkedHashMap<>();
         configuration.put("workload", workload.name());
+        configuration.putAll(stores.machine().settings());
         configuration.putAll(workload.settings());
         configuration.put("runs", run.runs().size());
         configuration.put("collector", ManagementFactory.getGarbageCollectorMXBeans().get(0).getName());

@@ -7,6 +7,7 @@ import io.cairn.bench.peers.service.WorkloadPeer;
 import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.RemoteCairn;
 import io.cairn.bench.workload.SharedCairn;
+import io.cairn.bench.workload.SharedMachine;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadLimits;
@@ -59,7 +60,7 @@ final class RunStores {
     private List<String> variants = new ArrayList<>();
 
     @Option(names = "--cluster", paramLabel = "HOST:PORT,...",
-        description = "Use this running cluster instead of an embedded Cairn. The run creates a table, touches no other, and drops it at the end.")
+        description = "Use this running cluster instead of an embedded Cairn. A workload file uses a new table, which is dropped at the end.")
     private String cluster;
 
     @Option(names = "--secret-file", paramLabel = "FILE", description = "File with the cluster's secret.")
@@ -68,9 +69,16 @@ final class RunStores {
     @Mixin
     private TlsOptions tls;
 
+    @Mixin
+    private RunMachine machine;
+
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, EffectiveConfiguration> configurations = new LinkedHashMap<>();
     private final Map<String, String> skipped = new LinkedHashMap<>();
+
+    RunMachine machine() {
+        return machine;
+    }
 
     private boolean isRemote() {
         return cluster != null;
@@ -90,6 +98,7 @@ final class RunStores {
         DataOptions.require(
             commandLine, isRemote() || tls.firstGivenOption() == null, tls.firstGivenOption() + " is for a cluster: name it with --cluster");
         tls.check(commandLine);
+        machine.check(commandLine, isRemote());
         for (final String variant : variants) {
             DataOptions.require(commandLine, VARIANT.matcher(variant).matches(), "--variant " + variant + ": write it like threading.mode=shared");
         }
@@ -107,7 +116,7 @@ final class RunStores {
 
     /** Rejects a workload that exceeds a limit of one of the embedded Cairns. The limits of a cluster are not known here. */
     void checkLimits(final Workload workload) {
-        if (!isRemote()) {
+        if (!isRemote() && !machine.isSelected()) {
             Stream.concat(Stream.of(Map.<String, String>of()), variants.stream().map(RunStores::keys))
                 .forEach(variant -> WorkloadLimits.check(workload, configuration(settings(workload, variant))));
         }
@@ -145,7 +154,8 @@ final class RunStores {
         if (isRemote()) {
             // Build a context now, so that a malformed address or unreadable secret is reported before the benchmark starts.
             clientContext();
-            stores.put(CAIRN, new RemoteCairn(this::clientContext));
+            stores.put(CAIRN,
+                machine.isSelected() ? new SharedMachine(machine.requests(), this::clientContext) : new RemoteCairn(this::clientContext));
         } else {
             addEmbedded(stores, CAIRN, settings(workload, Map.of()));
             variants.forEach(variant -> addEmbedded(stores, CAIRN + ':' + variant.replace(',', '+'), settings(workload, keys(variant))));
@@ -185,9 +195,9 @@ final class RunStores {
                     + "), but each turn needs a new store: remove the key and use --data-dir");
             }
         }
-        ThreadChoice.of(configuration, false, true).warning().ifPresent(warning -> warnings.add(name + ": " + warning));
+        ThreadChoice.of(configuration, false, !machine.isSelected()).warning().ifPresent(warning -> warnings.add(name + ": " + warning));
         configurations.put(name, configuration);
-        stores.put(name, new SharedCairn(settings));
+        stores.put(name, machine.isSelected() ? new SharedMachine(machine.requests(), settings, machine.supplier()) : new SharedCairn(settings));
     }
 
     private CairnClientContext clientContext() {

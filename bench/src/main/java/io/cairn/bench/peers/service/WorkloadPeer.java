@@ -8,7 +8,6 @@ import io.cairn.bench.peers.store.SharedLmdb;
 import io.cairn.bench.peers.store.SharedRocks;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.timeline.Drift;
-import io.cairn.bench.workload.RemoteCairn;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadLoader;
@@ -52,7 +51,7 @@ public final class WorkloadPeer extends Peer {
         this.store = store;
         this.workload = workload;
         this.onOutcome = onOutcome;
-        isRemote = store instanceof RemoteCairn;
+        isRemote = store.isRemote();
     }
 
     /** Creates the store for one of {@link #PRODUCTS}, sized for the workload. Only that product's library must be on the class path. */
@@ -76,6 +75,10 @@ public final class WorkloadPeer extends Peer {
 
     @Override
     public void open(final Turn turn) throws Exception {
+        if (workload.isOfMachine()) {
+            store.open(turn.directory(), turn.isSynced());
+            return;
+        }
         final Workload sized = workload(turn);
         store.open(turn.directory(), false);
         WorkloadLoader.load(store, sized, turn.plan().seed());

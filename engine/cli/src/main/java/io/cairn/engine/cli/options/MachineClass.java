@@ -30,8 +30,16 @@ public final class MachineClass {
      * @throws CliFailure if the class is missing or unsuitable.
      */
     public static Supplier<StateMachine> load(final String className, final String classPath) {
-        final ClassLoader loader = classPath == null ? MachineClass.class.getClassLoader() :
-            new URLClassLoader(urls(classPath), MachineClass.class.getClassLoader());
+        return load(className, classPath, loader(classPath));
+    }
+
+    /** Returns a loader of Cairn's classes and of those on a class path, which may be null. */
+    public static ClassLoader loader(final String classPath) {
+        return classPath == null ? MachineClass.class.getClassLoader() : new URLClassLoader(urls(classPath), MachineClass.class.getClassLoader());
+    }
+
+    /** Like {@link #load(String, String)}, with the {@link #loader} of that class path. */
+    public static Supplier<StateMachine> load(final String className, final String classPath, final ClassLoader loader) {
         final Constructor<?> constructor;
         try {
             final Class<?> found = Class.forName(className, true, loader);
