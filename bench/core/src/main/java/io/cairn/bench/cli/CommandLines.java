@@ -1,6 +1,7 @@
 package io.cairn.bench.cli;
 
 import io.cairn.engine.build.Build;
+import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.config.Profile;
 import io.cairn.engine.sim.SimulateCommand;
 import picocli.CommandLine;
@@ -111,7 +112,7 @@ public final class CommandLines {
             return EXIT_USAGE;
         };
         final IExecutionExceptionHandler onFailure = (ex, command, result) -> {
-            final String line = ex instanceof BenchException ? Failures.reason(ex) : Failures.unexpected(ex);
+            final String line = ex instanceof BenchException || ex instanceof CliFailure ? Failures.reason(ex) : Failures.unexpected(ex);
             command.getErr().println(command.getCommandSpec().qualifiedName() + ": " + line);
             command.getErr().flush();
             return EXIT_FAILURE;
@@ -123,6 +124,7 @@ public final class CommandLines {
         addPeersCommand(commandLine, "CapacityCommand",
             "Measures restart time, disk and memory use, and data larger than memory, beside RocksDB and LMDB.", "capacity");
         addPeersCommand(commandLine, "LocksCommand", "Measures the hand-overs per second of a contended lock, in turns with etcd.", "locks");
+        addPeersCommand(commandLine, "BookCommand", "Measures an order book with timers, events and snapshots, in turns with Aeron Cluster.", "book");
         for (final CommandLine subcommand : commandLine.getSubcommands().values()) {
             subcommand.getCommandSpec().mixinStandardHelpOptions(!(subcommand.getCommand() instanceof HelpCommand));
         }

@@ -18,6 +18,7 @@ public final class MemberProcesses implements AutoCloseable {
     private final List<String> addresses;
     private final Path directory;
     private final List<String> arguments;
+    private final List<String> jvmFlags;
 
     /**
      * Starts the members and waits until all accept clients. A leader may not have been elected yet.
@@ -27,6 +28,12 @@ public final class MemberProcesses implements AutoCloseable {
      * @param timeoutNs how long to wait for each member to become ready.
      */
     public MemberProcesses(final int count, final Path directory, final List<String> arguments, final long timeoutNs) {
+        this(count, directory, arguments, MemberProcess.NODE_FLAGS, timeoutNs);
+    }
+
+    /** The same with other JVM flags than those of {@code cairn node}. */
+    public MemberProcesses(final int count, final Path directory, final List<String> arguments, final List<String> jvmFlags, final long timeoutNs) {
+        this.jvmFlags = jvmFlags;
         IoUtil.ensureDirectoryExists(directory.toFile(), "data");
         this.directory = directory;
         this.arguments = arguments;
@@ -43,7 +50,7 @@ public final class MemberProcesses implements AutoCloseable {
 
     private MemberProcess add(final int id, final boolean bootstraps) {
         final String list = IntStream.range(0, addresses.size()).mapToObj(each -> each + "=" + addresses.get(each)).collect(Collectors.joining(","));
-        members.add(new MemberProcess(id, list, directory, arguments, MemberProcess.NODE_FLAGS, bootstraps));
+        members.add(new MemberProcess(id, list, directory, arguments, jvmFlags, bootstraps));
         return members.get(id);
     }
 

@@ -10,6 +10,7 @@ import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -36,16 +37,24 @@ public final class ProcessCluster implements ClusterRig {
      */
     public ProcessCluster(
         final Path directory, final EngineSettings settings, final int members, final int inFlightMax, final Path secretFile, final TlsOptions tls) {
-        final List<String> arguments = settings.nodeArguments();
+        this(directory, settings.nodeArguments(), MemberProcess.NODE_FLAGS, members, new CairnClientContext().inFlightMax(inFlightMax), secretFile,
+            tls);
+    }
+
+    /** The same with any arguments of {@code cairn node}, flags of its JVM, and further settings of the client. */
+    public ProcessCluster(
+        final Path directory, final List<String> nodeArguments, final List<String> jvmFlags, final int members, final CairnClientContext context,
+        final Path secretFile, final TlsOptions tls) {
+        final List<String> arguments = new ArrayList<>(nodeArguments);
         arguments.addAll(tls.arguments());
         if (secretFile != null) {
             arguments.addAll(List.of("--secret-file", secretFile.toString()));
         }
-        processes = new MemberProcesses(members, directory, arguments, READY_TIMEOUT_NS);
+        processes = new MemberProcesses(members, directory, arguments, jvmFlags, READY_TIMEOUT_NS);
         try {
-            client = CairnClient.connect(tls.apply(new CairnClientContext()).cluster(processes.endpoints()).invoker(true)
+            client = CairnClient.connect(tls.apply(context).cluster(processes.endpoints()).invoker(true)
                 .authenticator(secretFile == null ? null : SharedSecret.ofFile(secretFile))
-                .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH).timeout(Duration.ofNanos(READY_TIMEOUT_NS)));
+                .bufferLength(CLIENT_BUFFER_LENGTH).timeout(Duration.ofNanos(READY_TIMEOUT_NS)));
             background = new BackgroundLoop("client-at-rest", () -> {
                 client.doWork();
                 LockSupport.parkNanos(PARK_NS);

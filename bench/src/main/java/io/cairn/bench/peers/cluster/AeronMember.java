@@ -9,6 +9,7 @@ import io.aeron.cluster.service.ClusteredServiceContainer;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.cairn.engine.net.driver.DriverDirectory;
+import io.cairn.fsm.KeyValueStateMachine;
 import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
@@ -31,7 +32,8 @@ final class AeronMember implements AeronNode {
     private static final String SNAPSHOT_CHANNEL = "aeron:ipc?alias=snapshot|term-length=8m";
 
     private final DriverDirectory driverDirectory;
-    private final OrderedState state = new OrderedState();
+    private final OrderedState state =
+        new OrderedState(System.getProperty(BookMachine.CLASS_PATH) == null ? new KeyValueStateMachine() : new BookMachine());
     /** Yields instead of using Aeron's default backoff, whose sleeps of up to 1 ms make a command that crosses four threads several times slower. */
     private final PausableIdleStrategy idle = new PausableIdleStrategy();
     private MediaDriver driver;

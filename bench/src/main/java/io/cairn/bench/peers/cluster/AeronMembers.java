@@ -60,7 +60,7 @@ final class AeronMembers implements Members {
             .useConductorAgentInvoker(true)
             .clientLock(NoOpLock.INSTANCE)
             .errorHandler(errors));
-        target = new AeronTarget(driver.invoker(), aeron.conductorAgentInvoker(), errors, settings.bytes());
+        target = new AeronTarget(driver.invoker(), aeron.conductorAgentInvoker(), errors, settings);
         client = target.connect(new AeronCluster.Context()
             .aeron(aeron)
             .agentInvoker(driver.invoker())

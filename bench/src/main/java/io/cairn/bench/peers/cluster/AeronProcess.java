@@ -29,7 +29,7 @@ final class AeronProcess implements AeronNode {
     private volatile long snapshots;
 
     AeronProcess(final int id, final int basePort, final MemberSettings settings, final AeronErrors errors) {
-        final List<String> command = MemberProcess.javaCommand(MemberProcess.NODE_FLAGS, AeronProcess.class.getName());
+        final List<String> command = MemberProcess.javaCommand(settings.jvmFlags(), AeronProcess.class.getName());
         Stream.of(id, basePort, settings.directory(), settings.isSynced(), settings.keys(), settings.keyBytes(), settings.valueBytes())
             .forEach(argument -> command.add(argument.toString()));
         try {

@@ -8,18 +8,31 @@ import io.aeron.cluster.service.ClientSession;
 import io.aeron.cluster.service.Cluster;
 import io.aeron.cluster.service.ClusteredService;
 import io.aeron.logbuffer.Header;
+import io.cairn.fsm.ChangeDetails;
+import io.cairn.fsm.Limits;
+import io.cairn.fsm.Reply;
+import io.cairn.fsm.Timers;
 import io.cairn.fsm.page.BTreeCursor;
 import org.agrona.DirectBuffer;
+import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.function.Consumer;
+
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
 /**
- * Runs Cairn's key-value state machine as an Aeron Cluster service. A request is an eight-byte correlation number followed by a command, and the
- * reply echoes that number. Owned by the service thread.
+ * Runs one of Cairn's state machines as an Aeron Cluster service. A request is an eight-byte correlation number followed by a command, and the
+ * reply starts with that number. The events of an entry go to every session, behind its negated index. Orders expire by the cluster's timers, of
+ * which those with the same deadline share one. Owned by the service thread.
  */
 final class AeronService implements ClusteredService {
     private static final int SNAPSHOT_CHUNK_BYTES = 1 << 20;
 
     private final OrderedState state;
+    private final ExpandableArrayBuffer message = new ExpandableArrayBuffer();
+    private final Consumer<ClientSession> send = this::send;
+    private int messageLength;
     private Cluster cluster;
 
     AeronService(final OrderedState state) {
@@ -42,8 +55,32 @@ final class AeronService implements ClusteredService {
         final int offset,
         final int length,
         final Header header) {
-        state.apply(timestamp, buffer, offset + Long.BYTES, length - Long.BYTES);
-        while (mustRetryOffer(session.offer(buffer, offset, Long.BYTES))) {
+        final Reply reply = state.apply(timestamp, buffer, offset + Long.BYTES, length - Long.BYTES);
+        encode(buffer.getLong(offset, LITTLE_ENDIAN), reply.buffer(), reply.length());
+        send(session);
+        sendEvents();
+        final long deadlineMs = state.newDeadlineMs();
+        while (deadlineMs != Timers.NONE && !cluster.scheduleTimer(deadlineMs, deadlineMs)) {
+            cluster.idleStrategy().idle();
+        }
+    }
+
+    private void sendEvents() {
+        final ChangeDetails events = state.entry().details();
+        if (state.entry().eventBytesLeft() < Limits.EVENT_BYTES_PER_ENTRY) {
+            encode(-state.entry().index(), events.buffer(), events.length());
+            cluster.forEachClientSession(send);
+        }
+    }
+
+    private void encode(final long number, final DirectBuffer body, final int length) {
+        message.putLong(0, number, LITTLE_ENDIAN);
+        message.putBytes(Long.BYTES, body, 0, length);
+        messageLength = Long.BYTES + length;
+    }
+
+    private void send(final ClientSession session) {
+        while (mustRetryOffer(session.offer(message, 0, messageLength))) {
             cluster.idleStrategy().idle();
         }
     }
@@ -56,7 +93,10 @@ final class AeronService implements ClusteredService {
     @Override
     public void onTakeSnapshot(final ExclusivePublication publication) {
         final UnsafeBuffer piece = new UnsafeBuffer(new byte[Math.min(SNAPSHOT_CHUNK_BYTES, publication.maxMessageLength())]);
-        final BTreeCursor rows = state.cursor();
+        state.forEachTable(rows -> writeTable(publication, rows, piece));
+    }
+
+    private void writeTable(final ExclusivePublication publication, final BTreeCursor rows, final UnsafeBuffer piece) {
         int length = 0;
         for (boolean isRow = rows.seekFirst(); isRow; isRow = rows.next()) {
             if (length + rows.keyLength() + rows.valueLength() > piece.capacity()) {
@@ -91,6 +131,11 @@ final class AeronService implements ClusteredService {
 
     @Override
     public void onTimerEvent(final long correlationId, final long timestamp) {
+        boolean isDue = true;
+        while (isDue) {
+            isDue = state.tick(timestamp);
+            sendEvents();
+        }
     }
 
     @Override

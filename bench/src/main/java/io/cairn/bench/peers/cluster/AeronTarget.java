@@ -10,11 +10,14 @@ import io.cairn.bench.load.KeyBytes;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.Target;
 import io.cairn.engine.client.AsyncKeyValue;
+import io.cairn.fsm.Bytes;
+import io.cairn.fsm.ChangeDetails;
 import io.cairn.fsm.KeyValueCommands;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.AgentInvoker;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteOrder;
 
@@ -27,6 +30,10 @@ final class AeronTarget implements Target, EgressListener {
     private final AgentInvoker conductor;
     private final AeronErrors errors;
     private final KeyBytes bytes;
+    /** Null if the commands are puts. */
+    private final OrderFlow orders;
+    private final Bytes events = new Bytes();
+    private final Bytes anyPrefix = new Bytes().wrap(new UnsafeBuffer(new byte[0]), 0, 0);
     private final KeyValueCommands commands = new KeyValueCommands();
     private final int commandLength;
     private final BufferClaim claim = new BufferClaim();
@@ -35,11 +42,12 @@ final class AeronTarget implements Target, EgressListener {
     private Completions completions;
     private long valueVersion;
 
-    AeronTarget(final AgentInvoker driver, final AgentInvoker conductor, final AeronErrors errors, final KeyBytes bytes) {
+    AeronTarget(final AgentInvoker driver, final AgentInvoker conductor, final AeronErrors errors, final MemberSettings settings) {
         this.driver = driver;
         this.conductor = conductor;
         this.errors = errors;
-        this.bytes = bytes;
+        bytes = settings.bytes();
+        orders = settings.book() == null ? null : settings.book().flow();
         commandLength = encodePut(new ExpandableArrayBuffer(), 0, 0);
     }
 
@@ -60,11 +68,16 @@ final class AeronTarget implements Target, EgressListener {
         if (operation != LoadOperation.PUT) {
             throw new IllegalArgumentException("only puts are measured, not " + LoadOperation.name(operation));
         }
-        final long position = client.tryClaim(Long.BYTES + commandLength, claim);
+        final long position = client.tryClaim(Long.BYTES + (orders == null ? commandLength : orders.length()), claim);
         if (position > 0) {
             final int offset = claim.offset() + AeronCluster.SESSION_HEADER_LENGTH;
             claim.buffer().putLong(offset, slot, ByteOrder.LITTLE_ENDIAN);
-            encodePut(claim.buffer(), offset + Long.BYTES, key);
+            if (orders == null) {
+                encodePut(claim.buffer(), offset + Long.BYTES, key);
+            } else {
+                orders.encode(claim.buffer(), offset + Long.BYTES);
+                orders.onSent();
+            }
             claim.commit();
             return ACCEPTED;
         }
@@ -97,7 +110,12 @@ final class AeronTarget implements Target, EgressListener {
         final int offset,
         final int length,
         final Header header) {
-        completions.onCompletion((int) buffer.getLong(offset, ByteOrder.LITTLE_ENDIAN), OK);
+        final long number = buffer.getLong(offset, ByteOrder.LITTLE_ENDIAN);
+        if (number >= 0) {
+            completions.onCompletion((int) number, OK);
+        } else {
+            ChangeDetails.forEachEvent(events.wrap(buffer, offset + Long.BYTES, length - Long.BYTES), anyPrefix, -number, timestamp, orders);
+        }
     }
 
     @Override

@@ -36,13 +36,19 @@ final class CairnMembers implements Members {
     /** The members and the client, or null if the members are in this process. */
     private ProcessCluster processes;
     private CairnClient client;
+    /** One of these is null. */
     private EmbeddedTarget target;
+    private CairnOrders orders;
 
     /** Starts the members, in this JVM or as processes, and connects the client. */
     CairnMembers(final MemberSettings settings, final boolean isProcesses) {
         try {
             client = isProcesses ? startProcesses(settings) : startEngines(settings);
-            target = new EmbeddedTarget(client.newClient(), settings.bytes(), settings.keys(), settings.inFlightMax(), 1);
+            if (settings.book() != null) {
+                orders = new CairnOrders(client, settings.book().flow());
+            } else {
+                target = new EmbeddedTarget(client.newClient(), settings.bytes(), settings.keys(), settings.inFlightMax(), 1);
+            }
         } catch (final RuntimeException ex) {
             CloseHelper.quietClose(this);
             throw ex;
@@ -50,8 +56,13 @@ final class CairnMembers implements Members {
     }
 
     private CairnClient startProcesses(final MemberSettings settings) {
-        processes =
-            new ProcessCluster(settings.directory(), settings.cairn(), MemberSettings.COUNT, settings.inFlightMax(), null, new TlsOptions());
+        final List<String> arguments = settings.cairn().nodeArguments();
+        if (settings.book() != null) {
+            arguments.addAll(List.of("--machine", BookMachine.class.getName()));
+        }
+        // As for Aeron Cluster's client, a long pause of a member counts as latency, and does not fail the run.
+        final CairnClientContext context = new CairnClientContext().inFlightMax(settings.inFlightMax()).livenessTimeout(TIMEOUT);
+        processes = new ProcessCluster(settings.directory(), arguments, settings.jvmFlags(), MemberSettings.COUNT, context, null, new TlsOptions());
         processes.resume();
         return processes.client();
     }
@@ -67,7 +78,7 @@ final class CairnMembers implements Members {
 
     @Override
     public Target target() {
-        return target;
+        return orders != null ? orders : target;
     }
 
     @Override
@@ -82,7 +93,7 @@ final class CairnMembers implements Members {
 
     @Override
     public String lastFailure() {
-        return target.lastFailedStatus() == ReplyStatus.OK ? "" : ReplyStatus.explain(target.lastFailedStatus());
+        return target == null || target.lastFailedStatus() == ReplyStatus.OK ? "" : ReplyStatus.explain(target.lastFailedStatus());
     }
 
     @Override
@@ -117,7 +128,7 @@ final class CairnMembers implements Members {
     @Override
     public void close() {
         // Close the client first, while the members can still process its disconnect.
-        CloseHelper.quietCloseAll(target, processes == null ? client : null);
+        CloseHelper.quietCloseAll(target, orders, processes == null ? client : null);
         CloseHelper.close(processes);
         CloseHelper.closeAll(engines);
     }

@@ -9,7 +9,9 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The settings that the members of every product share.
@@ -18,10 +20,25 @@ import java.util.Map;
  * @param isSynced true if a majority must fsync a command before it is acknowledged.
  * @param keys the maximum number of keys in the state.
  * @param inFlightMax the maximum number of commands that the client has in flight.
+ * @param book null for the key-value machine. An order book needs members that are processes.
  */
-record MemberSettings(Path directory, boolean isSynced, int keys, int keyBytes, int valueBytes, int inFlightMax) {
+record MemberSettings(Path directory, boolean isSynced, int keys, int keyBytes, int valueBytes, int inFlightMax, Book book) {
     /** Number of members in every benchmarked cluster. */
     static final int COUNT = 3;
+
+    /** Where the members find the example of {@link BookMachine}, and what the client sends them. */
+    record Book(String classPath, OrderFlow flow) {
+    }
+
+    MemberSettings(final Path directory, final boolean isSynced, final int keys, final int keyBytes, final int valueBytes, final int inFlightMax) {
+        this(directory, isSynced, keys, keyBytes, valueBytes, inFlightMax, null);
+    }
+
+    /** Returns the JVM flags of a member that is a process. */
+    List<String> jvmFlags() {
+        return book == null ? MemberProcess.NODE_FLAGS :
+            Stream.concat(MemberProcess.NODE_FLAGS.stream(), Stream.of("-D" + BookMachine.CLASS_PATH + '=' + book.classPath)).toList();
+    }
 
     static MemberSettings forTurn(final Turn turn) {
         final PeersPlan plan = turn.plan();

@@ -59,6 +59,12 @@ record SnapshotResources(long memoryBytes, long directBytes, long diskBytes, boo
         require("of direct memory", copies, directBytes, "allow more with CAIRN_JVM_OPTS=-XX:MaxDirectMemorySize, or take a smaller --snapshot-size");
     }
 
+    /** The same for members that are processes with their own direct memory, and that may keep every one of several snapshots. */
+    void checkProcesses(final long stateBytes, final int snapshots) {
+        new SnapshotResources(memoryBytes, Long.MAX_VALUE, diskBytes, isInMemory).check(stateBytes);
+        require("on the disk", snapshots * MemberSettings.COUNT * stateBytes + MARGIN_BYTES, diskBytes, "take another --data-dir or fewer --runs");
+    }
+
     private static void require(final String where, final long neededBytes, final long freeBytes, final String wayOut) {
         if (freeBytes < neededBytes) {
             throw new IllegalStateException("three members need " + Figures.bytes(neededBytes) + ' ' + where + " for their snapshots, and there are "
