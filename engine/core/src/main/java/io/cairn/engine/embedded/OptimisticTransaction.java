@@ -195,7 +195,7 @@ final class OptimisticTransaction {
     /** Runs reads in a transaction of their own, which sees the writes of this one. */
     <T> T readBeside(final Function<Transaction, T> reads) {
         checkActive();
-        yieldKeys();
+        confirmGuesses();
         final OptimisticTransaction running = suspend();
         try {
             return defaultTable.store().transaction(table -> {
@@ -319,6 +319,9 @@ final class OptimisticTransaction {
         // Others would change the keys before a later confirmation.
         confirmGuesses();
         locker.close();
+        if (writer != null) {
+            writer.yieldKeys();
+        }
     }
 
     /** Reads that are forgotten cannot be validated, just like those that contradict each other. */
