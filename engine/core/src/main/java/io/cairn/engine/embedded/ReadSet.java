@@ -64,15 +64,16 @@ final class ReadSet {
     /** Returns the stored row or null, and reads it unless it is known. */
     Row read(final byte[] key, final boolean usesExpiry) {
         final boolean mayHaveOldExpiry = usesExpiry && transaction.moveCount() > 0 && !expiriesRead.contains(key);
+        final Row row;
         if (mayHaveOldExpiry || !rows.containsKey(key)) {
-            final Row row = transaction.row(table, key);
+            row = transaction.row(table, key);
             add(key, row, usesExpiry);
-            return row;
+        } else {
+            row = rows.get(key);
+            if (usesExpiry) {
+                expiriesRead.add(key);
+            }
         }
-        if (usesExpiry) {
-            expiriesRead.add(key);
-        }
-        final Row row = rows.get(key);
         return usesExpiry && row != null && row.expiryMs() == Transaction.EXPIRY_UNKNOWN ? readExpiryOfGuess(key) : row;
     }
 

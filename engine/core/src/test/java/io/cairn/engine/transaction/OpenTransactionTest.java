@@ -37,7 +37,9 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -325,6 +327,37 @@ final class OpenTransactionTest {
                 assertEquals(1, store.count());
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNeverShowAPrefetchedRowThatIsOlderThanAnotherRead(final boolean isRemote) {
+        use(isRemote);
+        fill(5);
+        try (OpenTransaction tx = store.begin(); RowIterator rows = tx.iterate(KeyRange.all())) {
+            tx.delete(rows.next().key());
+            store.write(new WriteBatch().put(key(1), A).put(A, A));
+            assertArrayEquals(A, tx.get(A));
+            assertArrayEquals(A, rows.next().value());
+            store.delete(key(2));
+            tx.commit();
+        }
+    }
+
+    @Test
+    void shouldNeverShowTheUnknownExpiryOfAnotherTransaction() {
+        use(true);
+        store.put(A, bytes(0));
+        final Set<Long> expiries = ConcurrentHashMap.newKeySet();
+        final Runnable increments = () -> IntStream.range(0, 10).forEach(i -> store.runTransaction(tx -> {
+            final Row row = tx.getRow(A);
+            expiries.add(row.expiryMs());
+            tx.put(A, bytes(number(row.value()) + 1), Duration.ofHours(1));
+        }));
+        Stream.generate(() -> CompletableFuture.runAsync(increments, task -> new Thread(task).start())).limit(6).toList()
+            .forEach(CompletableFuture::join);
+        assertFalse(expiries.contains(Transaction.EXPIRY_UNKNOWN));
+        assertEquals(60, number(store.get(A)));
     }
 
     /** In quadratic time, either loop would read over a billion rows. */
