@@ -133,7 +133,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * <p>If the body's thread writes to the same engine or cluster through a store or table instead of the transaction, that write takes effect at
      * once, and a warning is logged. The body then never runs again: the attempt commits if it can.
      *
-     * <p>Transactions of one engine or {@code CairnClient} that contend for a key are queued, oldest first. A read-only attempt logs nothing and may
+     * <p>Transactions of one engine or {@code CairnClient} that contend for a key take turns. A read-only attempt logs nothing and may
      * read any amount of data. If its reads may have seen different versions, it runs again on a pinned version, like the one {@link #iterate} uses.
      * If no member can pin a version, it validates its reads by logging them as conditions.
      *

@@ -20,10 +20,12 @@ import java.util.concurrent.locks.ReentrantLock;
  *
  * <p>A transaction acquires all its keys at once, when each is free and no older transaction is waiting for it. It holds no key while it waits, which
  * prevents deadlock. It keeps its age across attempts, which prevents starvation. A holder whose turn expires loses its keys to the waiters.
+ * A waiter can be {@linkplain Locker#allowOvertaking overtaken} a bounded number of times.
  */
 final class KeyQueues {
     private static final long TURN_FIRST_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int TURN_DOUBLINGS_MAX = 4;
+    private static final int OVERTAKES_MAX = 64;
     private static final long WAIT_MAX_NS = TimeUnit.SECONDS.toNanos(60);
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -97,6 +99,17 @@ final class KeyQueues {
         private int turnsLost;
         private boolean hasLostTurn;
         private long waitedNs;
+        private int timesOvertaken;
+        /** Only the transaction's thread uses it. */
+        private boolean mayOvertake;
+
+        /**
+         * Lets this transaction take a free key whose next waiter has not woken up yet. If turns are shorter than a wake-up, a queue would otherwise
+         * never empty, and every turn would cost one.
+         */
+        void allowOvertaking() {
+            mayOvertake = true;
+        }
 
         /** Returns true if the attempt may commit: either it now holds the keys, or it lost its turn and would probably lose it again on a retry. */
         boolean tryAcquire(final Map<Key, Access> keys) {
@@ -143,7 +156,7 @@ final class KeyQueues {
                 if (queue == null || queue.holder == this) {
                     continue;
                 }
-                if (queue.holder != null || queue.waiters.first().ticket < ticket) {
+                if (queue.holder != null || !mayPrecede(queue.waiters.first())) {
                     return false;
                 }
             }
@@ -156,6 +169,10 @@ final class KeyQueues {
                 }
             });
             return true;
+        }
+
+        private boolean mayPrecede(final Locker waiter) {
+            return ticket < waiter.ticket || mayOvertake && waiter.timesOvertaken++ < OVERTAKES_MAX;
         }
 
         private Queue joinQueue(final Key key, final Access use) {

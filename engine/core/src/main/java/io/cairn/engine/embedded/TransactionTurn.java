@@ -89,6 +89,9 @@ final class TransactionTurn {
 
     /** Returns true if the attempt should send its batch: it has the turn, and is not known to be outdated. */
     boolean tryTake(final OptimisticTransaction attempt, final Map<Key, Access> written) {
+        if (isChaining()) {
+            locker.allowOvertaking();
+        }
         if (locker.tryAcquire(written) && !isOutdated(written)) {
             return true;
         }

@@ -16,6 +16,7 @@ final class HeldDisk {
     volatile boolean isFull;
 
     private volatile CompletableFuture<Void> release = CompletableFuture.completedFuture(null);
+    private volatile CompletableFuture<Void> lastAwaited;
 
     EngineContext under(final EngineContext context) {
         return context.storageIo(intercept(StorageIo.class, new MappedStorageIo())).set("durability", "group").set("wal.force.method", "fdatasync");
@@ -23,6 +24,10 @@ final class HeldDisk {
 
     void hold() {
         release = new CompletableFuture<>();
+    }
+
+    boolean isHoldingFsync() {
+        return lastAwaited == release;
     }
 
     void release() {
@@ -33,7 +38,9 @@ final class HeldDisk {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
             if ("force".equals(method.getName()) && isLogSync()) {
                 fsyncCount.incrementAndGet();
-                release.join();
+                final CompletableFuture<Void> awaited = release;
+                lastAwaited = awaited;
+                awaited.join();
             }
             if (isFull && "usableSpaceBytes".equals(method.getName())) {
                 return 0L;

@@ -258,9 +258,8 @@ abstract class HotKeyRules {
     @ValueSource(booleans = {false, true})
     void shouldReportAnUnknownOutcomeOnlyToItsOwnCaller(final boolean fails) throws Exception {
         // This write makes another thread wait in the fsync.
-        final int fsyncs = disk.fsyncCount.get();
         rival.putAsync(fails ? HOT : OTHER, bytes(7));
-        Members.await(() -> disk.fsyncCount.get() > fsyncs);
+        Members.await(disk::isHoldingFsync);
         final Task<Integer> first = rig.send(rig::increment);
         final Task<Integer> second = rig.send(rig::increment);
         first.thread().interrupt();

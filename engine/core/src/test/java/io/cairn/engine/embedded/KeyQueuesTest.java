@@ -63,6 +63,26 @@ final class KeyQueuesTest {
     }
 
     @Test
+    void shouldLetAWaiterBeOvertakenOnlyABoundedNumberOfTimes() throws InterruptedException {
+        final KeyQueues queues = new KeyQueues(HOUR_NS, HOUR_NS);
+        final Locker holder = queues.newLocker();
+        holder.acquire(reads("a"));
+        final Thread waiter = new Thread(() -> queues.newLocker().acquire(reads("ab")));
+        waiter.start();
+        Members.await(() -> waiter.getState() == Thread.State.TIMED_WAITING);
+        assertFalse(queues.newLocker().tryAcquire(reads("b")));
+        for (int i = 0; i <= 64; i++) {
+            try (Locker younger = queues.newLocker()) {
+                younger.allowOvertaking();
+                assertFalse(younger.tryAcquire(reads("a")));
+                assertEquals(i < 64, younger.tryAcquire(reads("b")));
+            }
+        }
+        holder.close();
+        waiter.join();
+    }
+
+    @Test
     void shouldQueueBlindWritesOnlyBehindAReader() {
         final KeyQueues queues = new KeyQueues(HOUR_NS, HOUR_NS);
         assertTrue(queues.newLocker().tryAcquire(keys("a", Access.BLIND_WRITE)));
