@@ -4,7 +4,6 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.EventStream;
 import io.cairn.engine.admin.AdminRequest;
-import io.cairn.engine.cli.CairnCli;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.fsm.ApplyStatus;
@@ -47,6 +46,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 final class OrderBookGatewayTest {
     private static final int KILLS = Integer.getInteger("cairn.gateway.kills", 1);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final String CAIRN = "io.cairn.engine.cli.CairnCli";
     private static final int MEMBERS = 3;
     private static final int TRADERS = 8;
     /** The message types of the example. Each type for selling follows that for buying. */
@@ -209,7 +209,7 @@ final class OrderBookGatewayTest {
         final String name = "member-" + id;
         final String members = IntStream.range(0, MEMBERS).mapToObj(each -> each + "=" + endpoint(each)).collect(Collectors.joining(","));
         Files.deleteIfExists(dir.resolve(name + ".out"));
-        start(name, CairnCli.class.getName(), "node", "--id=" + id, "--members=" + members, "--data-dir=" + dir.resolve(name), "--profile=small",
+        start(name, CAIRN, "node", "--id=" + id, "--members=" + members, "--data-dir=" + dir.resolve(name), "--profile=small",
             "--bootstrap", "--machine=com.example.orders.OrderBook", "--set=snapshot.trigger.entries=500", "--set=log.trailing.bytes=16m");
     }
 
