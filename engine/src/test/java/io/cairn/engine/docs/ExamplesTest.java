@@ -196,6 +196,13 @@ final class ExamplesTest {
     }
 
     @Test
+    void shouldPassAPartOfTheSuitesOfJanusGraph() throws IOException, InterruptedException {
+        assertPrints("", "janusgraph");
+        final String report = Files.readString(dir.resolve("docs/examples/janusgraph/target/surefire-reports/com.example.graph.GraphTest.txt"));
+        assertTrue(report.contains("Tests run: 3, Failures: 0, Errors: 0, Skipped: 0"), report);
+    }
+
+    @Test
     void shouldRunFromOneJar() throws IOException, InterruptedException {
         assertPrints("Ada: -12\nGrace: 12", "shaded");
     }
