@@ -454,6 +454,7 @@ public final class Pipeline implements AutoCloseable {
     @Override
     public void close() {
         isOpen = false;
+        path.positions().isClosing = true;
         path.positions().writeLimit.isDisabled = true;
         sequencerWakeup.signal();
         if (path.remote() != null) {

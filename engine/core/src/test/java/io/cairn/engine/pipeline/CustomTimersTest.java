@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -131,6 +132,26 @@ final class CustomTimersTest {
         final long before = machine.ticks;
         run(1_000, true);
         assertEquals(20, machine.ticks - before);
+    }
+
+    @Test
+    void shouldLeaveABacklogToTheNextStartOnceACloseHasBegun() {
+        final Timed machine = launch(new Timed());
+        send(10_000, nowMs + 5);
+        run(4, false);
+        nowMs++;
+        for (int cycle = 0; cycle < 100 && machine.fired == 0; cycle++) {
+            engine.doWork();
+        }
+        EngineInternals.positions(engine).isClosing = true;
+        run(10, false);
+        assertEquals(32, machine.fired);
+        close();
+
+        final Timed restarted = launch(new Timed());
+        assertTrue(restarted.hasTimers());
+        run(20, false);
+        assertFalse(restarted.hasTimers());
     }
 
     @Test

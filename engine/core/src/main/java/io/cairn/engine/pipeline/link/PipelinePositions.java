@@ -75,6 +75,8 @@ public final class PipelinePositions {
     public final Position nextTimerMs = new Position(NO_TIMER);
     /** Like {@link #nextTimerMs}, but only for the timers of a custom state machine, which commands need not fire. Writer: Applier. */
     public final Position customTimerMs = new Position(NO_TIMER);
+    /** True once a close waits for the log to be applied, which timers that repeat must not prevent. Writer: the closing thread. */
+    public volatile boolean isClosing;
 
     public PipelinePositions(final long lastIndex, final long appliedIndex) {
         appended = new Position(lastIndex);

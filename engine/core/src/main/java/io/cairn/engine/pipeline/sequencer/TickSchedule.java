@@ -81,7 +81,7 @@ final class TickSchedule {
         if (term != tickTerm) {
             onTick(0, term, 0);
         }
-        if (positions.applied.get() < tickIndex) {
+        if (positions.applied.get() < tickIndex || positions.isClosing) {
             return false;
         }
         final long timerMs = positions.customTimerMs.get();
@@ -103,7 +103,8 @@ final class TickSchedule {
      * @param ticksBound the ticks that the machine asks for.
      */
     int ticksAfterCommand(final int ticksBound) {
-        if (!isTimed || admission.ticksDue() == 0 || ++backlogCommands < COMMANDS_PER_TICK) {
+        final boolean hasBacklog = isTimed && admission.ticksDue() > 0;
+        if (!hasBacklog || ++backlogCommands < COMMANDS_PER_TICK) {
             return ticksBound;
         }
         backlogCommands = 0;
@@ -137,6 +138,9 @@ final class TickSchedule {
      * Returns the number of ticks to log now for the expiry backlog. A burst from an earlier term is not awaited, because it may have been truncated.
      */
     int expiryTicksDue(final long term) {
+        if (isTimed && positions.isClosing) {
+            return 0;
+        }
         return admission.ticksDue() == 0 || term == burstTerm && positions.applied.get() < burstIndex ? 0 : admission.ticksDue();
     }
 
