@@ -127,8 +127,9 @@ final class TransactionRunner {
             return batch == null ? ReadValidation.holds(store, attempt) : write(attempt, attempt.writtenKeys().keySet(), batch);
         } catch (final KeyValueException ex) {
             final int status = ex.status() == ApplyStatus.MALFORMED ? ReplyStatus.UNSUPPORTED : ex.status();
+            final String reason = status == ex.status() ? ex.getMessage().replace(ReplyStatus.name(status) + ": ", "") : ReplyStatus.explain(status);
             throw new KeyValueException(status,
-                attempt.outsideWrite() + " wrote past the transaction and is not undone; for the transaction, " + ReplyStatus.explain(status));
+                attempt.outsideWrite() + " wrote past the transaction and is not undone; for the transaction, " + reason);
         }
     }
 

@@ -203,9 +203,12 @@ final class LargeCommitTest {
             rig.disks[0].capacityBytes(128 << 20);
             rig.driveFor(2_000);
             assertEquals(ReplyStatus.OK, write(rig, batch));
+            // A compaction ends the long segment, so the next commit finds a short and empty one.
+            rig.await(rig.members[0].compact());
+            assertEquals(ReplyStatus.OK, write(rig, batch.put(bytes(ROWS), bytes(1))));
             rig.crash(0, true);
             rig.launch(0);
-            assertEquals(ReplyStatus.OK, write(rig, new WriteBatch().ifCount(new byte[0], new byte[0], ROWS)));
+            assertEquals(ReplyStatus.OK, write(rig, new WriteBatch().ifCount(new byte[0], new byte[0], ROWS + 1)));
         }
     }
 
