@@ -7,6 +7,7 @@ import io.cairn.engine.ChangeStream;
 import io.cairn.engine.Checkpoint;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.KeyValueChanges;
+import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -14,6 +15,7 @@ import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.VolumeRig;
 import io.cairn.engine.raft.FeatureLevel;
@@ -28,14 +30,18 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -92,12 +98,12 @@ final class LargeCommitTest {
         return List.copyOf(counts.values());
     }
 
-    /** The kills are spread over the second commit, by the time that the first took. {@code -Dlarge.kills} gives more. */
+    /** The kills are spread over the second commit, which takes about half as long as the first. {@code -Dlarge.kills} gives more. */
     @Test
     void shouldBeWholeOrAbsentAfterAKill() throws IOException, InterruptedException {
         final int kills = Integer.getInteger("large.kills", 2);
         for (int kill = 0; kill < kills; kill++) {
-            final List<String> output = writeAndKill(dir.resolve("killed" + kill), (kill + 0.25) / kills);
+            final List<String> output = writeAndKill(dir.resolve("killed" + kill), (kill + 0.1) / kills / 2);
             final int found = generationOf("killed" + kill);
             assertTrue(output.contains("begin " + found), () -> found + " after " + output);
             assertFalse(output.contains("done " + (found + 1)), () -> found + " after " + output);
@@ -216,28 +222,55 @@ final class LargeCommitTest {
         return rig.call(client -> client.command(batch.buffer(), 0, batch.lengthBytes()));
     }
 
-    /** A busy machine causes elections too. A commit that caused them would do so every time, so one quiet round is enough. */
+    /** The leader pauses, in virtual time, for the processor time of its longest duty cycle. So the load of this machine does not count. */
     @Test
     void shouldKeepTheLeaderThroughTheLargestCommitOfACluster() {
+        final WriteBatch largest = new WriteBatch();
+        new SplittableRandom(1).ints(Limits.CLUSTER_BATCH_ROWS_MAX).forEach(i -> largest.put(0, bytes(i), new byte[73], Duration.ofDays(1)));
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 3, 3).set("state.memory.max", "1g")) {
+            Stream.of("wal.record.max", "wal.segment.size", "ingress.ring.size", "reply.ring.size").forEach(key -> cluster.set(key, "auto"));
+            IntStream.range(0, 3).forEach(cluster::launch);
+            cluster.lead(0);
+            cluster.driveUntil("the level is raised", () -> cluster.status(0).configuration().featureLevel() == FeatureLevel.CURRENT);
+            final long term = cluster.status(0).term();
+            // The first rounds also run the interpreter.
+            final long[] costsMs = IntStream.range(0, 5).mapToLong(round -> commitCostMs(cluster, largest)).toArray();
+            System.out.println("the longest duty cycles took  " + Arrays.toString(costsMs) + " ms of processor time");
+
+            cluster.driveWithout(0, Arrays.stream(costsMs).min().orElseThrow());
+            cluster.awaitEqualStates();
+            assertEquals(term, cluster.status(1).term());
+        }
+    }
+
+    private static long commitCostMs(final HandDrivenCluster cluster, final WriteBatch batch) {
+        final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        long costNs = 0;
+        try (AsyncKeyValue client = cluster.member(0).newClient()) {
+            assertTrue(client.command(batch.buffer(), 0, batch.lengthBytes()) >= 0);
+            for (int cycle = 0; client.inFlight() > 0; cycle++) {
+                assertTrue(cycle < 100_000, "no reply");
+                final long startNs = threads.getCurrentThreadCpuTime();
+                cluster.member(0).doWork();
+                client.poll((id, status, index, body, offset, length) -> assertEquals(ReplyStatus.OK, status), 1);
+                costNs = Math.max(costNs, threads.getCurrentThreadCpuTime() - startNs);
+                cluster.member(1).doWork();
+                cluster.member(2).doWork();
+            }
+        }
+        return TimeUnit.NANOSECONDS.toMillis(costNs);
+    }
+
+    @Test
+    void shouldTellARemoteClientTheLimitsAndStreamItsLargestCommit() {
         final int rows = Limits.CLUSTER_BATCH_ROWS_MAX;
         try (Members members = new Members()) {
-            members.launch(dir, false, 3);
+            members.launch(dir, false, 1);
             Members.await(() -> members.status(members.leader()).configuration().featureLevel() == FeatureLevel.CURRENT);
             try (CairnClient client = CairnClient.connect(members.context().bufferLength(16 << 20)); KeyValueStore store = client.keyValueStore()) {
                 assertRefused(store, batch(rows + 1, 1), "a cluster allows 16384 operations and conditions");
                 assertRefused(store, batch(60_000, 1), "in 1740016 bytes, and wal.record.max is 1607680");
-                final WriteBatch largest = new WriteBatch();
-                new SplittableRandom(1).ints(rows).forEach(i -> largest.put(0, bytes(i), new byte[73], Duration.ofDays(1)));
-                long term = 0;
-                long index = 0;
-                for (int round = 0; term != members.status(members.leader()).term(); round++) {
-                    assertTrue(round < 30, "every commit was followed by an election");
-                    term = members.status(members.leader()).term();
-                    final long committed = store.write(largest).index();
-                    Members.await(() -> IntStream.range(0, 3).allMatch(id -> members.engine(id).appliedIndex() >= committed));
-                    System.out.println("the largest commit began in term " + term);
-                    index = committed;
-                }
+                final long index = store.write(batch(rows, 1)).index();
                 assertEquals(List.of(rows), changeCounts(client.subscribe(index), index));
             }
         }
