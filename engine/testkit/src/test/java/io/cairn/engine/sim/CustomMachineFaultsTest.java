@@ -68,7 +68,7 @@ final class CustomMachineFaultsTest {
 
     @Test
     void shouldFillTheVolumeOfAUsersMachine() {
-        assertReached(runBank(SMALL_VOLUME, Bank::new), Coverage.Event.VOLUME_FULL);
+        assertReached(runBank(SMALL_VOLUME, RepeatingBank::new), Coverage.Event.VOLUME_FULL);
     }
 
     @Test
@@ -165,7 +165,7 @@ final class CustomMachineFaultsTest {
 
         @Override
         public void onTimer(final LogEntry entry, final long timerId, final long deadlineMs) {
-            timers.schedule(timerId, entry.timestampMs() + 2);
+            timers.schedule(timerId, entry.timestampMs() + 1);
         }
     }
 }
