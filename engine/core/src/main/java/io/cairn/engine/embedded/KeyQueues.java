@@ -51,7 +51,11 @@ final class KeyQueues {
      *
      * @param end the end of the range; null for a single key.
      */
-    record Key(int tableId, byte[] start, byte[] end) {
+    record Key(int tableId, byte[] start, byte[] end, int hash) {
+        Key(final int tableId, final byte[] start, final byte[] end) {
+            this(tableId, start, end, 31 * (31 * tableId + Arrays.hashCode(start)) + Arrays.hashCode(end));
+        }
+
         @Override
         public boolean equals(final Object other) {
             return other instanceof Key key && tableId == key.tableId && Arrays.equals(start, key.start) && Arrays.equals(end, key.end);
@@ -59,7 +63,7 @@ final class KeyQueues {
 
         @Override
         public int hashCode() {
-            return 31 * (31 * tableId + Arrays.hashCode(start)) + Arrays.hashCode(end);
+            return hash;
         }
     }
 
@@ -138,6 +142,9 @@ final class KeyQueues {
         }
 
         private Map<Key, Access> keysToLock(final Map<Key, Access> keys) {
+            if (!keys.containsValue(Access.BLIND_WRITE)) {
+                return keys;
+            }
             final Map<Key, Access> needed = new HashMap<>();
             keys.forEach((key, use) -> {
                 if (use == Access.READ || queues.containsKey(key) && queues.get(key).readers > 0) {
