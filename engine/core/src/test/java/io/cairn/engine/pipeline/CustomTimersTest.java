@@ -35,7 +35,6 @@ import java.util.stream.IntStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** When a leader logs ticks for a custom machine. All time is virtual. */
@@ -164,7 +163,7 @@ final class CustomTimersTest {
         });
         client.openSession(60_000, 4, new byte[] {'s'});
         run(10, true);
-        assertNull(engine.failure());
+        assertEquals(List.of(), EngineInternals.errors(engine));
         assertNotEquals(PipelinePositions.NO_TIMER, EngineInternals.positions(engine).nextTimerMs.get());
     }
 
