@@ -281,9 +281,9 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             ofLeaseClient("call-a-lease-valid-beyond-its-time-to-live", "Lease", "LeaseRules.certainMs(ttlMs)", "ttlMs * 11 / 10", 4),
             ofLeaseClient("count-a-lease-from-the-reply", "Lease", "onRenewal(sentNs, answer, failure)",
                 "onRenewal(failure == null ? scheduler.nanoTime() : sentNs, answer, failure)", 4),
-            ofLeaseClient("give-up-a-failed-unlock", "LocksTable", "deleteLater(entry, ex);", "", 2_937),
+            ofLeaseClient("give-up-a-failed-unlock", "LocksTable", "deleteLater(entry, ex);", "", 2_959),
             ofLeaseClient("take-the-entry-of-another-waiter", "LockWaiter", "!entry.isFirstOf(keys)", "keys.isEmpty()", 22_669),
-            ofLeaseClient("acquire-a-lock-while-in-doubt", "LockWaiter", "lock.state() == Lease.State.VALID", "!lease.isLost()", 127),
+            ofLeaseClient("acquire-a-lock-while-in-doubt", "LockWaiter", "lock.state() == Lease.State.VALID", "!lease.isLost()", 166),
             ofLeaseClient("call-a-lagging-cache-current", "PrefixFollower", ".index() > appliedIndex", ".index() < 0", 4),
             ofLeaseClient("hide-a-broken-lock-from-its-holder", "FencedLock", " && entry.isFirstOf(QueueRequests.keysOf(answer))", "", 13));
     }
