@@ -22,8 +22,15 @@ final class VariableColumnsTest extends KeyColumnValueStoreTest {
 
     @Override
     @Test
-    @Disabled("its threads use a transaction that another has committed; fails on BerkeleyJE too")
+    @Disabled("its threads use a transaction that another has ended; fails on BerkeleyJE too")
     public void testConcurrentGetSliceAndMutate() throws BackendException, ExecutionException, InterruptedException {
         super.testConcurrentGetSliceAndMutate();
+    }
+
+    @Override
+    @Test
+    @Disabled("its threads use a transaction that another has ended; fails on BerkeleyJE too")
+    public void testConcurrentGetSlice() throws BackendException, ExecutionException, InterruptedException {
+        super.testConcurrentGetSlice();
     }
 }
