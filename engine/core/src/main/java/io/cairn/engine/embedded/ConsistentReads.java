@@ -107,6 +107,24 @@ final class ConsistentReads implements AutoCloseable {
             "other writes came between the transaction's reads, and no member can pin a version for it; it changed nothing, so begin it again"));
     }
 
+    /** Leaves a pinned version that cannot read a table, which may have been created since. If that has another cause, the next read reports it. */
+    void onFirstUse(final EmbeddedTable table) {
+        final TimedPin held = pin;
+        if (held == null) {
+            return;
+        }
+        final PinnedReads pinned = held.enter();
+        try {
+            if (pinned != null) {
+                pinned.pageKeys(table.id(), KeyRange.all().atMost(1));
+            }
+        } catch (final KeyValueException unreadable) {
+            close();
+        } finally {
+            held.exit();
+        }
+    }
+
     /** A lookup discards some of its reads before its check stands in for them, so a move during the lookup has validated neither. */
     void onCheckExtended() {
         if (moveCount != moveCountAtLastCheck) {

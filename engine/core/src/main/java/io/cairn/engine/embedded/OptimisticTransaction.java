@@ -222,6 +222,9 @@ final class OptimisticTransaction {
             throw new IllegalArgumentException(
                 "table '" + table.name() + "' belongs to another engine or cluster; open it through the store that runs the transaction");
         }
+        if (openReads != null && !tables.containsKey(own.id())) {
+            openReads.onFirstUse(own);
+        }
         return tables.computeIfAbsent(own.id(), id -> new TransactionTable(this, own, writer == null ? new WriteSet() : writer.table(own).writes()));
     }
 
@@ -275,6 +278,10 @@ final class OptimisticTransaction {
     /** See {@link ConsistentReads#moveCount}. An attempt with a body never moves. */
     long moveCount() {
         return openReads == null ? 0 : openReads.moveCount();
+    }
+
+    int writeCount() {
+        return sumOverTables(TransactionTable::writeCount);
     }
 
     int conditionCount() {
@@ -427,7 +434,7 @@ final class OptimisticTransaction {
 
     /** @param checking the result of {@link #runChecks}, whose reads become the last conditions; null for none. */
     WriteBatch toBatch(final OptimisticTransaction checking) {
-        final int writes = writer == null ? sumOverTables(TransactionTable::writeCount) : 0;
+        final int writes = writer == null ? writeCount() : 0;
         if (writes == 0 && leaseIds.isEmpty()) {
             return null;
         }

@@ -10,6 +10,7 @@ import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.OpenTransaction;
@@ -260,6 +261,60 @@ final class OpenTransactionTest {
             tx.commit();
             assertThrows(IllegalStateException.class, tx::commit);
             assertArrayEquals(A, pinned.get(A));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldReadATableThatIsNewerThanItsVersion(final boolean isRemote) {
+        use(isRemote);
+        fill(40);
+        try (OpenTransaction tx = store.begin()) {
+            pinVersionOf(tx);
+            final KeyValueTable later = store.createTable("later");
+            later.put(B, B);
+            assertArrayEquals(B, tx.table(later).get(B));
+            final KeyValueTable dropped = store.createTable("dropped");
+            store.dropTable("dropped");
+            assertEquals(ApplyStatus.UNKNOWN_TABLE, assertThrows(KeyValueException.class, () -> tx.table(dropped).get(B)).status());
+            tx.table(later).delete(B);
+            tx.commit();
+            assertNull(later.get(B));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldUseAnIndexThatIsNewerThanItsVersion(final boolean isRemote) {
+        use(isRemote);
+        fill(40);
+        try (OpenTransaction tx = store.begin()) {
+            pinVersionOf(tx);
+            final TypedTable<Long, String> guests = store.table("guests", KeyCodec.LONG, Codec.STRING, List.of(BY_MAIL));
+            guests.in(tx).put(1L, "ann");
+            tx.commit();
+            assertEquals(List.of(Map.entry(1L, "ann")), guests.by(BY_MAIL).findAll("ann"));
+        }
+    }
+
+    /** A transaction with many reads pins a version once it meets another write. */
+    private void pinVersionOf(final Transaction tx) {
+        tx.scan(KeyRange.all().to(A));
+        store.put(A, A);
+        assertArrayEquals(A, tx.get(A));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNotMoveManyReadsToAVersionThatContradictsThem(final boolean isRemote) {
+        use(isRemote);
+        fill(40);
+        for (final WriteBatch change : List.of(new WriteBatch().put(key(40), A), new WriteBatch().delete(key(0)).put(key(41), A))) {
+            try (OpenTransaction tx = store.begin()) {
+                tx.scan(KeyRange.all().to(A));
+                store.write(change);
+                assertThrows(TransactionConflictException.class, () -> tx.get(A));
+            }
         }
     }
 
