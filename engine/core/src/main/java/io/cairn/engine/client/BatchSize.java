@@ -1,13 +1,16 @@
 package io.cairn.engine.client;
 
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.attempt.AttemptTable;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Limits;
 
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Divides rows into batches. A store's limit on the size of a command is not known in advance, so the number of rows is halved whenever a batch is
@@ -64,6 +67,20 @@ final class BatchSize {
                 batch.clear();
             }
         }
+    }
+
+    /**
+     * Runs the transaction for a batch of so many rows, and refuses it if their index entries make it a large commit. Clients below feature level 6
+     * could not watch that, and a full disk keeps no room for so many deletes.
+     */
+    static <T> T transaction(final KeyValueStore store, final int count, final Function<Transaction, T> body) {
+        return store.transaction(transaction -> {
+            final T result = body.apply(transaction);
+            if (count > 1 && transaction instanceof AttemptTable attempt && attempt.totalWriteCount() > Limits.BATCH_OPERATIONS_MAX) {
+                throw new KeyValueException(ApplyStatus.BATCH_TOO_LARGE);
+            }
+            return result;
+        });
     }
 
     /**

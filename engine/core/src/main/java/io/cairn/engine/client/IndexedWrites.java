@@ -26,7 +26,11 @@ record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
     }
 
     private <T> T run(final Function<IndexedTransaction<V>, T> body) {
-        return catalog.store().transaction(transaction -> body.apply(new IndexedTransaction<>(catalog, transaction, false)));
+        return run(1, body);
+    }
+
+    private <T> T run(final int rowCount, final Function<IndexedTransaction<V>, T> body) {
+        return BatchSize.transaction(catalog.store(), rowCount, transaction -> body.apply(new IndexedTransaction<>(catalog, transaction, false)));
     }
 
     @Override
@@ -103,7 +107,7 @@ record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
             final boolean isLast = !page.hasMore() && batch.size() == page.rows().size();
             final KeyRange part = (isLast ? rest : rest.below(batch.get(batch.size() - 1).key(), true)).atMost(rowsMax);
             final List<Transaction.Entry> deleted = new ArrayList<>();
-            if (!size.tryWrite(batch.size(), false, () -> deleted.addAll(run(rows -> deleteAll(rows, part))))) {
+            if (!size.tryWrite(batch.size(), false, () -> deleted.addAll(run(batch.size(), rows -> deleteAll(rows, part))))) {
                 continue;
             }
             removed += deleted.size();
@@ -123,7 +127,7 @@ record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
 
     @Override
     public void putAll(final Iterator<Row> source, final Duration timeToLive) {
-        new BatchSize(PUT_ROWS_MAX).writeAll(source, batch -> run(rows -> {
+        new BatchSize(PUT_ROWS_MAX).writeAll(source, batch -> run(batch.size(), rows -> {
             rows.prefetch(batch);
             batch.forEach(row -> rows.put(row.key(), row.value(), timeToLive));
             return null;

@@ -65,7 +65,7 @@ record KeyPass(KeyValueStore store, KeyValueTable table, KeyRange range) {
 
     private int runBatch(final ToIntBiFunction<Transaction, List<byte[]>> body, final List<byte[]> keys) {
         final MutableInteger attempts = new MutableInteger();
-        return store.transaction(transaction -> {
+        return BatchSize.transaction(store, keys.size(), transaction -> {
             if (attempts.incrementAndGet() > ATTEMPTS_MAX) {
                 throw new KeyValueException(ApplyStatus.NOT_MATCHED);
             }

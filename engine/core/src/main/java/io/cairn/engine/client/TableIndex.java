@@ -145,8 +145,9 @@ public final class TableIndex<K, V, I> {
         final Iterator<KeyValueTable.Row> found = stream(range).map(row -> new KeyValueTable.Row(table.keys().encode(row.getKey()),
             table.encode(row.getValue()))).iterator();
         final MutableLong count = new MutableLong();
-        new BatchSize(IndexReader.ROWS_MAX).writeAll(found, batch -> count.addAndGet(
-            transaction == null ? catalog.store().transaction(own -> deleteMatching(own, batch, range)) : deleteMatching(transaction, batch, range)));
+        new BatchSize(IndexReader.ROWS_MAX).writeAll(found, batch -> count.addAndGet(transaction == null ?
+            BatchSize.transaction(catalog.store(), batch.size(), own -> deleteMatching(own, batch, range)) :
+            deleteMatching(transaction, batch, range)));
         return count.get();
     }
 

@@ -228,6 +228,11 @@ final class TransactionTable implements Transaction, AttemptTable {
         return transaction.mustRepeat();
     }
 
+    @Override
+    public int totalWriteCount() {
+        return transaction.writeCount();
+    }
+
     void clearReads() {
         reads.clear();
         hidden = null;

@@ -8,12 +8,16 @@ import io.cairn.engine.Checkpoint;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.client.AsyncKeyValue;
+import io.cairn.engine.client.Codec;
+import io.cairn.engine.client.Index;
+import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.Members;
@@ -189,6 +193,25 @@ final class LargeCommitTest {
             assertTrue(store.write(batch).isApplied());
             assertRefused(store, batch.delete(bytes(0)), "65002 operations and 0 conditions in 67108889 bytes, and wal.record.max is 67108864");
             assertEquals(65_001, store.count());
+        }
+    }
+
+    /** Older clients cannot watch a larger batch, and a full disk has no room for one. */
+    @Test
+    void shouldMakeNoLargeCommitWhenItDividesRowsItself() {
+        final List<Index<String, ?>> indexes = new ArrayList<>();
+        IntStream.range(0, 17).forEach(i -> indexes.add(Index.of("index" + i, KeyCodec.STRING, (String value) -> value)));
+        final Map<Long, String> rows = new TreeMap<>();
+        IntStream.range(0, 256).forEach(i -> rows.put((long)i, "value"));
+        try (Cairn store = openLarge()) {
+            final TypedTable<Long, String> table = store.table("indexed", KeyCodec.LONG, Codec.STRING, indexes);
+            final long first = store.put(bytes(0), bytes(0));
+            table.putAll(rows);
+            assertEquals(rows.size(), table.deleteRange(KeyRange.all()));
+            table.putAll(rows);
+            assertEquals(rows.size(), table.by(indexes.get(0)).deleteRange(KeyRange.all()));
+            final List<Integer> counts = changeCounts(store.engine().subscribe(first), store.put(bytes(0), bytes(0)));
+            assertTrue(counts.stream().allMatch(count -> count <= Limits.BATCH_OPERATIONS_MAX), counts::toString);
         }
     }
 

@@ -38,6 +38,9 @@ public interface AttemptTable {
     /** Returns true if a conflict runs the body again, instead of reaching the application. */
     boolean isRetried();
 
+    /** Returns the number of keys that the attempt has set or deleted in all tables. */
+    int totalWriteCount();
+
     /** Returns a test for the keys that the attempt has set or deleted in this table until now. Later writes do not change it. */
     Predicate<byte[]> writtenSoFar();
 
