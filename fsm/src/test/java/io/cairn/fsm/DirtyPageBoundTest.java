@@ -93,6 +93,21 @@ final class DirtyPageBoundTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 0", "0, 1000000", "900, 1000000", "2100, 0"})
+    void shouldBoundALargeBatchInAnEmptyState(final int valueBytes, final long ttlMs) {
+        final int rows = Limits.BATCH_OPERATIONS_MAX + 1;
+        final UnsafeBuffer command = MachineFixture.buffer(rows * (valueBytes + 32));
+        final UnsafeBuffer value = new UnsafeBuffer(new byte[valueBytes]);
+        batch.begin(command, 0);
+        new Random(1).ints(rows).forEach(number -> batch.put(0, key(number), 6, 2, value, 0, valueBytes, ttlMs));
+        try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
+            fixture.nextEntry(null, 0, 0).rules(BatchReader.LARGE_FEATURE_LEVEL, 0);
+            applyWithinBound(fixture, command, batch.length());
+            assertEquals(ApplyStatus.OK, reply.status());
+        }
+    }
+
     @Test
     void shouldReserveLittleMoreThanALeafForEachDelete() {
         try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
