@@ -504,6 +504,11 @@ public final class LogCursor implements AutoCloseable {
         return UnsafeApi.getLong(address + offset + RecordDescriptor.TERM_OFFSET);
     }
 
+    /** Returns {@link WriteAheadLog#termAt} of this cursor's log, without moving. */
+    public long termAt(final long index) {
+        return log.termAt(index);
+    }
+
     /** Returns the current entry's timestamp (log time) in milliseconds. */
     public long timestampMs() {
         return UnsafeApi.getLong(address + offset + RecordDescriptor.TIMESTAMP_OFFSET);

@@ -148,6 +148,17 @@ public final class ChangeStream implements AutoCloseable {
         return this;
     }
 
+    synchronized void requireTerm(final long term) {
+        if (handler != null) {
+            throw new IllegalStateException("requireTerm must be called before the first poll");
+        }
+        changes.requireTerm(term);
+    }
+
+    long termOf(final long index) {
+        return changes.termOf(index);
+    }
+
     /** Returns the session id of the command being delivered, or 0 if it has no session. Valid only inside the handler. */
     public long sessionId() {
         return changes.sessionId();

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
  * }
  * }</pre>
  *
- * <p>To resume after a restart, save {@link #nextIndex()} and {@link #historyId()} atomically with what you derived from the events. Use a stream
- * from one thread at a time. It is built on a {@link ChangeStream}, and holds the same resources.
+ * <p>To resume after a restart, save {@link #nextIndex()}, {@link #term()} and {@link #historyId()} atomically with what you derived from the
+ * events. Use a stream from one thread at a time. It is built on a {@link ChangeStream}, and holds the same resources.
  */
 public final class EventStream implements AutoCloseable {
     /** Poll result: the stream, or its engine or client, is closed. */
@@ -38,6 +38,7 @@ public final class EventStream implements AutoCloseable {
 
     EventStream(final ChangeStream changes, final byte[] keyPrefix) {
         this.changes = changes;
+        changes.requireTerm(0);
         prefix.wrap(new UnsafeBuffer(keyPrefix.clone()), 0, keyPrefix.length);
     }
 
@@ -46,7 +47,7 @@ public final class EventStream implements AutoCloseable {
      *
      * @param limit the maximum number of entries to read.
      * @return a positive number if the stream has advanced, even without events; 0 if there is no new entry; or {@link #CLOSED}.
-     * @throws EventGapException if the events of the next entry are not available. All earlier ones have been delivered.
+     * @throws EventGapException if the events of the next entry are not available, or a power loss has undone earlier ones.
      * @throws io.cairn.engine.client.HistoryChangedException if the store was restored or replaced.
      * @throws io.cairn.engine.client.EngineException if the log is damaged, or the cluster permanently refuses this stream.
      */
@@ -75,6 +76,26 @@ public final class EventStream implements AutoCloseable {
     /** Returns the index from which to resume. The events of all earlier entries have been delivered. */
     public long nextIndex() {
         return Math.max(changes.nextIndex(), deliveredIndex + 1);
+    }
+
+    /** Returns the term of the entry before {@link #nextIndex()}. May be 0 until the stream has advanced. */
+    public long term() {
+        return changes.termOf(nextIndex() - 1);
+    }
+
+    /**
+     * Makes polls throw {@link EventGapException} unless the entry before the stream's first has the given term. Without group durability, a power
+     * loss can undo entries whose events were delivered, and other entries then take their indices.
+     *
+     * @param term the {@link #term()} that was saved with the index; 0 accepts any term.
+     * @throws IllegalStateException if called after the first poll.
+     */
+    public EventStream requireTerm(final long term) {
+        if (term < 0) {
+            throw new IllegalArgumentException("a term must not be negative: " + term);
+        }
+        changes.requireTerm(term);
+        return this;
     }
 
     /** Returns the id of the history that this stream's indices refer to. May be 0 until the stream has advanced. */

@@ -31,6 +31,7 @@ public final class Gateway {
     private BookView view = new BookView();
     private long historyId;
     private long fromIndex;
+    private long term;
     /** The index at which the last page was read. The view is exact once the stream has passed it. */
     private long loadedIndex;
 
@@ -74,6 +75,7 @@ public final class Gateway {
             MachineClient.Answer page = book.query(Messages.book(0));
             historyId = client.historyId();
             fromIndex = page.index() + 1;
+            term = 0;
             view = new BookView();
             for (long nextId = view.addPage(page.body()); nextId >= 0; nextId = view.addPage(page.body())) {
                 page = book.query(Messages.book(nextId));
@@ -84,12 +86,13 @@ public final class Gateway {
     }
 
     private void follow() throws IOException {
-        try (EventStream events = client.subscribeEvents(fromIndex, new byte[0]).requireHistory(historyId)) {
+        try (EventStream events = client.subscribeEvents(fromIndex, new byte[0]).requireHistory(historyId).requireTerm(term)) {
             long savedIndex = loadedIndex;
             long savedNs = System.nanoTime();
             while (events.poll(view::apply, POLL_LIMIT, SAVE_INTERVAL) != EventStream.CLOSED) {
                 if (events.nextIndex() > savedIndex && System.nanoTime() - savedNs >= SAVE_INTERVAL.toNanos()) {
                     savedIndex = events.nextIndex();
+                    term = events.term();
                     save(savedIndex);
                     savedNs = System.nanoTime();
                 }
@@ -99,7 +102,7 @@ public final class Gateway {
 
     private void save(final long nextIndex) throws IOException {
         final List<String> lines = view.lines();
-        lines.add(0, "next " + nextIndex + " " + historyId);
+        lines.add(0, "next " + nextIndex + " " + historyId + " " + term);
         final Path temporary = Path.of(file + ".tmp");
         Files.write(temporary, lines, CREATE, TRUNCATE_EXISTING, SYNC);
         Files.move(temporary, file, ATOMIC_MOVE);
@@ -110,6 +113,7 @@ public final class Gateway {
         final String[] position = lines.get(0).split(" ");
         fromIndex = Long.parseLong(position[1]);
         historyId = Long.parseLong(position[2]);
+        term = Long.parseLong(position[3]);
         lines.subList(1, lines.size()).forEach(view::addLine);
     }
 }

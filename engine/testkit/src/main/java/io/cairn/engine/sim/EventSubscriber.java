@@ -35,6 +35,7 @@ final class EventSubscriber {
     private EventStream stream;
     private byte[] prefix;
     private long nextIndex = 1;
+    private long term;
     private long dueNs;
 
     /** @param pauseMaxNs the maximum time between polls. A long pause spans snapshots and restarts. */
@@ -76,6 +77,7 @@ final class EventSubscriber {
             }
             coverage.add(Coverage.Event.EVENT_GAP_REPORTED);
             nextIndex = Math.max(nextIndex, engine.appliedIndex() + 1);
+            term = 0;
             unsubscribe();
         } catch (final SimulatedCrash | WalException | EngineException | StorageException ex) {
             if (!source.explains(ex)) {
@@ -89,7 +91,7 @@ final class EventSubscriber {
         unsubscribe();
         final byte[] key = history.lastKey();
         prefix = Arrays.copyOf(key, random.nextInt(FILTER_ONE_IN) == 0 ? random.nextInt(key.length + 1) : 0);
-        stream = source.engine().subscribeEvents(nextIndex, prefix);
+        stream = source.engine().subscribeEvents(nextIndex, prefix).requireTerm(term);
         member = source;
         engine = source.engine();
     }
@@ -114,6 +116,7 @@ final class EventSubscriber {
             history.onDelivered(new EventHistory.Delivery(member.id(), prefix, nextIndex, stream.nextIndex(), events));
             coverage.add(Coverage.Event.EVENT_DELIVERED, events.size());
             nextIndex = stream.nextIndex();
+            term = stream.term();
         }
         if (nextIndex <= engine.appliedIndex() && isLogComplete()) {
             throw new AssertionError("events do not advance: at entry " + nextIndex + ", member " + member.id() + " at " + engine.appliedIndex());

@@ -23,7 +23,9 @@ import picocli.CommandLine.Option;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
@@ -39,7 +41,7 @@ import java.util.function.ToIntBiFunction;
         "A line has the index, the change, the table, the key and the value, in the notation of 'cairn kv batch' and with tabs",
         "between them. With --json, each line is a document. To resume, pass the last index plus one to --from, and the history",
         "(in each document of --all-events --json) to --history. With --events, a line has the index, 'event', the key and the",
-        "value, and every document has the history."
+        "value, and every document has the history, and the term to pass to --term."
     })
 public final class WatchCommand extends ClusterClientCommand implements Runnable {
     private static final int POLL_LIMIT = 256;
@@ -68,6 +70,10 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
     @Option(names = "--history", paramLabel = "ID", description = "Fail unless the cluster has this history; a restore starts a new one.")
     private String history;
 
+    @Option(names = "--term", paramLabel = "N",
+        description = "With --events, fail unless the entry before --from has this term; a power loss may have undone it.")
+    private long term;
+
     private final Map<Integer, String> tableNames = new HashMap<>();
     private long printedCount;
     private long requiredHistoryId;
@@ -90,6 +96,10 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
         if (events && (table != null || allEvents)) {
             throw usageError("--events takes neither --table nor --all-events, which are for keys and values; select events with --prefix");
         }
+        final boolean resumesEvents = events && fromIndex != null;
+        if (resumesEvents ? term < 0 : term != 0) {
+            throw usageError("--term needs --events and --from, and takes the term that --json printed with the last event");
+        }
         root.console().interruption().expectSignal();
         try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
             final byte[] keyPrefix = prefix == null ? new byte[0] : Arguments.encode(prefix);
@@ -102,9 +112,15 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
     }
 
     private void watchEvents(final CairnClient client, final byte[] keyPrefix) {
-        try (EventStream stream = client.subscribeEvents(firstIndex(client), keyPrefix).requireHistory(requiredHistoryId)) {
+        try (EventStream stream = client.subscribeEvents(firstIndex(client), keyPrefix).requireHistory(requiredHistoryId).requireTerm(term)) {
             historyId = stream::historyId;
-            follow((entries, timeout) -> stream.poll(this::print, entries, timeout));
+            follow((entries, timeout) -> {
+                // One entry at a time, because the stream tells the term of the last one.
+                final List<Event> emitted = new ArrayList<>();
+                final int passed = stream.poll(emitted::add, 1, timeout);
+                emitted.forEach(event -> print(event, stream.term()));
+                return passed;
+            });
         }
     }
 
@@ -217,12 +233,12 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
         printedCount++;
     }
 
-    private void print(final Event event) {
+    private void print(final Event event, final long entryTerm) {
         if (root.isJson()) {
             final Json json = new Json().object().put("index", event.index()).put("timestampMs", event.timestampMs()).put("change", "event");
             KvCommands.putBytes(json, "key", event.key());
             KvCommands.putBytes(json, "value", event.value());
-            print(json);
+            print(json.put("term", entryTerm));
         } else {
             root.console().out().println(
                 event.index() + "\tevent\t" + Escapes.toEscapedString(event.key()) + "\t" + Escapes.toEscapedString(event.value()));

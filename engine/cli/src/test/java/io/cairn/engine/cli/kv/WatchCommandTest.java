@@ -81,7 +81,10 @@ final class WatchCommandTest {
         }
         assertEquals("event\tb\t\\x02\nevent\tb\t\\x03\n", watch("--events", "--from=1", "--limit=1", "--prefix=b"));
         final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), "--events", "--from=1", "--prefix=a", "--json");
-        assertTrue(run.out.contains("\"change\": \"event\", \"key\": \"a\", \"value\": \"\", \"history\": "), run.out);
+        assertTrue(run.out.contains("\"change\": \"event\", \"key\": \"a\", \"value\": \"\", \"term\": "), run.out);
+        assertTrue(run.out.contains("\"history\": "), run.out);
+        assertTrue(CliRun.of("watch", "--cluster", members.endpoint(0), "--events", "--from=2", "--term=99").err.contains("has undone"));
+        assertEquals(2, CliRun.of("watch", "--cluster", members.endpoint(0), "--events", "--term=1").code);
         assertTrue(run.code == 1 && run.err.contains("exceeded the limit"), run.err);
     }
 

@@ -28,6 +28,12 @@ public final class LogChanges implements Changes {
     /** The session id of the last delivered command. It is copied because the command's segment may be unmapped by the time a caller asks. */
     private long sessionId;
     private long sequenceNumber;
+    /** The terms of the two entries before {@link #nextIndex}, and of the entry that the cursor read last; 0 if unknown. */
+    private long earlierTerm;
+    private long lastTerm;
+    private long cursorTerm;
+    /** Non-null until the entry before the stream's first has been checked: what is known of the log before it. */
+    private LogTerms termsBeforeStart;
     private boolean isPositioned;
     private boolean isClosed;
 
@@ -70,6 +76,9 @@ public final class LogChanges implements Changes {
         if (nextIndex <= last && nextIndex < cursor.discardedBelow()) {
             return COMPACTED;
         }
+        if (termsBeforeStart != null && handler.wantsDetails() && !checkStart(last)) {
+            return nextIndex <= last ? COMPACTED : 0;
+        }
         cursor.releaseIfDone();
         int count = 0;
         while (count < limit && nextIndex <= last && !isClosed) {
@@ -80,6 +89,7 @@ public final class LogChanges implements Changes {
             if (!cursor.next()) {
                 return count == 0 && cursor.isCompacted() ? COMPACTED : count;
             }
+            cursorTerm = cursor.term();
             final boolean isCommand = cursor.type() == RecordDescriptor.COMMAND;
             if (!isCommand) {
                 // Damage to its type would otherwise make a command vanish from the stream.
@@ -96,11 +106,55 @@ public final class LogChanges implements Changes {
                 readCommand();
                 deliver(handler);
             }
+            earlierTerm = lastTerm;
+            lastTerm = cursorTerm;
+            termsBeforeStart = null;
             nextIndex++;
             count++;
             isPositioned = true;
         }
         return count;
+    }
+
+    /** Throws if the entry before the stream's first was undone. Returns false if that entry's term is not known. */
+    private boolean checkStart(final long last) {
+        final long index = Math.min(nextIndex - 1, last);
+        // Only an outcome shows that the log is the one that was applied. While a snapshot is installed, it can still have conflicting entries.
+        final long term = last > 0 && outcomes.moveTo(Math.min(nextIndex, last)) ? cursor.termAt(index) : -1;
+        if (term < 0) {
+            return false;
+        }
+        termsBeforeStart = new LogTerms(term, index, term);
+        if (termsBeforeStart.excludes(nextIndex - 1, lastTerm)) {
+            throw LogTerms.gapAt(nextIndex);
+        }
+        if (index == nextIndex - 1) {
+            earlierTerm = term;
+            lastTerm = term;
+            termsBeforeStart = null;
+        }
+        return termsBeforeStart == null;
+    }
+
+    /** Returns true if the entry that the last poll passed last is the first of its term. */
+    public boolean hasEnteredTerm() {
+        return earlierTerm != lastTerm;
+    }
+
+    /** Returns the terms of the entries that were passed last, or that of the last applied entry if the stream starts beyond it. */
+    public LogTerms terms() {
+        return termsBeforeStart == null ? new LogTerms(earlierTerm, nextIndex - 1, lastTerm) : termsBeforeStart;
+    }
+
+    @Override
+    public void requireTerm(final long term) {
+        lastTerm = term;
+        termsBeforeStart = LogTerms.UNKNOWN;
+    }
+
+    @Override
+    public long termOf(final long index) {
+        return index < nextIndex ? lastTerm : cursorTerm;
     }
 
     /**

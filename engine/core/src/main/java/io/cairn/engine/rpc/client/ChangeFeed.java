@@ -2,11 +2,15 @@ package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.HistoryChangedException;
+import io.cairn.engine.node.changes.LogTerms;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -42,6 +46,9 @@ final class ChangeFeed {
     private final Queue<WatchedEntry> bufferedEntries = new ConcurrentLinkedQueue<>();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong historyId = new AtomicLong();
+    /** For events, the term of the entries from each key up to the next key. It covers an entry before the reader can get that entry. */
+    private final NavigableMap<Long, Long> terms = new ConcurrentSkipListMap<>();
+    private volatile boolean isUndone;
     /** Every selected entry before this one has been added to {@link #bufferedEntries}. */
     private volatile long nextIndex;
     private volatile boolean wantsDetails;
@@ -70,6 +77,41 @@ final class ChangeFeed {
     /** Sets the history that the watch must read from. Called by the reader, before {@link #start}. */
     void requireHistory(final long required) {
         historyId.set(required);
+    }
+
+    /** Sets the term that the entry before the first must have, or 0 for any. Called by the reader, before {@link #start}. */
+    void requireTerm(final long required) {
+        terms.put(nextIndex - 1, required);
+    }
+
+    /** Returns the term of an entry that the watch has passed, or 0. Any thread may call this. */
+    long termOf(final long index) {
+        final Map.Entry<Long, Long> run = terms.floorEntry(index);
+        return run == null ? 0 : run.getValue();
+    }
+
+    /** Takes the terms of a reply, before its entries. Ends a watch of events if the member's log lacks the last entry that the watch has passed. */
+    void checkTerms(final LogTerms replied) {
+        if (!filter.isForEvents()) {
+            return;
+        }
+        final long index = nextIndex - 1;
+        if (replied.excludes(index, termOf(index))) {
+            isUndone = true;
+            failure = new WatchRefusals.Refusal(WatchRefusals.Cause.REFUSED, "");
+            close();
+        } else if (index <= replied.lastIndex()) {
+            // An earlier reply may have described entries for which the buffer had no room.
+            terms.tailMap(index, false).clear();
+            noteTerm(index, replied.termOf(index));
+            noteTerm(replied.lastIndex(), replied.lastTerm());
+        }
+    }
+
+    private void noteTerm(final long index, final long term) {
+        if (term > termOf(index)) {
+            terms.put(index, term);
+        }
     }
 
     /** Removes and returns the next buffered entry, or null if there is none. Called by the reader. */
@@ -110,6 +152,9 @@ final class ChangeFeed {
 
     /** Creates the exception for a {@link #failure} other than compaction. Called by the reader. */
     EngineException exception() {
+        if (isUndone) {
+            return LogTerms.gapAt(nextIndex);
+        }
         if (failure.cause() == WatchRefusals.Cause.LAGGING) {
             return new EngineException("no reachable member is up to date for this change stream: " + failure.text() +
                 "; check cairn cluster status, then subscribe again from nextIndex()");

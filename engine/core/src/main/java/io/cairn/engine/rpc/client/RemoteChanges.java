@@ -113,6 +113,16 @@ final class RemoteChanges implements Changes {
     }
 
     @Override
+    public void requireTerm(final long term) {
+        feed.requireTerm(term);
+    }
+
+    @Override
+    public long termOf(final long index) {
+        return feed.termOf(index);
+    }
+
+    @Override
     public long sessionId() {
         return sessionId;
     }

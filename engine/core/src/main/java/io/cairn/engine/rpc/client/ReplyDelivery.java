@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.client;
 
+import io.cairn.engine.node.changes.LogTerms;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.fsm.Bytes;
@@ -37,12 +38,16 @@ final class ReplyDelivery {
     /** @param group the watches that shared the request. None may be at an index before the request's. */
     ReplyDelivery(final ChangesReply reply, final ChangesRequest request, final List<ChangeFeed> group) {
         this.reply = reply;
-        isShort = reply.entries().capacity() < request.replyBytes() / 4 && reply.nextIndex() - request.fromIndex() < SHORT_REPLY_ENTRIES;
+        final LogTerms terms = reply.terms();
+        final boolean endsAtNewTerm = terms.lastIndex() >= request.fromIndex() && terms.earlierTerm() != terms.lastTerm();
+        isShort = !endsAtNewTerm &&
+            reply.entries().capacity() < request.replyBytes() / 4 && reply.nextIndex() - request.fromIndex() < SHORT_REPLY_ENTRIES;
         feeds = group.toArray(new ChangeFeed[0]);
         isAnySelective = group.stream().anyMatch(feed -> feed.filter().isSelective());
         isSelectedByCommand = new boolean[feeds.length];
         isSelectedByDetails = new boolean[feeds.length];
         group.forEach(ChangeFeed::onServed);
+        group.forEach(feed -> feed.checkTerms(terms));
     }
 
     /** Delivers one slice of the reply. Returns true if it was the last. */

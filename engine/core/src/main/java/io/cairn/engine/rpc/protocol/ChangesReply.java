@@ -5,6 +5,7 @@ import io.cairn.engine.codec.admin.ChangesReplyEncoder;
 import io.cairn.engine.codec.admin.MessageHeaderDecoder;
 import io.cairn.engine.codec.admin.MessageHeaderEncoder;
 import io.cairn.engine.node.changes.Changes;
+import io.cairn.engine.node.changes.LogTerms;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.ChangeDetails;
 import org.agrona.BitUtil;
@@ -23,8 +24,10 @@ import java.nio.charset.StandardCharsets;
  * @param text a human-readable explanation, if the request was refused.
  * @param entries complete entries, back to back; see {@link Entry}.
  * @param hasDetails true if the entries include details. Members before version 3 of the schema send none.
+ * @param terms for a custom machine's details, the terms from the entry before the request's first on. If known, they follow the message as three
+ *     i64, which older clients ignore.
  */
-public record ChangesReply(int code, long nextIndex, String text, DirectBuffer entries, boolean hasDetails) {
+public record ChangesReply(int code, long nextIndex, String text, DirectBuffer entries, boolean hasDetails, LogTerms terms) {
     /** Success. The reply has no entries if there are no new ones yet. */
     public static final int OK = 0;
     /** The requested entry has been compacted out of this member's log. */
@@ -40,6 +43,11 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
 
     private static final DirectBuffer NONE = new UnsafeBuffer(new byte[0]);
     private static final int SCRATCH_LENGTH = 256;
+    private static final int TERMS_LENGTH = 3 * Long.BYTES;
+
+    public ChangesReply(final int code, final long nextIndex, final String text, final DirectBuffer entries, final boolean hasDetails) {
+        this(code, nextIndex, text, entries, hasDetails, LogTerms.UNKNOWN);
+    }
 
     /**
      * One command in a reply's entries.
@@ -106,7 +114,11 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
 
     /** Returns a copy of this reply that is marked as including details. */
     public ChangesReply withDetails() {
-        return new ChangesReply(code, nextIndex, text, entries, true);
+        return new ChangesReply(code, nextIndex, text, entries, true, terms);
+    }
+
+    public ChangesReply withTerms(final LogTerms known) {
+        return new ChangesReply(code, nextIndex, text, entries, hasDetails, known);
     }
 
     public byte[] encode() {
@@ -115,7 +127,18 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         final ChangesReplyEncoder encoder = new ChangesReplyEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
         encoder.nextIndex(nextIndex).code((short)code).hasDetails((short)(hasDetails ? 1 : 0));
         encoder.putText(said, 0, said.length).putEntries(entries, 0, entries.capacity());
-        return AdminFrames.copy(buffer, encoder.limit());
+        final int end = encoder.limit();
+        buffer.putLong(end, terms.earlierTerm(), ByteOrder.LITTLE_ENDIAN);
+        buffer.putLong(end + Long.BYTES, terms.lastIndex(), ByteOrder.LITTLE_ENDIAN);
+        buffer.putLong(end + 2 * Long.BYTES, terms.lastTerm(), ByteOrder.LITTLE_ENDIAN);
+        return AdminFrames.copy(buffer, terms.lastTerm() == 0 ? end : end + TERMS_LENGTH);
+    }
+
+    private static LogTerms decodeTerms(final DirectBuffer bytes, final int at) {
+        return bytes.capacity() - at < TERMS_LENGTH ? LogTerms.UNKNOWN : new LogTerms(
+            bytes.getLong(at, ByteOrder.LITTLE_ENDIAN),
+            bytes.getLong(at + Long.BYTES, ByteOrder.LITTLE_ENDIAN),
+            bytes.getLong(at + 2 * Long.BYTES, ByteOrder.LITTLE_ENDIAN));
     }
 
     /** Decodes a reply from a copy of the body. Returns null if it is not a valid reply, for example from a member too old to know the request. */
@@ -130,8 +153,9 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
             final int at = decoder.limit() + ChangesReplyDecoder.entriesHeaderLength();
             final DirectBuffer entries = new UnsafeBuffer(bytes, at, length);
             final boolean hasDetails = decoder.hasDetails() == 1;
+            final LogTerms terms = decodeTerms(bytes, at + length);
             return isWellFormed(entries) ?
-                new ChangesReply(decoder.code(), decoder.nextIndex(), new String(text, StandardCharsets.UTF_8), entries, hasDetails) : null;
+                new ChangesReply(decoder.code(), decoder.nextIndex(), new String(text, StandardCharsets.UTF_8), entries, hasDetails, terms) : null;
         });
     }
 

@@ -222,12 +222,19 @@ public final class ChangeService implements AutoCloseable {
             if (pending.reader == null) {
                 pending.reader = readerAt(pending.request.fromIndex());
             }
-            return read(pending);
+            final LogChanges changes = pending.reader.changes;
+            final ChangesReply reply = read(pending);
+            return reply != null && needsTerms(pending) ? reply.withTerms(changes.terms()) : reply;
         } catch (final RuntimeException ex) {
             // This member's copy of the log is probably damaged. Send the client to a member with an intact copy.
             discard(pending);
             return ChangesReply.empty(ChangesReply.ELSEWHERE, pending.request.fromIndex(), String.valueOf(ex.getMessage()));
         }
+    }
+
+    /** Returns true if the request may serve a subscriber to events. Its reply ends at the first entry of a term, so that two terms describe it. */
+    private boolean needsTerms(final PendingRequest pending) {
+        return !hasKeys && pending.request.has(ChangesRequest.DETAILS);
     }
 
     private ChangesReply read(final PendingRequest pending) {
@@ -236,13 +243,18 @@ public final class ChangeService implements AutoCloseable {
         int passed = 0;
         int result = 1;
         final int limit = Math.min(ENTRIES_LIMIT, COMPARISONS_LIMIT / Math.max(1, pending.request.filters().size()));
-        while (result > 0 && passed < limit && !writer.isComplete()) {
+        boolean isAtNewTerm = false;
+        while (result > 0 && passed < limit && !writer.isComplete() && !isAtNewTerm) {
             result = changes.pollEffects(writer, 1);
             passed += Math.max(0, result);
+            isAtNewTerm = result > 0 && needsTerms(pending) && changes.hasEnteredTerm();
         }
         final ChangesReply collected = writer.reply();
         if (collected != null) {
             return collected;
+        }
+        if (isAtNewTerm) {
+            return ChangesReply.empty(ChangesReply.OK, changes.nextIndex(), "");
         }
         if (result == Changes.COMPACTED) {
             discard(pending);
@@ -274,6 +286,9 @@ public final class ChangeService implements AutoCloseable {
             });
         }
         final Reader reader = new Reader(new LogChanges(cursors.get(), positions, index));
+        if (!hasKeys) {
+            reader.changes.requireTerm(0);
+        }
         readers.add(reader);
         return reader;
     }

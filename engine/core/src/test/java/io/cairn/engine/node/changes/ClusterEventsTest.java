@@ -20,10 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 
 import static io.cairn.engine.fixture.EchoMachine.command;
 import static io.cairn.engine.fixture.EchoMachine.take;
@@ -70,6 +73,79 @@ final class ClusterEventsTest {
                 assertEquals(index, assertThrows(EventGapException.class, () -> take(first, 1)).index());
             }
         }
+    }
+
+    @Test
+    void shouldReportAGapIfASingleNodeLosesDeliveredEntries() {
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 1, 2).set("durability", "os").machine("echo", EchoMachine::new)) {
+            final StorageEngine before = cluster.launchAlone(0);
+            final EventStream kept = before.subscribeEvents(1, ALL);
+            final EventStream undone = before.subscribeEvents(1, ALL);
+            cluster.command(command("a", 1, 8));
+            take(kept, 1);
+            cluster.copyDirectory(0, 1);
+            for (int i = 0; i < 5; i++) {
+                cluster.command(command("lost", 1, 8));
+            }
+            take(undone, 6);
+            cluster.stop(0);
+
+            final StorageEngine after = cluster.launchAlone(1);
+            while (after.appliedIndex() <= undone.nextIndex()) {
+                cluster.command(command("b", 1, 8));
+                assertUndone(resume(after::subscribeEvents, undone));
+            }
+            assertEquals(List.of("b2"), take(resume(after::subscribeEvents, kept), 1));
+        }
+    }
+
+    @Test
+    void shouldReportAGapToOpenAndResumedWatchesIfAClusterLosesDeliveredEntries() throws IOException {
+        final Path image = dir.resolve("image");
+        try (Members members = new Members().engine(context -> context.stateMachine("echo", EchoMachine::new))) {
+            members.launch(dir, false, 1);
+            send(members, "a", 1);
+            members.stop(0);
+            HandDrivenCluster.copy(members.directory(0), image);
+            members.launch(0);
+            send(members, "lost", 20);
+            try (CairnClient client = CairnClient.connect(members.context())) {
+                final EventStream kept = client.subscribeEvents(1, ALL);
+                final EventStream undone = client.subscribeEvents(1, ALL);
+                take(kept, 1);
+                take(undone, 21);
+                assertTrue(kept.term() > 0 && kept.term() < undone.term());
+
+                members.stop(0);
+                IoUtil.delete(members.directory(0).toFile(), false);
+                Files.move(image, members.directory(0));
+                members.launch(0);
+                // A power loss would have kept the term, which the image lacks.
+                while (members.status(members.leader()).term() <= undone.term()) {
+                    members.restart(0);
+                }
+                assertUndone(undone);
+                send(members, "b", 50);
+                assertUndone(resume(client::subscribeEvents, undone));
+                assertEquals(List.of("b2"), take(resume(client::subscribeEvents, kept), 1));
+            }
+        }
+    }
+
+    private static void send(final Members members, final String key, final int count) {
+        try (MachineClient machine = members.engine(members.leader()).machineClient()) {
+            for (int i = 0; i < count; i++) {
+                machine.command(command(key, 1, 8));
+            }
+        }
+    }
+
+    private static EventStream resume(final BiFunction<Long, byte[], EventStream> subscribe, final EventStream old) {
+        return subscribe.apply(old.nextIndex(), ALL).requireTerm(old.term()).requireHistory(old.historyId());
+    }
+
+    private static void assertUndone(final EventStream stream) {
+        assertTrue(assertThrows(EventGapException.class, () -> take(stream, 1)).getMessage().contains("has undone"));
     }
 
     @Test
