@@ -26,6 +26,9 @@ final class KeyQueues {
     private static final long TURN_FIRST_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int TURN_DOUBLINGS_MAX = 4;
     private static final int OVERTAKES_MAX = 64;
+    private static final int YIELDS_MAX = 32;
+    /** On a busy machine, each yield can take a time slice. */
+    private static final long YIELDING_MAX_NS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long WAIT_MAX_NS = TimeUnit.SECONDS.toNanos(60);
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -104,8 +107,9 @@ final class KeyQueues {
         private boolean hasLostTurn;
         private long waitedNs;
         private int timesOvertaken;
-        /** Only the transaction's thread uses it. */
+        /** Only the transaction's thread uses these two. */
         private boolean mayOvertake;
+        private boolean mayYield;
 
         /**
          * Lets this transaction take a free key whose next waiter has not woken up yet. If turns are shorter than a wake-up, a queue would otherwise
@@ -113,6 +117,11 @@ final class KeyQueues {
          */
         void allowOvertaking() {
             mayOvertake = true;
+        }
+
+        /** Lets this transaction yield a few times before it queues. That pays only where a commit costs no round trip. */
+        void allowYielding() {
+            mayYield = true;
         }
 
         /** Returns true if the attempt may commit: either it now holds the keys, or it lost its turn and would probably lose it again on a retry. */
@@ -127,6 +136,9 @@ final class KeyQueues {
 
         /** Blocks until the transaction holds the keys. */
         void acquire(final Map<Key, Access> keys) {
+            if (mayYield && acquireByYielding(keys)) {
+                return;
+            }
             lock.lock();
             try {
                 hasLostTurn = false;
@@ -139,6 +151,25 @@ final class KeyQueues {
             } finally {
                 lock.unlock();
             }
+        }
+
+        /** Waits for a short turn to end without joining the queue, in which each turn costs a wake-up. */
+        private boolean acquireByYielding(final Map<Key, Access> keys) {
+            final long startNs = System.nanoTime();
+            for (int yields = 0; yields < YIELDS_MAX && System.nanoTime() - startNs < YIELDING_MAX_NS; yields++) {
+                lock.lock();
+                try {
+                    hasLostTurn = false;
+                    if (acquireIfFree(keysToLock(keys))) {
+                        return true;
+                    }
+                    releaseAll();
+                } finally {
+                    lock.unlock();
+                }
+                Thread.yield();
+            }
+            return false;
         }
 
         private Map<Key, Access> keysToLock(final Map<Key, Access> keys) {

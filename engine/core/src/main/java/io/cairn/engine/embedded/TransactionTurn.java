@@ -91,6 +91,9 @@ final class TransactionTurn {
     boolean tryTake(final OptimisticTransaction attempt, final Map<Key, Access> written) {
         if (isChaining()) {
             locker.allowOvertaking();
+            if (guesses == null && attempt.readSpan().isLocal()) {
+                locker.allowYielding();
+            }
         }
         if (locker.tryAcquire(written) && !isOutdated(written)) {
             return true;
