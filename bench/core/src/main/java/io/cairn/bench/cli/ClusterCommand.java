@@ -4,7 +4,9 @@ import io.cairn.bench.baseline.AeronBaseline;
 import io.cairn.bench.cluster.ClusterRig;
 import io.cairn.bench.cluster.InvokedDriver;
 import io.cairn.bench.cluster.LoopbackPorts;
+import io.cairn.bench.cluster.MemberProcesses;
 import io.cairn.bench.cluster.ProcessCluster;
+import io.cairn.bench.cluster.Relay;
 import io.cairn.bench.cluster.RigTarget;
 import io.cairn.bench.embedded.EmbeddedTarget;
 import io.cairn.bench.load.LatencyRecorder;
@@ -20,12 +22,16 @@ import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
+import io.cairn.engine.CairnClient;
 import io.cairn.engine.config.Durability;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -33,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /** {@code cairn-bench cluster}: measures puts and gets on a replicated cluster, with a raw Aeron round trip as the baseline. */
 @Command(
@@ -47,6 +54,7 @@ final class ClusterCommand extends DirectoryCommand {
     private static final long LOAD_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
     private static final long AERON_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(400);
     private static final long WARM_UP_OPERATIONS_MAX = 1_000_000;
+    private static final long RATE_ON_A_PATH = 1_000;
 
     @Mixin
     private ClusterOptions cluster;
@@ -55,7 +63,7 @@ final class ClusterCommand extends DirectoryCommand {
     private OutputOptions output;
 
     @Option(names = "--rate", paramLabel = "N", defaultValue = "50k", converter = Converters.Count.class,
-        description = "Operations per second in the open loop (default: ${DEFAULT-VALUE}).")
+        description = "Operations per second in the open loop (default: ${DEFAULT-VALUE}, or 1k with --delay, --loss or --bandwidth).")
     private long rate;
 
     @Option(names = "--in-flight", paramLabel = "N", defaultValue = "1000", converter = Converters.Count.class,
@@ -81,6 +89,10 @@ final class ClusterCommand extends DirectoryCommand {
     @Mixin
     private JoinOptions join;
 
+    @Option(names = "--bulk", description = "Instead, measure the latency of one put and the bytes per second of replication, snapshot transfer and "
+        + "backup, on a new cluster in each run. Implies --processes; --warm-up and --duration set the amount of data.")
+    private boolean isBulk;
+
     @Option(names = "--operations", paramLabel = "NAME", split = ",", defaultValue = "put,get", converter = Converters.PutOrGet.class,
         description = "Operations: put, get or both (default: ${DEFAULT-VALUE}).")
     private List<Integer> operations;
@@ -102,15 +114,23 @@ final class ClusterCommand extends DirectoryCommand {
 
     @Override
     public Integer call() {
+        DataOptions.require(spec.commandLine(), !(isBulk && join.isEnabled()), "--bulk cannot be combined with --join or --away");
+        cluster.isProcesses |= isBulk;
+        if (cluster.path.isEnabled() && !spec.commandLine().getParseResult().hasMatchedOption("--rate")) {
+            rate = RATE_ON_A_PATH;
+        }
         if (join.isEnabled()) {
             join.prepare(cluster);
         }
         operations = operations.stream().distinct().toList();
         // Phases run in the order of their declaration, whatever their order on the command line.
         phases = EnumSet.copyOf(phases);
-        cluster.check(spec.commandLine(), inFlight);
+        cluster.check(spec.commandLine(), isBulk ? 1 : inFlight);
         output.check();
         return inDirectory(directory -> {
+            if (isBulk) {
+                return bulk(directory);
+            }
             if (join.isEnabled()) {
                 return join(directory);
             }
@@ -121,9 +141,37 @@ final class ClusterCommand extends DirectoryCommand {
         });
     }
 
+    private Integer bulk(final DataDirectory directory) throws IOException {
+        final List<List<Result>> byRun = new ArrayList<>();
+        Relay.Counts datagrams = new Relay.Counts(0, 0, 0);
+        long elections = 0;
+        for (int run = 1; run <= runs; run++) {
+            final String prefix = "run " + run + " of " + runs + ": ";
+            final Path home = Files.createDirectories(directory.path().resolve("run-" + run));
+            progress.show(prefix + "starting " + cluster.members + " members");
+            try (MemberProcesses processes = cluster.startProcesses(home)) {
+                try (CairnClient client = CairnClient.connect(cluster.clientContext(home).cluster(processes.endpoints()))) {
+                    final BulkMeasurement measurement = new BulkMeasurement(processes, client, cluster);
+                    byRun.add(measurement.run(home.resolve("backup"), warmUpNs, durationNs, step -> progress.show(prefix + step)));
+                    elections += measurement.elections();
+                    datagrams = datagrams.plus(processes.datagrams());
+                } finally {
+                    progress.show(prefix + "stopping");
+                    processes.terminate();
+                }
+            }
+        }
+        final List<Result> results = IntStream.range(0, byRun.get(0).size())
+            .mapToObj(series -> Result.merge(byRun.stream().map(run -> run.get(series)).toList())).toList();
+        final Document document = document(directory, results, List.of(), byRun, List.of("elections during the runs: " + elections));
+        output.write(out(), cluster.path.withCounts(document.withField("elections", elections), datagrams));
+        return 0;
+    }
+
     /** Runs the {@code --join} and {@code --away} benchmarks. Baselines are measured before the members start and after they stop. */
     private Integer join(final DataDirectory directory) {
         final JoinMeasurement measurement;
+        final Relay.Counts datagrams;
         try (Baselines meter = new Baselines(directory.path(), Bench.recordBytes(cluster.data().bytes()), 1, durationNs)) {
             progress.show("baselines");
             meter.measureSlice();
@@ -132,13 +180,14 @@ final class ClusterCommand extends DirectoryCommand {
                 final EmbeddedTarget target = newTarget(rig);
                 measurement = new JoinMeasurement(rig, target, load(rig, target), cluster, join, rate, durationNs, warmUpNs, progress);
                 measurement.run();
+                datagrams = rig.processes().datagrams();
                 target.close();
             }
             progress.show("baselines");
             meter.measureSlice();
             final List<Result> results = measurement.results();
-            output.write(out(),
-                document(directory, results, meter.results(), List.of(results), measurement.findings()).withField("join", measurement.facts()));
+            final Document document = document(directory, results, meter.results(), List.of(results), measurement.findings());
+            output.write(out(), cluster.path.withCounts(document.withField("join", measurement.facts()), datagrams));
         }
         return 0;
     }
@@ -174,7 +223,8 @@ final class ClusterCommand extends DirectoryCommand {
             baselines.addAll(meter.results());
         }
         target.close();
-        output.write(out(), document(directory, series.stream().map(Series::result).toList(), baselines, byRun, findings(series, baselines)));
+        final Document document = document(directory, series.stream().map(Series::result).toList(), baselines, byRun, findings(series, baselines));
+        output.write(out(), rig instanceof final ProcessCluster own ? cluster.path.withCounts(document, own.processes().datagrams()) : document);
         return Bench.exitCode(series, target);
     }
 
@@ -250,6 +300,9 @@ final class ClusterCommand extends DirectoryCommand {
         }
         configuration.put("inFlight", inFlight);
         configuration.put("operationsMax", operationsMax);
+        if (isBulk) {
+            configuration.keySet().removeAll(List.of("rate", "inFlight", "operationsMax", "keys", "distribution"));
+        }
         final Map<String, Object> more =
             Json.object("durabilityMeaning", cluster.durabilityMeaning(), "findings", cluster.withSpinningWarning(findings));
         return new Document("cluster", cluster.configuration.profileName(), Figures.name(cluster.durability), configuration,
@@ -262,7 +315,8 @@ final class ClusterCommand extends DirectoryCommand {
         for (final Baseline baseline : baselines) {
             final boolean isAnchor = Baseline.AERON_ROUND_TRIP.equals(baseline.name())
                 || cluster.durability == Durability.GROUP && List.of(Baseline.FSYNC, Baseline.CONCURRENT_FSYNC).contains(baseline.name());
-            findings.addAll(isAnchor ? baseline.compareMedian(put) : List.of());
+            // The baselines do not cross an emulated path.
+            findings.addAll(isAnchor && !cluster.path.isEnabled() ? baseline.compareMedian(put) : List.of());
         }
         series.forEach(one -> findings.addAll(one.result().rateWarnings()));
         return findings;

@@ -2,11 +2,16 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.cluster.ClusterRig;
 import io.cairn.bench.cluster.InvokedCluster;
+import io.cairn.bench.cluster.MemberProcess;
+import io.cairn.bench.cluster.MemberProcesses;
+import io.cairn.bench.cluster.NetworkPath;
 import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.report.Figures;
+import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.cli.options.TlsOptions;
+import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
@@ -75,6 +80,9 @@ final class ClusterOptions {
     @Mixin
     TlsOptions tls = new TlsOptions();
 
+    @Mixin
+    PathOptions path = new PathOptions();
+
     @Option(names = "--keys", paramLabel = "N", defaultValue = "10k", converter = Converters.Count.class,
         description = "Keys in the state (default: ${DEFAULT-VALUE}).")
     long keys;
@@ -100,6 +108,11 @@ final class ClusterOptions {
         DataOptions.require(commandLine, valueBytes <= 1 << 16, "--value-size " + valueBytes + " is more than 64k");
         data().check(commandLine);
         tls.check(commandLine);
+        path.check(commandLine);
+        if (path.isEnabled()) {
+            isProcesses = true;
+            overrides.putIfAbsent(ConfigKeys.CLUSTER_MTU.name(), Integer.toString(NetworkPath.MTU));
+        }
         if (isProcesses) {
             transport = Transport.UDP;
         }
@@ -113,20 +126,44 @@ final class ClusterOptions {
 
     /** Starts the members and a client. */
     ClusterRig launch(final Path directory) {
-        final EngineSettings settings = new EngineSettings(profile, durability, null, overrides);
-        final Path secretFile = hasSecret ? newSecret(directory) : null;
         if (isProcesses) {
-            return new ProcessCluster(directory, settings, (int) members, inFlightMax(), secretFile, tls);
+            final CairnClientContext context = clientContext(directory).inFlightMax(inFlightMax());
+            return new ProcessCluster(startProcesses(directory), context);
         }
-        return new InvokedCluster(directory, settings, (int) members, transport == Transport.IPC, threads > 1, inFlightMax(),
-            (int) configuration.integer(ConfigKeys.CLUSTER_MTU), secretFile, tls);
+        return new InvokedCluster(directory, settings(), (int) members, transport == Transport.IPC, threads > 1, inFlightMax(),
+            (int) configuration.integer(ConfigKeys.CLUSTER_MTU), hasSecret ? secretFile(directory) : null, tls);
     }
 
-    private static Path newSecret(final Path directory) {
+    MemberProcesses startProcesses(final Path directory) {
+        final List<String> arguments = settings().nodeArguments();
+        arguments.addAll(tls.arguments());
+        if (hasSecret) {
+            arguments.addAll(List.of("--secret-file", secretFile(directory).toString()));
+        }
+        return new MemberProcesses((int) members, directory, arguments, MemberProcess.NODE_FLAGS, path.toPath(seed), ProcessCluster.READY_TIMEOUT_NS);
+    }
+
+    /** Returns the settings for a client of the processes in this directory, without their addresses. */
+    CairnClientContext clientContext(final Path directory) {
+        final CairnClientContext context = tls.apply(new CairnClientContext())
+            .authenticator(hasSecret ? SharedSecret.ofFile(secretFile(directory)) : null);
+        return path.isEnabled() ? context.mtu((int) configuration.integer(ConfigKeys.CLUSTER_MTU)) : context;
+    }
+
+    private EngineSettings settings() {
+        return new EngineSettings(profile, durability, null, overrides);
+    }
+
+    /** Returns the file with the secret, which the first call creates. */
+    private static Path secretFile(final Path directory) {
+        final Path file = directory.resolve("secret");
+        if (Files.exists(file)) {
+            return file;
+        }
         final byte[] secret = new byte[SECRET_BYTES];
         new SecureRandom().nextBytes(secret);
         try {
-            return Files.writeString(directory.resolve("secret"), Base64.getEncoder().encodeToString(secret));
+            return Files.writeString(file, Base64.getEncoder().encodeToString(secret));
         } catch (final IOException ex) {
             throw new BenchException(directory + ": cannot take the secret: " + ex.getMessage(), ex);
         }
@@ -172,6 +209,7 @@ final class ClusterOptions {
         if (tls.firstGivenOption() != null) {
             facts.put("tls", true);
         }
+        path.describe(facts);
         data().describe(facts);
         facts.putAll(overrides);
     }

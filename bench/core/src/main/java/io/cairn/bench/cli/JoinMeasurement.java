@@ -72,7 +72,7 @@ final class JoinMeasurement {
         this.progress = progress;
         this.session = session;
         load = new JoinLoad(new RigTarget(rig, client), rate, cluster.inFlightMax());
-        members = new JoinMembers(rig, load::doWork);
+        members = new JoinMembers(rig.processes(), rig.client(), load::doWork);
     }
 
     void run() {

@@ -3,6 +3,7 @@ package io.cairn.bench.cluster;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
+import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ public final class MemberProcesses implements AutoCloseable {
     private final Path directory;
     private final List<String> arguments;
     private final List<String> jvmFlags;
+    private final Relay relay;
 
     /**
      * Starts the members and waits until all accept clients. A leader may not have been elected yet.
@@ -28,18 +30,21 @@ public final class MemberProcesses implements AutoCloseable {
      * @param timeoutNs how long to wait for each member to become ready.
      */
     public MemberProcesses(final int count, final Path directory, final List<String> arguments, final long timeoutNs) {
-        this(count, directory, arguments, MemberProcess.NODE_FLAGS, timeoutNs);
+        this(count, directory, arguments, MemberProcess.NODE_FLAGS, null, timeoutNs);
     }
 
-    /** The same with other JVM flags than those of {@code cairn node}. */
-    public MemberProcesses(final int count, final Path directory, final List<String> arguments, final List<String> jvmFlags, final long timeoutNs) {
+    /** The same with other JVM flags than those of {@code cairn node}, and behind a network path unless that is null. */
+    public MemberProcesses(
+        final int count, final Path directory, final List<String> arguments, final List<String> jvmFlags, final NetworkPath path,
+        final long timeoutNs) {
         this.jvmFlags = jvmFlags;
         IoUtil.ensureDirectoryExists(directory.toFile(), "data");
         this.directory = directory;
         this.arguments = arguments;
         addresses = new ArrayList<>(MemberAddresses.findFree(count).list());
-        IntStream.range(0, count).forEach(id -> add(id, true));
+        relay = path == null ? null : new Relay(path);
         try {
+            IntStream.range(0, count).forEach(id -> add(id, true));
             members.forEach(MemberProcess::start);
             members.forEach(member -> member.awaitReady(timeoutNs));
         } catch (final RuntimeException ex) {
@@ -50,7 +55,11 @@ public final class MemberProcesses implements AutoCloseable {
 
     private MemberProcess add(final int id, final boolean bootstraps) {
         final String list = IntStream.range(0, addresses.size()).mapToObj(each -> each + "=" + addresses.get(each)).collect(Collectors.joining(","));
-        members.add(new MemberProcess(id, list, directory, arguments, jvmFlags, bootstraps));
+        final List<String> all = new ArrayList<>(arguments);
+        if (relay != null) {
+            all.addAll(List.of("--bind", relay.addMember(addresses.get(id))));
+        }
+        members.add(new MemberProcess(id, list, directory, all, jvmFlags, bootstraps));
         return members.get(id);
     }
 
@@ -90,8 +99,19 @@ public final class MemberProcesses implements AutoCloseable {
         return String.join(",", addresses);
     }
 
+    /** Returns what the network path has done so far; all zero if there is none. */
+    public Relay.Counts datagrams() {
+        return relay == null ? new Relay.Counts(0, 0, 0) : relay.counts();
+    }
+
+    /** Ends the members with SIGTERM, so that they remove their shared memory. */
+    public void terminate() {
+        members.stream().filter(MemberProcess::isAlive).forEach(MemberProcess::terminate);
+    }
+
     @Override
     public void close() {
         members.forEach(MemberProcess::close);
+        CloseHelper.close(relay);
     }
 }

@@ -57,6 +57,7 @@ final class CommandLinesTest {
         "latency --value-size 1", "latency --durability sometimes", "latency --threading many", "latency --distribution bell", "latency --runs 0",
         "latency --unknown", "latency surplus", "latency --set novalue", "throughput --batch 5000", "throughput --in-flight 0",
         "throughput --operations delete", "ycsb --workloads AX", "snapshot --rate -1", "snapshot --state-size big", "recovery --commands none",
+        "cluster --delay 50", "cluster --loss 100", "cluster --loss NaN", "cluster --bandwidth 20", "cluster --queue 64k", "cluster --bulk --join",
         "cluster --members 0", "cluster --members 8", "cluster --transport tcp", "cluster --threads 3", "cluster --in-flight 100k", "check-history",
         "election figure-16 --delay moon", "micro --forks 0", "micro (", "torture --faults flood", "torture --members 8",
         "election figure-16 --timeouts 150-400", "report", "nonsense", ""

@@ -1,5 +1,6 @@
 package io.cairn.bench.cli;
 
+import io.cairn.bench.cluster.NetworkPath;
 import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -229,6 +231,20 @@ final class EmbeddedRunTest {
 
         assertEquals("udp", document.configuration().get("transport"));
         document.results().forEach(EmbeddedRunTest::assertSound);
+    }
+
+    /** A single voter cannot lose an election, however slow the machine is. */
+    @Test
+    void shouldMeasureBulkWorkAcrossAPath() throws IOException {
+        final Document document = run("cluster --bulk --members 1 --delay 10ms --bandwidth 200m --queue 4m --profile small --duration 100ms "
+            + "--warm-up 20ms --runs 1 --secret --set cluster.election.timeout.min=3s --set cluster.election.timeout.max=4s");
+
+        assertEquals(List.of("put", "replication", "snapshot transfer", "backup"), document.results().stream().map(Result::operation).toList());
+        document.results().forEach(result -> assertTrue(result.achievedRate() > 0, result.label()));
+        assertTrue(document.results().get(0).latency().p50() >= 10_000_000, "a put crosses the path twice");
+        final long bytes = document.results().stream().skip(1).mapToLong(result -> ((Number) result.extraFields().get("bytes")).longValue()).sum();
+        final Number delayed = (Number) ((Map<?, ?>) document.extraFields().get("datagrams")).get("delayed");
+        assertTrue(delayed.longValue() > bytes / NetworkPath.MTU, delayed + " datagrams for " + bytes + " bytes");
     }
 
     private static Baseline baseline(final Document document, final String name) {

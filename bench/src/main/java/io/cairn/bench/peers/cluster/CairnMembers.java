@@ -1,6 +1,7 @@
 package io.cairn.bench.peers.cluster;
 
 import io.cairn.bench.cluster.MemberAddresses;
+import io.cairn.bench.cluster.MemberProcesses;
 import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.embedded.EmbeddedTarget;
 import io.cairn.bench.load.Target;
@@ -9,7 +10,6 @@ import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.ClusterContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.admin.AdminRequest;
-import io.cairn.engine.cli.options.TlsOptions;
 import io.cairn.engine.client.ReplyStatus;
 import org.agrona.CloseHelper;
 
@@ -62,7 +62,8 @@ final class CairnMembers implements Members {
         }
         // As for Aeron Cluster's client, a long pause of a member counts as latency, and does not fail the run.
         final CairnClientContext context = new CairnClientContext().inFlightMax(settings.inFlightMax()).livenessTimeout(TIMEOUT);
-        processes = new ProcessCluster(settings.directory(), arguments, settings.jvmFlags(), MemberSettings.COUNT, context, null, new TlsOptions());
+        processes = new ProcessCluster(new MemberProcesses(
+            MemberSettings.COUNT, settings.directory(), arguments, settings.jvmFlags(), null, ProcessCluster.READY_TIMEOUT_NS), context);
         processes.resume();
         return processes.client();
     }
