@@ -117,6 +117,10 @@ final class Follower {
         return message.logIndex == waitingIndex && message.readRound == waitingRound;
     }
 
+    boolean isWaitingForSpace() {
+        return waitingIndex != RaftState.NONE;
+    }
+
     void clearWaiting() {
         waitingIndex = RaftState.NONE;
     }

@@ -170,6 +170,10 @@ final class Inbox {
         if (state.isLeader() || hasOtherLeader || followsCommittedWithOlderTerm(message, entries)) {
             return rejectImpossible();
         }
+        if (message.isKeepAlive && follower.isWaitingForSpace()) {
+            // This member's log delays the entries, not the path, so the leader must not count on this member.
+            return Outcome.DONE;
+        }
         final boolean isRedelivery = follower.isRedelivery(message);
         follower.clearWaiting();
         if (isRedelivery && state.leaderId != message.from) {

@@ -11,6 +11,8 @@ package io.cairn.engine.raft;
  */
 final class Leader {
     private static final int PREFERRED_RETRY_TIMEOUTS = 10;
+    /** For how many maximum election timeouts a leadership transfer is extended while its target is receiving a message. */
+    private static final int TRANSFER_EXTENSION_TIMEOUTS = 4;
 
     private final RaftState state;
     private final Outbox outbox;
@@ -21,6 +23,7 @@ final class Leader {
     private final long[] match = new long[Membership.MEMBERS_MAX];
     /** The time of the last AppendEntries response from each member, by member id. */
     private final long[] lastContactNs = new long[Membership.MEMBERS_MAX];
+    private final KeepAlive[] keepAlives = new KeepAlive[Membership.MEMBERS_MAX];
     private final Promotions promotions;
     private final RevertedPeers reverted;
 
@@ -36,6 +39,7 @@ final class Leader {
     /** The target of the leadership transfer in progress, or {@link RaftState#NONE}. The transfer is abandoned at {@link #transferUntilNs}. */
     private int transferee = RaftState.NONE;
     private long transferUntilNs;
+    private long transferStartNs;
     /** The membership that was accepted but is not in the log yet, or null. There is at most one. */
     private Membership requestedMembership;
     /** True if {@link #requestedMembership} withdraws the latest configuration entry, and so does not wait for it to commit. */
@@ -57,6 +61,7 @@ final class Leader {
         reverted = new RevertedPeers(reads);
         for (int i = 0; i < peers.length; i++) {
             peers[i] = new PeerProgress(state.settings.inFlightMessagesMax, state.settings.inFlightBytesMax);
+            keepAlives[i] = new KeepAlive(state);
         }
     }
 
@@ -84,6 +89,7 @@ final class Leader {
     private void resetProgress(final int id) {
         match[id] = 0;
         peers[id].reset(state.lastIndex, state.nowNs);
+        keepAlives[id].reset();
         reverted.clear(id);
     }
 
@@ -175,10 +181,11 @@ final class Leader {
         if (state.nowNs - heartbeatAtNs >= 0) {
             heartbeatAtNs = state.nowNs + state.settings.heartbeatNs;
             for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
-                final PeerProgress peer = peers[Long.numberOfTrailingZeros(rest)];
+                final int id = Long.numberOfTrailingZeros(rest);
+                final PeerProgress peer = peers[id];
                 peer.heartbeatDue = true;
-                peer.isProbeSent = false;
-                peer.trackCatchUp(state.lastIndex, state.nowNs, state.settings.electionTimeoutMinNs);
+                keepAlives[id].onHeartbeat(peer.match, lastContactNs[id]);
+                peer.trackCatchUp(state.commitIndex, state.nowNs, state.settings.electionTimeoutMinNs);
             }
             transferToPreferred();
         }
@@ -218,6 +225,7 @@ final class Leader {
         if (isTermCommitted() && reads.beginRound()) {
             for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
                 peers[Long.numberOfTrailingZeros(rest)].heartbeatDue = true;
+                keepAlives[Long.numberOfTrailingZeros(rest)].request();
             }
         }
     }
@@ -240,6 +248,7 @@ final class Leader {
         if (message.logIndex >= peer.match) {
             reverted.clear(message.from);
         }
+        trackArrival(message);
         peer.onAcknowledged(message.logIndex);
         if (peer.state == PeerProgress.SNAPSHOT && peer.match >= state.log.firstIndex() - 1) {
             // The log contains all entries that the peer still lacks, so it no longer needs a snapshot, regardless of how it caught up.
@@ -252,6 +261,18 @@ final class Leader {
         return advanceCommit();
     }
 
+    private void trackArrival(final Message acknowledgement) {
+        final int id = acknowledgement.from;
+        if (acknowledgement.logIndex > peers[id].match) {
+            keepAlives[id].renew();
+        }
+        final boolean isReceiving = keepAlives[id].onPartialBytes(acknowledgement.partialBytes());
+        final long timeoutNs = state.settings.electionTimeoutMaxNs;
+        if (isReceiving && id == transferee && state.nowNs - transferStartNs <= TRANSFER_EXTENSION_TIMEOUTS * timeoutNs) {
+            transferUntilNs = state.nowNs + timeoutNs;
+        }
+    }
+
     void onRejected(final Message message) {
         final PeerProgress peer = recordContact(message);
         if (reverted.onRejected(message, peer.match)) {
@@ -259,6 +280,7 @@ final class Leader {
         } else if (peer.isRejectionCurrent(message.rejectedIndex)) {
             final long common = state.lastIndexWithTermAtMost(message.logIndex, message.logTerm, peer.match);
             peer.becomeProbe(Math.min(message.rejectedIndex, common + 1));
+            keepAlives[message.from].renew();
         }
     }
 
@@ -306,18 +328,32 @@ final class Leader {
         if (!entries && !peer.heartbeatDue && !commit) {
             return -1;
         }
-        out.type = Message.APPEND;
-        out.from = state.selfId;
-        out.to = id;
-        out.term = state.term;
-        out.readRound = reads.round();
-        out.commitIndex = state.commitIndex;
+        fillHeartbeat(id, out);
         out.isRepairingLeader = isRepairing;
         if (peer.state != PeerProgress.SNAPSHOT && !isHeartbeatOnly) {
             out.logIndex = peer.next - 1;
             out.logTerm = previousTerm(peer);
         }
         return entries ? sendable : 0;
+    }
+
+    /** Fills in a {@link KeepAlive} for a peer, and returns false if none is due. */
+    boolean fillKeepAlive(final int id, final Message out) {
+        if (!keepAlives[id].isDue() || noOpDue || state.isHardStatePending || !state.membership.isMember(id)) {
+            return false;
+        }
+        fillHeartbeat(id, out);
+        out.isKeepAlive = true;
+        return true;
+    }
+
+    private void fillHeartbeat(final int id, final Message out) {
+        out.type = Message.APPEND;
+        out.from = state.selfId;
+        out.to = id;
+        out.term = state.term;
+        out.readRound = reads.round();
+        out.commitIndex = state.commitIndex;
     }
 
     /**
@@ -372,10 +408,17 @@ final class Leader {
     }
 
     void onSent(final Message message, final long lastSent, final long bytes) {
+        if (message.isKeepAlive) {
+            keepAlives[message.to].onSent();
+            return;
+        }
         final PeerProgress peer = peers[message.to];
         peer.heartbeatDue = false;
         peer.onCommitSent(message.commitIndex);
         if (lastSent > message.logIndex) {
+            if (peer.state == PeerProgress.REPLICATE && peer.inFlight() == 0) {
+                keepAlives[message.to].renew();
+            }
             peer.onSent(lastSent, bytes);
             if (isThrottled(message.to, peer)) {
                 peer.throttle(bytes, state.settings.catchUpBytesPerSecond, state.nowNs);
@@ -535,6 +578,7 @@ final class Leader {
             return Proposal.NOT_A_VOTER;
         }
         transferee = target;
+        transferStartNs = state.nowNs;
         transferUntilNs = state.nowNs + state.settings.electionTimeoutMaxNs;
         if (peers[target].match == state.lastIndex) {
             outbox.timeoutNow(target);

@@ -10,8 +10,8 @@ package io.cairn.engine.raft;
  *  PRE_VOTE         candidate's last entry          voterIncarnation, needsAllVoters
  *  VOTE             candidate's last entry          voterIncarnation, needsAllVoters, isTransfer
  *  *VOTE_RESPONSE   -, term of an abstention        isGranted, isUnsure
- *  APPEND           prevLogIndex, prevLogTerm       commitIndex, readRound, isRepairingLeader
- *  APPEND_RESPONSE  highest acknowledged entry, -   readRound, isUnfit, isVolumeFull
+ *  APPEND           prevLogIndex, prevLogTerm       commitIndex, readRound, isRepairingLeader, isKeepAlive
+ *  APPEND_RESPONSE  highest acknowledged entry, -   readRound, isUnfit, isVolumeFull, commitIndex (partialBytes)
  *  APPEND_REJECTED  hint: entry to probe next       readRound, refusedIndex, lacksEntry
  *  READ             -                               readTicket
  *  READ_RESPONSE    -                               readTicket, commitIndex (the read index)
@@ -63,7 +63,7 @@ public final class Message {
     /** With {@link #logTerm}, identifies a log entry. The table in the class comment gives the meaning for each message type. */
     public long logIndex;
     public long logTerm;
-    /** The sender's commit index. In a {@link #READ_RESPONSE}, the read index. */
+    /** The sender's commit index. In a {@link #READ_RESPONSE}, the read index; in an {@link #APPEND_RESPONSE}, the partial bytes. */
     public long commitIndex;
     /** The prevLogIndex of the AppendEntries message that is being rejected. */
     public long rejectedIndex;
@@ -101,6 +101,18 @@ public final class Message {
     public boolean lacksEntry;
     /** True if the candidate had a majority in its previous round, and failed only because not every voter took part. */
     public boolean needsAllVoters;
+    /** True for a heartbeat that should overtake the entries in flight ({@link KeepAlive}). Releases up to 0.2.1 take it for an ordinary one. */
+    public boolean isKeepAlive;
+
+    /** Returns how many bytes of an incomplete message from the leader have reached an acknowledgement's sender. Releases up to 0.2.1 send 0. */
+    long partialBytes() {
+        return commitIndex;
+    }
+
+    /** Lets the core's owner complete an {@link #APPEND_RESPONSE} with the length of the incomplete message from the leader. */
+    public void partialBytes(final long bytes) {
+        commitIndex = bytes;
+    }
 
     /** Resets all fields to zero. */
     Message clear() {
@@ -156,6 +168,7 @@ public final class Message {
         nonce = other.nonce;
         needsAllVoters = other.needsAllVoters;
         isVolumeFull = other.isVolumeFull;
+        isKeepAlive = other.isKeepAlive;
         fromWire(other.wireContext(), other.wireFlag());
         return this;
     }
@@ -185,6 +198,6 @@ public final class Message {
         return from + "->" + to + " " + name(type) + " term=" + term + " log=" + logIndex + "/" + logTerm + " commit=" + commitIndex +
             " context=" + wireContext() + (rejectedIndex == 0 ? "" : " refused=" + rejectedIndex) +
             (type == FETCH ? " anchor=" + anchorIndex + "/" + anchorChain : "") + (nonce == 0 ? "" : " nonce=" + nonce) +
-            (wireFlag() ? " flag" : "");
+            (wireFlag() ? " flag" : "") + (isKeepAlive ? " keep-alive" : "");
     }
 }

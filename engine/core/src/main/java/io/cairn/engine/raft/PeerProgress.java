@@ -34,7 +34,7 @@ public final class PeerProgress {
     boolean isCommitDue;
     /** True until the next AppendEntries message is sent, which is then due even without entries. */
     boolean heartbeatDue;
-    /** True if a probe with entries is unanswered. No more entries are sent until it is answered or the next heartbeat is due. */
+    /** True if a probe with entries is unanswered. No more entries are sent until the peer answers it or a heartbeat. */
     boolean isProbeSent;
     /**
      * True while a snapshot is being sent. {@link #snapshotIndex} is its last index, or 0 before the transfer; both apply only in {@link #SNAPSHOT}.
@@ -42,8 +42,8 @@ public final class PeerProgress {
     boolean isSendingSnapshot;
     long snapshotIndex;
     /**
-     * The leader's last index at {@link #catchUpStartNs}, the start of the current catch-up round (§4.2.1). The round ends when {@link #match}
-     * reaches it.
+     * The commit index at {@link #catchUpStartNs}, the start of the current catch-up round (§4.2.1). The round ends when {@link #match}
+     * reaches it. Later entries do not count, because the quorum has not stored them either. The first round covers the whole log.
      */
     long catchUpTargetIndex;
     long catchUpStartNs;
@@ -205,10 +205,10 @@ public final class PeerProgress {
     /**
      * Tracks catch-up rounds (§4.2.1). The peer is caught up if it completes a round within {@code roundMaxNs}, so that it would not delay commits.
      */
-    void trackCatchUp(final long lastIndex, final long nowNs, final long roundMaxNs) {
+    void trackCatchUp(final long commitIndex, final long nowNs, final long roundMaxNs) {
         if (match >= catchUpTargetIndex) {
             isCaughtUp = state == REPLICATE && nowNs - catchUpStartNs <= roundMaxNs;
-            catchUpTargetIndex = lastIndex;
+            catchUpTargetIndex = commitIndex;
             catchUpStartNs = nowNs;
             catchUpRounds = Math.min(catchUpRounds + 1, THROTTLED_ROUNDS_MAX);
         } else if (nowNs - catchUpStartNs > roundMaxNs) {

@@ -251,6 +251,10 @@ public final class RaftCore {
 
     private boolean fillNextMessage(final int peer, final Message out) {
         out.clear();
+        if (state.isLeader() && leader.fillKeepAlive(peer, out)) {
+            sendableIndex = 0;
+            return true;
+        }
         if (outbox.fill(peer, follower.indexToAcknowledge(), follower.receivedReadRound(), out) || repair.fill(peer, out)) {
             out.lacksEntry = out.type == Message.APPEND_REJECTED && follower.lacksEntry(out.rejectedIndex) &&
                 !inbox.verification().mayHaveLostEntriesOfTerm();
@@ -361,6 +365,7 @@ public final class RaftCore {
 
     /**
      * Starts a leadership transfer (§3.10). The leader accepts no commands until the target campaigns or the maximum election timeout has passed.
+     * That time is extended, up to five times its length, while the target is receiving a large message.
      *
      * @return {@link Proposal#ACCEPTED}, {@link Proposal#NOT_LEADER}, {@link Proposal#NOT_A_VOTER} or {@link Proposal#CHANGE_PENDING}.
      */

@@ -27,12 +27,13 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 
 /**
  * Carries Raft messages over Aeron. Each peer gets two unicast publications: the control stream for short messages, and the log stream for
- * AppendEntries. Heartbeats use the log stream, so that they never overtake entries.
+ * AppendEntries. Heartbeats use the log stream, so that they never overtake entries; keep-alives use the control stream.
  *
  * <p>A send to a peer that is not connected or is back pressured returns false, and Raft retries in a later cycle. Raft treats messages that are lost
  * with an image, or that fail authentication, as ordinary message loss.
@@ -47,10 +48,7 @@ public final class AeronTransport implements Transport {
     /** Driver duty cycles per call. Each cycle reads only one datagram from each socket, so with a single cycle acknowledgements would pile up. */
     private static final int DRIVER_CYCLES_MAX = 4;
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 16;
-    /**
-     * Maximum batch of entries. Only a complete message resets a follower's election timer, so even on a slow path a batch must arrive well within
-     * the election timeout.
-     */
+    /** Maximum batch of entries. A follower stores only complete messages, so on a slow path a long batch would delay its first entries. */
     private static final int BATCH_BYTES_MAX = 64 << 10;
     private static final int ANY_MEMBER = -1;
     private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
@@ -78,9 +76,12 @@ public final class AeronTransport implements Transport {
     private final ControlledFragmentHandler logHandler = (buffer, offset, length, header) -> onFragment(false, buffer, offset, length, header);
     private final HelloCodec helloCodec = new HelloCodec();
     private final Hello hello = new Hello();
+    /** For each member, the image of its last authenticated message on the log stream, or null, and the position at which that message ends. */
+    private final Image[] logImages = new Image[Membership.MEMBERS_MAX];
+    private final long[] logPositions = new long[Membership.MEMBERS_MAX];
     private long nowNs;
     private Aeron aeron;
-    /** The source image and position of the fragment being handled. */
+    /** The source image and position of the fragment being handled. The image is null while TLS redelivers messages. */
     private Image image;
     private long position;
     private Subscription controlSubscription;
@@ -154,6 +155,7 @@ public final class AeronTransport implements Transport {
     }
 
     private void detach() {
+        Arrays.fill(logImages, null);
         links.attach(null);
         nonMemberLinks.clear();
         if (tls != null) {
@@ -232,8 +234,10 @@ public final class AeronTransport implements Transport {
             return 0;
         }
         receiver = to;
-        final int work = controlSubscription.controlledPoll(controlHandler, limit) +
-            logSubscription.controlledPoll(logHandler, limit / LOG_FRAGMENTS_SHARE) + (tls == null ? 0 : tls.poll());
+        int work = controlSubscription.controlledPoll(controlHandler, limit) +
+            logSubscription.controlledPoll(logHandler, limit / LOG_FRAGMENTS_SHARE);
+        image = null;
+        work += tls == null ? 0 : tls.poll();
         if (receiverFailure != null) {
             throw receiverFailure;
         }
@@ -389,6 +393,10 @@ public final class AeronTransport implements Transport {
             refusedCount++;
             return Action.CONTINUE;
         }
+        if (image != null && image.subscription() == logSubscription) {
+            logImages[message.from] = image;
+            logPositions[message.from] = position;
+        }
         try {
             return receiver.onMessage(message, records) ? Action.CONTINUE : Action.ABORT;
         } catch (final RuntimeException ex) {
@@ -399,8 +407,14 @@ public final class AeronTransport implements Transport {
     }
 
     @Override
+    public long partialBytes(final int member) {
+        final Image from = logImages[member];
+        return from == null || from.isClosed() ? 0 : Math.max(0, from.position() - logPositions[member]);
+    }
+
+    @Override
     public boolean send(final Message out, final RecordRun run) {
-        final boolean isEntries = out.type == Message.APPEND || run.length() > 0;
+        final boolean isEntries = Transport.usesLogStream(out, run);
         final PeerLink link = isEntries ? links.log()[out.to] : links.control()[out.to];
         if (link == null || link.publication() == null) {
             return false;

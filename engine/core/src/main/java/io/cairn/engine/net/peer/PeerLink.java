@@ -55,6 +55,8 @@ final class PeerLink implements FrameSink, AutoCloseable {
     private int stalledChecks;
     private boolean hasOfferSucceeded;
     private boolean hasOfferFailed;
+    /** The publication's position limit at the last check. It rises as the peer reads, even while a long message leaves no room for another. */
+    private long checkedLimit;
 
     PeerLink(final Aeron aeron, final String channel, final int streamId) {
         this.aeron = aeron;
@@ -100,7 +102,10 @@ final class PeerLink implements FrameSink, AutoCloseable {
             return false;
         }
         checkedNs = nowNs;
-        final boolean isAlive = hasOfferSucceeded || !hasOfferFailed && publication.isConnected();
+        final long limit = publication.positionLimit();
+        final boolean isIdleOrDraining = publication.isConnected() && (!hasOfferFailed || limit > checkedLimit);
+        final boolean isAlive = hasOfferSucceeded || isIdleOrDraining;
+        checkedLimit = limit;
         hasOfferSucceeded = false;
         hasOfferFailed = false;
         stalledChecks = isAlive ? 0 : stalledChecks + 1;

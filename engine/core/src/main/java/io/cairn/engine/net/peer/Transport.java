@@ -24,6 +24,17 @@ public interface Transport extends AutoCloseable {
         boolean onMessage(Message message, RecordRun records);
     }
 
+    /** Returns true if a message travels in order with the entries. All others use the control stream, where they wait for no entry. */
+    static boolean usesLogStream(final Message message, final RecordRun records) {
+        final boolean isOrderedAppend = message.type == Message.APPEND && !message.isKeepAlive;
+        return isOrderedAppend || records.length() > 0;
+    }
+
+    /** Returns how many bytes have arrived on the log stream from a member since its last complete message, or 0 if that is unknown. */
+    default long partialBytes(final int member) {
+        return 0;
+    }
+
     /** Passes incoming messages to the receiver, reading at most {@code limit} fragments. Returns the amount of work done. */
     int poll(Receiver receiver, int limit);
 

@@ -446,6 +446,13 @@ public final class Replicator implements Transport.Receiver {
     private boolean send(final int peer) {
         if (outgoing.type == Message.APPEND_RESPONSE) {
             checkAcknowledgement();
+            outgoing.partialBytes(transport.partialBytes(peer));
+        }
+        if (outgoing.isKeepAlive) {
+            // A refused keep-alive counts as lost. If it stayed due, a blocked control stream would hold back the entries.
+            transport.send(outgoing, noRecords);
+            core.onSent(outgoing, 0, 0);
+            return true;
         }
         if (outgoing.type == Message.FETCH_RESPONSE && outgoing.fetchResult == FetchResult.PRESENT) {
             return sendFetched();
