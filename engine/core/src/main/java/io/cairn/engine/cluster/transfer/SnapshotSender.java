@@ -52,6 +52,8 @@ public final class SnapshotSender implements AutoCloseable {
     private int itemIndex;
     private long ackedPosition;
     private long sentPosition;
+    /** The start of the furthest chunk sent since the receiver last reported a gap. */
+    private long furthestPosition;
     private long limit;
     private int chunkLength;
     private int chunkCrc;
@@ -151,7 +153,10 @@ public final class SnapshotSender implements AutoCloseable {
             if (ackedPosition == sentPosition) {
                 progressNs = nowNs;
             }
-            sentPosition += chunkLength;
+            // After a stall, repeat only the first and the last unacknowledged chunk, because those between may just be slow. If they are lost, the
+            // receiver sees a new gap and reports it.
+            furthestPosition = Math.max(furthestPosition, sentPosition);
+            sentPosition = Math.max(sentPosition + chunkLength, furthestPosition);
             sentBytes += chunkLength;
             rate.spent(chunkLength, nowNs);
             work++;
@@ -207,6 +212,7 @@ public final class SnapshotSender implements AutoCloseable {
         limit = Math.max(limit, message.limit);
         if (state == State.OFFERING) {
             state = State.SENDING;
+            furthestPosition = message.position < ackedPosition ? 0 : furthestPosition;
             ackedPosition = message.position;
             sentPosition = ackedPosition;
             progressNs = nowNs;
@@ -215,8 +221,9 @@ public final class SnapshotSender implements AutoCloseable {
             sentPosition = Math.max(sentPosition, ackedPosition);
             progressNs = nowNs;
         }
-        if (message.reason == TransferMessage.LOST && message.position < sentPosition && message.position >= ackedPosition) {
-            sentPosition = message.position;
+        if (message.reason == TransferMessage.LOST && message.position == ackedPosition) {
+            sentPosition = ackedPosition;
+            furthestPosition = ackedPosition;
         }
     }
 
@@ -233,6 +240,7 @@ public final class SnapshotSender implements AutoCloseable {
         isOffered = false;
         ackedPosition = 0;
         sentPosition = 0;
+        furthestPosition = 0;
         limit = 0;
         chunkPosition = -1;
     }

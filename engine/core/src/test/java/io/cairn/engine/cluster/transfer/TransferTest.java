@@ -20,6 +20,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -637,5 +639,28 @@ final class TransferTest {
 
     private boolean decodes(final byte[] bytes) {
         return codec.decode(new UnsafeBuffer(bytes), 0, bytes.length, message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldRepeatAStalledWindowOnlyIfItWasLost(final boolean isLost) {
+        offer();
+        for (int i = 0; i < 3; i++) {
+            step();
+        }
+        for (final long endNs = nowNs + 8 * settings.retryIntervalNs(); nowNs < endNs; nowNs += STEP_NS) {
+            sender.doWork(nowNs);
+            receiver.doWork(nowNs);
+            deliver(toLeader);
+        }
+        if (isLost) {
+            toFollower.clear();
+        }
+        final long resumedNs = nowNs;
+        runUntilOver();
+        assertInstalled();
+        assertTrue(nowNs - resumedNs < 5 * settings.retryIntervalNs(), "one more stall must be enough to find the loss");
+        final long repeatedBytes = sender.sentBytes() - receiver.receivedBytes();
+        assertTrue(repeatedBytes <= (isLost ? 2 * WINDOW : 2 * CHUNK), repeatedBytes + " bytes were repeated");
     }
 }
