@@ -1,93 +1,106 @@
 package io.cairn.engine.net.driver;
 
-import io.aeron.driver.CongestionControl;
-
-import java.net.InetSocketAddress;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Congestion control that sizes the receive window of one stream. A fixed window as large as the socket buffer would let a sender repeatedly overflow
- * the queues of a slower path. This window starts small and doubles with every full window received, until the first loss. A loss halves it, and it
- * then grows by an eighth per window. It never falls below Aeron's default, so random loss on a LAN does not throttle a stream.
+ * Decides how many bytes of one stream may be on the network. The aim is a full path with a short queue, because heartbeats wait in that queue too.
+ * <ul>
+ * <li>A window that is in use doubles with each round trip until the first congestion, and then grows by about a tenth.
+ * <li>If the queueing delay stays above {@link #QUEUE_MAX_NS} for a round trip, the window shrinks to a little less than the path holds. That
+ * empties the queue, so all streams on the path keep seeing its base round trip.
+ * <li>Heavy loss shrinks it too, because a queue may overflow before it causes that delay. Light loss does not.
+ * </ul>
  *
- * <p>Owned by the driver's conductor thread.
+ * <p>Owned by the driver's receiver thread.
  */
-final class AdaptiveWindow implements CongestionControl {
-    static final int LENGTH_MIN = 128 << 10;
+final class AdaptiveWindow {
+    static final int INITIAL_LENGTH = 128 << 10;
+    static final int LENGTH_MIN = 16 << 10;
+    static final long QUEUE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private static final int GROWTH_SHARE = 8;
+    private static final double GROWTH = 0.1;
+    /** Added in each round trip whatever the length, so that streams on one path converge on equal shares. */
+    private static final double GROWTH_BYTES = 1_024;
+    private static final double DRAIN_FACTOR = 0.9;
+    private static final double LOSS_FACTOR = 0.7;
+    private static final double FACTOR_MIN = 0.5;
+    private static final double HEAVY_LOSS = 0.05;
+    private static final int HEAVY_LOSS_DATAGRAMS = 4;
 
-    private final Runnable onClosed;
+    private final RoundTrip roundTrip;
+    private final int mtuLength;
     private final int lengthMin;
     private final int lengthMax;
-    private int length;
-    private boolean hasSeenLoss;
-    /** Bytes received in order since the window last changed. */
+    private double length;
+    private boolean hasSeenCongestion;
+    private boolean isQueueLong;
+    /** While the queue is long, only a measurement begun after this time confirms it. One pause of a process delays all the earlier ones. */
+    private long confirmAfterNs;
+    /** Loss before this time stems from a window that has shrunk since. */
+    private long recoveredNs;
+    /** The start of the period over which bytes are counted: a round trip with the longest acceptable queue. */
+    private long periodNs;
     private long receivedBytes;
-    /** Gaps before this stream position belong to a loss that has already halved the window. */
-    private long recoveryPosition = Long.MIN_VALUE;
+    private long previousReceivedBytes;
+    private long lostBytes;
 
-    /** @param onClosed a callback that runs when the driver releases the stream's image. */
-    AdaptiveWindow(final int lengthMax, final Runnable onClosed) {
-        this.onClosed = onClosed;
+    AdaptiveWindow(final RoundTrip roundTrip, final int mtuLength, final int lengthMax, final long nowNs) {
+        this.roundTrip = roundTrip;
+        this.mtuLength = mtuLength;
         this.lengthMax = lengthMax;
-        lengthMin = Math.min(LENGTH_MIN, lengthMax);
-        length = lengthMin;
+        lengthMin = Math.max(LENGTH_MIN, 2 * mtuLength);
+        periodNs = nowNs;
+        recoveredNs = nowNs;
+        resize(INITIAL_LENGTH);
     }
 
-    @Override
-    public long onTrackRebuild(
-        final long nowNs,
-        final long newConsumptionPosition,
-        final long lastSmPosition,
-        final long hwmPosition,
-        final long startingRebuildPosition,
-        final long endingRebuildPosition,
-        final boolean lossOccurred) {
-        if (endingRebuildPosition >= recoveryPosition) {
-            receivedBytes += endingRebuildPosition - startingRebuildPosition;
-            if (lossOccurred) {
-                hasSeenLoss = true;
-                recoveryPosition = Math.max(hwmPosition, lastSmPosition + length);
-                resize(length / 2);
-            } else if (receivedBytes >= length) {
-                resize(length + (hasSeenLoss ? length / GROWTH_SHARE : length));
-            }
+    int length() {
+        return (int)length;
+    }
+
+    /** @param skippedBytes the length of the gap that this datagram has revealed, or 0. */
+    void onDatagram(final int bytes, final int skippedBytes, final long nowNs) {
+        if (nowNs - periodNs > roundTrip.baseNs() + QUEUE_MAX_NS) {
+            periodNs = nowNs;
+            previousReceivedBytes = receivedBytes;
+            receivedBytes = 0;
+            lostBytes = 0;
         }
-        return CongestionControl.packOutcome(length, false);
+        receivedBytes += bytes;
+        if (nowNs - recoveredNs < 0) {
+            return;
+        }
+        lostBytes += skippedBytes;
+        final long usedBytes = Math.max(receivedBytes, previousReceivedBytes);
+        if (lostBytes >= Math.max(HEAVY_LOSS_DATAGRAMS * mtuLength, HEAVY_LOSS * usedBytes)) {
+            shrink(LOSS_FACTOR, nowNs);
+        } else if (!isQueueLong && length < 2 * usedBytes) {
+            resize(length + bytes * (hasSeenCongestion ? GROWTH + GROWTH_BYTES / length : 1));
+        }
     }
 
-    private void resize(final int wanted) {
-        length = Math.max(lengthMin, Math.min(lengthMax, wanted));
-        receivedBytes = 0;
+    /** Call this after each measurement of the round trip. */
+    void onRoundTrip(final long nowNs) {
+        final long latestNs = roundTrip.latestNs();
+        if (latestNs - roundTrip.baseNs() <= QUEUE_MAX_NS) {
+            isQueueLong = false;
+        } else if (!isQueueLong) {
+            isQueueLong = true;
+            confirmAfterNs = nowNs;
+        } else if (nowNs - latestNs - confirmAfterNs >= 0) {
+            shrink(Math.max(FACTOR_MIN, DRAIN_FACTOR * roundTrip.baseNs() / latestNs), nowNs);
+        }
     }
 
-    @Override
-    public int initialWindowLength() {
-        return lengthMin;
+    private void shrink(final double factor, final long nowNs) {
+        resize(length * factor);
+        hasSeenCongestion = true;
+        lostBytes = 0;
+        recoveredNs = nowNs + roundTrip.latestNs();
+        confirmAfterNs = recoveredNs;
     }
 
-    @Override
-    public int maxWindowLength() {
-        return lengthMax;
-    }
-
-    @Override
-    public boolean shouldMeasureRtt(final long nowNs) {
-        return false;
-    }
-
-    @Override
-    public void onRttMeasurementSent(final long nowNs) {
-        // The round-trip time is not used.
-    }
-
-    @Override
-    public void onRttMeasurement(final long nowNs, final long rttNs, final InetSocketAddress source) {
-        // The round-trip time is not used.
-    }
-
-    @Override
-    public void close() {
-        onClosed.run();
+    private void resize(final double wanted) {
+        length = Math.min(lengthMax, Math.max(lengthMin, wanted));
     }
 }

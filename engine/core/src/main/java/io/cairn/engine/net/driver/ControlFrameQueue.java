@@ -6,6 +6,7 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.protocol.HeaderFlyweight;
 import io.aeron.protocol.NakFlyweight;
+import io.aeron.protocol.RttMeasurementFlyweight;
 import io.aeron.protocol.StatusMessageFlyweight;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -15,7 +16,7 @@ import java.lang.reflect.Method;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Carries status messages, NAKs, tickets and probe replies from a {@linkplain SharedSockets shared socket} to the publications that send through it.
+ * Carries control frames, such as status messages and NAKs, from a {@linkplain SharedSockets shared socket} to the publications that send through it.
  * The driver's receiver thread reads and offers these frames, but only its sender thread may act on them. The duty cycle tracker is the only callback
  * that Aeron makes in every sender cycle, so the queue is drained there. A full queue drops frames, as a full socket buffer does.
  */
@@ -32,6 +33,7 @@ final class ControlFrameQueue extends DutyCycleTracker {
     private final UnsafeBuffer frame = new UnsafeBuffer(new byte[SLOT_LENGTH]);
     private final StatusMessageFlyweight status = new StatusMessageFlyweight(frame);
     private final NakFlyweight nak = new NakFlyweight(frame);
+    private final RttMeasurementFlyweight measurement = new RttMeasurementFlyweight(frame);
     private final MediaDriver.Context context;
     private final Method conductorAccessor;
     private DriverConductorProxy conductor;
@@ -85,6 +87,8 @@ final class ControlFrameQueue extends DutyCycleTracker {
             target.onStatusMessage(status, frame, length, target.peer(), conductor());
         } else if (type == HeaderFlyweight.HDR_TYPE_NAK && length >= NakFlyweight.HEADER_LENGTH) {
             target.onNakMessage(nak, frame, length, target.peer());
+        } else if (type == HeaderFlyweight.HDR_TYPE_RTTM && length >= RttMeasurementFlyweight.HEADER_LENGTH) {
+            target.onRttMeasurement(measurement, frame, length, target.peer());
         } else {
             target.receiveHook(frame, length, target.peer());
         }

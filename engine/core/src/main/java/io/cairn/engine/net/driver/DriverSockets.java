@@ -28,6 +28,7 @@ final class DriverSockets {
     private final ControlFrameQueue controlFrames;
     private final ReceivingSocket[] shared = new ReceivingSocket[SharedSockets.COUNT];
     private final PendingSetups pending = new PendingSetups();
+    private final InboundStreams inbound = new InboundStreams();
     /** The member's first port, set before it opens any port; 0 on a client. */
     private volatile int basePort;
     private volatile int mtuLength;
@@ -50,7 +51,8 @@ final class DriverSockets {
             .socketSndbufLength(buffers.sendBytes())
             .initialWindowLength(buffers.receiveBytes())
             .congestControlSupplier((id, channel, stream, session, termLength, mtu, control, source, clock, ofDriver, counters) ->
-                new AdaptiveWindow(Configuration.receiverWindowLength(termLength, buffers.receiveBytes()),
+                new InboundStream(termLength, mtu, Configuration.receiverWindowLength(termLength, buffers.receiveBytes()), clock.nanoTime(),
+                    started -> inbound.add(InboundStreams.key(session, stream), started),
                     () -> admission.onReleased(purposeOf(channel), session)))
             .receiveChannelEndpointSupplier(this::newReceivingSocket)
             .sendChannelEndpointSupplier(this::newSendingSocket);
@@ -87,7 +89,7 @@ final class DriverSockets {
         final boolean isShared = canShare() && purpose == AdmissionControl.Port.CLIENTS;
         final ReceivingSocket socket = new ReceivingSocket(
             channel, dispatcher, status, context, watch, admission.open(purpose, directory::getUsableSpace),
-            new ProbeResponder(mtuLength, buffers, basePort == 0 ? faults : null), isShared ? controlFrames : null);
+            new ProbeResponder(mtuLength, buffers, basePort == 0 ? faults : null), isShared ? controlFrames : null, inbound);
         if (isShared) {
             shared[channel.hasTag() ? (int)channel.tag() : SharedSockets.CLIENT_PORT] = socket;
         }

@@ -37,10 +37,25 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     private final ControlFrameQueue controlFrames;
     /** The endpoints that send through this socket, by destination. Written by the driver's conductor. */
     private final Map<InetSocketAddress, SendingSocket> senders = new ConcurrentHashMap<>();
-    private final NakPolicy naks = new NakPolicy();
+    private final InboundStreams streams;
+    private final Naks naks = new Naks();
     private final NanoClock clock;
     private final ByteBuffer ticket = ByteBuffer.allocate(TicketDescriptor.LENGTH);
     private boolean hasReceived;
+
+    /** Sends NAKs for the stream whose gap is being reported. */
+    private final class Naks implements StreamGaps.NakSender {
+        private ImageConnection[] connections;
+        private int sessionId;
+        private int streamId;
+
+        @Override
+        public void send(final int termId, final int termOffset, final int length) {
+            if (filter == null || filter.maySendNak(sessionId)) {
+                ReceivingSocket.super.sendNakMessage(connections, sessionId, streamId, termId, termOffset, length);
+            }
+        }
+    }
 
     ReceivingSocket(
         final UdpChannel channel,
@@ -50,11 +65,13 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         final SocketSelector watch,
         final PortFilter filter,
         final ProbeResponder probes,
-        final ControlFrameQueue controlFrames) {
+        final ControlFrameQueue controlFrames,
+        final InboundStreams streams) {
         super(channel, dispatcher, status, context);
         this.watch = watch;
         this.filter = filter;
         this.probes = probes;
+        this.streams = streams;
         this.controlFrames = controlFrames;
         clock = context.receiverCachedNanoClock();
     }
@@ -99,7 +116,8 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     public void receiveHook(final UnsafeBuffer datagram, final int length, final InetSocketAddress source) {
         hasReceived = true;
         final int type = FrameDescriptor.frameType(datagram, 0);
-        if (type != HeaderFlyweight.HDR_TYPE_SM && type != HeaderFlyweight.HDR_TYPE_NAK && type != HeaderFlyweight.HDR_TYPE_EXT) {
+        final boolean isFeedback = type == HeaderFlyweight.HDR_TYPE_SM || type == HeaderFlyweight.HDR_TYPE_NAK;
+        if (!isFeedback && type != HeaderFlyweight.HDR_TYPE_RTTM && type != HeaderFlyweight.HDR_TYPE_EXT) {
             return;
         }
         // As with a connected socket, a publication receives control frames only from the address that it sends to.
@@ -139,15 +157,22 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         if (takenBytes == 0 && filter != null) {
             filter.onImageMissing(frames.sessionId());
         }
+        final InboundStream stream = takenBytes == 0 ? null : streams.find(frames.sessionId(), frames.streamId());
+        if (stream != null) {
+            stream.onDatagram(frames, takenBytes, clock.nanoTime());
+        }
         return takenBytes;
     }
 
     @Override
     public void sendNakMessage(
         final ImageConnection[] senders, final int sessionId, final int streamId, final int termId, final int termOffset, final int length) {
-        final int askedLength = naks.onGap(sessionId, termId, termOffset, length, clock.nanoTime());
-        if (askedLength > 0 && (filter == null || filter.maySendNak(sessionId))) {
-            super.sendNakMessage(senders, sessionId, streamId, termId, termOffset, askedLength);
+        final InboundStream stream = streams.find(sessionId, streamId);
+        if (stream != null) {
+            naks.connections = senders;
+            naks.sessionId = sessionId;
+            naks.streamId = streamId;
+            stream.onGap(termId, termOffset, length, naks, clock.nanoTime());
         }
     }
 

@@ -1,47 +1,62 @@
 package io.cairn.engine.net.driver;
 
-import io.aeron.driver.CongestionControl;
 import org.junit.jupiter.api.Test;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** The window follows what the path carries, within its bounds. */
+/** What makes a window grow and shrink, on a path with a round trip of 50 ms. */
 final class AdaptiveWindowTest {
     private static final int MAX = 2 << 20;
+    private static final int MTU = 1_024;
+    private static final long MS = 1_000_000;
 
-    private final AdaptiveWindow window = new AdaptiveWindow(MAX, () -> { });
-    private long position;
+    private final RoundTrip roundTrip = new RoundTrip();
+    private final AdaptiveWindow window = new AdaptiveWindow(roundTrip, MTU, MAX, 0);
+    private long nowNs;
 
-    private int receive(final int bytes, final boolean isGapFound) {
-        final long from = position;
-        position += bytes;
-        return CongestionControl.receiverWindowLength(window.onTrackRebuild(0, position, position, position + 1, from, position, isGapFound));
+    private void measure(final int roundTripMs) {
+        roundTrip.onMeasured(roundTripMs * MS, nowNs);
+        window.onRoundTrip(nowNs);
+    }
+
+    private int run(final int rounds, final int roundTripMs, final int bytesMax, final int lossOneOf) {
+        for (int round = 0; round < rounds; round++) {
+            nowNs += roundTripMs * MS;
+            measure(roundTripMs);
+            for (int i = 1, count = Math.min(bytesMax, window.length()) / MTU; i <= count; i++) {
+                window.onDatagram(MTU, lossOneOf > 0 && i % lossOneOf == 0 ? MTU : 0, nowNs);
+            }
+        }
+        return window.length();
     }
 
     @Test
-    void shouldDoubleUpToTheSocketBufferWithoutLoss() {
-        int length = window.initialWindowLength();
-        for (final int expected : new int[] {256 << 10, 512 << 10, 1 << 20, MAX, MAX}) {
-            length = receive(length, false);
-            assertEquals(expected, length);
-        }
+    void shouldGrowOnlyWhileInUse() {
+        assertEquals(AdaptiveWindow.INITIAL_LENGTH, run(100, 50, 4 * MTU, 0));
+        assertEquals(MAX, run(6, 50, MAX, 0));
     }
 
     @Test
-    void shouldHalveOnceForTheGapsOfOneWindowAndThenGrowSlowly() {
-        for (int i = 0; i < 4; i++) {
-            receive(MAX, false);
-        }
-        assertEquals(MAX / 2, receive(0, true));
-        assertEquals(MAX / 2, receive(MAX / 2, true));
-        assertEquals(MAX / 2 + MAX / 16, receive(MAX / 2, false));
+    void shouldShrinkForHeavyLossOnly() {
+        assertEquals(MAX, run(10, 50, MAX, 100));
+        assertTrue(run(30, 50, MAX, 3) < 2 * AdaptiveWindow.LENGTH_MIN);
     }
 
     @Test
-    void shouldKeepItsMinimumUnderConstantLoss() {
-        for (int i = 0; i < 4; i++) {
-            assertEquals(AdaptiveWindow.LENGTH_MIN, receive(MAX, true));
+    void shouldNotTakeOnePauseForAQueue() {
+        run(6, 50, MAX, 0);
+        nowNs += 300 * MS;
+        for (int roundTripMs = 300; roundTripMs >= 50; roundTripMs -= 10) {
+            measure(roundTripMs);
         }
-        assertEquals(1 << 15, new AdaptiveWindow(1 << 15, () -> { }).initialWindowLength());
+        assertEquals(MAX, window.length());
+    }
+
+    @Test
+    void shouldShrinkForALastingDelayAndRecoverIfTheRouteIsLonger() {
+        run(6, 50, MAX, 0);
+        assertEquals(AdaptiveWindow.LENGTH_MIN, run(18, 100, MAX, 0));
+        assertEquals(MAX, run(80, 100, MAX, 0));
     }
 }
