@@ -9,8 +9,8 @@ import io.cairn.engine.raft.Role;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Coordinates snapshot transfers. The Sequencer publishes which members need a snapshot, and the Snapshotter publishes which transfers have begun and
- * ended. Each field has one writer.
+ * Coordinates snapshot transfers. The Sequencer publishes which members need a snapshot and how far each has come, and the Snapshotter
+ * publishes which transfers have begun and ended. Each field has one writer.
  */
 public final class TransferMailbox {
     private static final long OTHERS_MASK = (1L << Membership.MEMBERS_MAX) - 1;
@@ -33,9 +33,14 @@ public final class TransferMailbox {
     /** The values of {@link #begunCounts} and {@link #endedCounts} that the Raft core has been told of. Owner: the Sequencer. */
     private final long[] begunSeen = new long[Membership.MEMBERS_MAX];
     private final long[] endedSeen = new long[Membership.MEMBERS_MAX];
+    /** For each member, the values of {@link #matchIndex} and {@link #behindNs}. Writer: Sequencer. */
+    private final AtomicLongArray matchIndices = new AtomicLongArray(Membership.MEMBERS_MAX);
+    private final AtomicLongArray behindTimesNs = new AtomicLongArray(Membership.MEMBERS_MAX);
+    /** For each member, when it was last not known to lack a committed entry. Owner: the Sequencer. */
+    private final long[] upToDateNs = new long[Membership.MEMBERS_MAX];
 
     /** Reports begun and ended transfers to the Raft core, and publishes which members need a snapshot. The Sequencer calls this periodically. */
-    public void exchange(final RaftCore core, final int selfId) {
+    public void exchange(final RaftCore core, final int selfId, final long nowNs) {
         final boolean leads = core.role() == Role.LEADER;
         final long members = core.membership().members() & ~(1L << selfId);
         long needed = 0;
@@ -59,6 +64,12 @@ public final class TransferMailbox {
             if (leads && !core.hasRecentContact(id)) {
                 unreachable |= 1L << id;
             }
+            final boolean isNew = (otherMembers() & 1L << id) == 0;
+            if (!leads || isNew || peer.match() >= core.commitIndex()) {
+                upToDateNs[id] = nowNs;
+            }
+            behindTimesNs.lazySet(id, nowNs - upToDateNs[id]);
+            matchIndices.lazySet(id, leads && peer.state() == PeerProgress.REPLICATE ? peer.match() : 0);
         }
         // Both masks share one store, so monitoring the unreachable members costs the Sequencer no extra write.
         otherMembers.set(members | unreachable << Membership.MEMBERS_MAX);
@@ -75,6 +86,16 @@ public final class TransferMailbox {
 
     public void onEnded(final int peer) {
         endedCounts.set(peer, endedCounts.get(peer) + 1);
+    }
+
+    /** Returns the highest index that the peer has acknowledged, or 0 unless this member is replicating its log to it. */
+    public long matchIndex(final int peer) {
+        return matchIndices.get(peer);
+    }
+
+    /** Returns for how long the peer has lacked committed entries without a break. Read it after {@link #matchIndex}, so that it is as recent. */
+    public long behindNs(final int peer) {
+        return behindTimesNs.get(peer);
     }
 
     public long snapshotDueMask() {

@@ -94,7 +94,7 @@ record ClusterPeers(
     public void publishStatus(final long nowNs) {
         final RaftCore core = member.core;
         final int selfId = member.settings.selfId();
-        transfers.exchange(core, selfId);
+        transfers.exchange(core, selfId, nowNs);
         health.onTime(nowNs);
         long index = Long.MAX_VALUE;
         long closeIndex = Long.MAX_VALUE;

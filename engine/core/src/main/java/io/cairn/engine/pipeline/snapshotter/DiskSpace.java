@@ -117,7 +117,17 @@ final class DiskSpace {
         if (isReceiving || use.commandBytes > 0 || use.entryBytes > 0) {
             meter.requestSample();
         }
+        // This precedes the plan, so that a command waits for that space instead of being refused.
+        if (budget.state().isShort() && compaction.ofLog.limitCatchUp(catchUpBytesMax())) {
+            onFilesDeleted(nowNs);
+        }
         meter.measure(nowNs, snapshots, budget.state().isShort() || use.isFallbackDropped);
+    }
+
+    /** Returns how much log is kept for a peer while space is short. Some is, or nobody could join a leader that is always short. */
+    private long catchUpBytesMax() {
+        final boolean isNeeded = budget.state().isExhausted() || use.commandBytes > 0 || use.entryBytes > 0 || log.allocator().isOutOfSpace();
+        return isNeeded ? 0 : Math.max(0, plan.headroomBytes);
     }
 
     /** Passes the budget's state and grants to the store, the log and the other agents. */
@@ -209,7 +219,7 @@ final class DiskSpace {
 
     /** Deletes the trailing log if space is short. Call it only between snapshots, and not while a received snapshot is ahead of the log. */
     void compactTrailingLog(final long nowNs) {
-        if (budget.state().isShort() && compaction.ofLog.compactTrailing(budget.state().isExhausted())) {
+        if (budget.state().isShort() && compaction.ofLog.compactTrailing()) {
             onFilesDeleted(nowNs);
         }
     }

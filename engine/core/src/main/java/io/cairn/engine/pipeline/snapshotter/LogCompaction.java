@@ -9,7 +9,7 @@ import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.wal.WriteAheadLog;
 
-import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
 /** Tells the Syncer how far it may compact the log, whenever a snapshot, a compaction or a transfer changes that. Runs on the Snapshotter. */
 final class LogCompaction {
@@ -20,7 +20,7 @@ final class LogCompaction {
     private final WriteAheadLog log;
     private final EffectiveConfiguration configuration;
     private final SyncerRequests syncer;
-    private final LongSupplier neededFrom;
+    private final LongUnaryOperator neededFrom;
     private final boolean isTrailingExplicit;
     /** True from the preparation of a requested compaction until its end. The second is true if a user has requested it. */
     private boolean isShrinking;
@@ -32,9 +32,11 @@ final class LogCompaction {
     private long compactableIndex;
     /** No compaction is requested beyond this index; {@code Long.MAX_VALUE} for no limit. */
     private long retainedIndex = Long.MAX_VALUE;
+    /** A peer that needs an entry before this index has been given up for lack of space. It never decreases. */
+    private long givenUpIndex;
 
-    /** @param neededFrom supplies the first log index that a peer will need after the snapshot being sent to it. */
-    LogCompaction(final NodeSettings settings, final NodeStorage storage, final SyncerRequests syncer, final LongSupplier neededFrom) {
+    /** @param neededFrom gives the lowest index, not below its argument, from which an advancing peer needs the log. */
+    LogCompaction(final NodeSettings settings, final NodeStorage storage, final SyncerRequests syncer, final LongUnaryOperator neededFrom) {
         this.syncer = syncer;
         this.neededFrom = neededFrom;
         log = storage.log();
@@ -71,13 +73,25 @@ final class LogCompaction {
         return index < store.releasableIndex() && log.sizeBytesBefore(index) < log.sizeBytesBefore(store.releasableIndex());
     }
 
-    /**
-     * Requests the deletion of the trailing log, and returns true if that is more than was requested before.
-     *
-     * @param isExhausted true to also delete what a peer needs after the snapshot being sent. It can get another, but the volume has no other remedy.
-     */
-    boolean compactTrailing(final boolean isExhausted) {
-        final long index = Math.min(Math.min(store.releasableIndex(), retainedIndex), isExhausted ? Long.MAX_VALUE : neededFrom.getAsLong());
+    /** Gives up the peers for whose catch-up more than this much log is kept, and returns true if there were any. They will get a snapshot. */
+    boolean limitCatchUp(final long bytesMax) {
+        final long before = givenUpIndex;
+        final long releasableIndex = store.releasableIndex();
+        long index = catchUpIndex();
+        while (index < releasableIndex && log.sizeBytesBefore(releasableIndex) - log.sizeBytesBefore(index) > bytesMax) {
+            givenUpIndex = index + 1;
+            index = catchUpIndex();
+        }
+        return givenUpIndex != before;
+    }
+
+    private long catchUpIndex() {
+        return neededFrom.applyAsLong(Math.max(givenUpIndex, log.firstIndex()));
+    }
+
+    /** Requests the deletion of the trailing log, and returns true if that is more than was requested before. */
+    boolean compactTrailing() {
+        final long index = Math.min(Math.min(store.releasableIndex(), retainedIndex), catchUpIndex());
         final boolean isMore = compactBelow(index);
         if (index > syncer.compactIfFullBelow()) {
             syncer.requestCompactionIfFull(index);
@@ -99,7 +113,7 @@ final class LogCompaction {
         }
         final long wantedIndex = Math.max(compactableIndex, trimmedIndex());
         if (wantedIndex > syncer.compactBelow()) {
-            compactBelow(Math.min(Math.min(wantedIndex, retainedIndex), neededFrom.getAsLong()));
+            compactBelow(Math.min(Math.min(wantedIndex, retainedIndex), catchUpIndex()));
         }
     }
 

@@ -39,7 +39,7 @@ import org.agrona.concurrent.SystemNanoClock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
-import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Runs the background work on snapshots, as the {@link Plan} directs. At most one of {@link LocalSnapshots}, {@link ReceivedSnapshots} and
@@ -145,7 +145,7 @@ public final class SnapshotterAgent implements Agent {
         transfers = transport == null ? null : new Transfers(
             settings, TransferSettings.of(selfId, transferBytesPerSecond), transport.transferChannel(), storage, transferMailbox, applier,
             positions, reports, received, received::incrementalBase);
-        final LongSupplier logNeededFrom = transfers == null ? () -> Long.MAX_VALUE : transfers::logNeededFrom;
+        final LongUnaryOperator logNeededFrom = transfers == null ? indexMin -> Long.MAX_VALUE : transfers::logNeededFrom;
         compaction = new Compaction(settings, storage, new LogCompaction(settings, storage, syncer, logNeededFrom));
         schedule = new SnapshotSchedule(settings, storage, compaction, positions, reports);
         space = schedule.space;

@@ -40,8 +40,6 @@ final class Transfers implements TransferOutlet, AutoCloseable {
     private static final int POLL_LIMIT = 256;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long REQUEST_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
-    /** How long the log after a sent snapshot is retained, so that the receiver can catch up from it. */
-    private static final long LOG_KEPT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long CONNECTION_KEPT_NS = TimeUnit.SECONDS.toNanos(10);
     /** How long a snapshot that was verified intact is not verified again, even if a receiver keeps rejecting it. */
     private static final long REVERIFY_NS = TimeUnit.SECONDS.toNanos(60);
@@ -67,9 +65,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
     private final boolean[] wasRequested = new boolean[Membership.MEMBERS_MAX];
     /** For each peer, the earliest start of its next transfer; 0 for no limit. */
     private final long[] notBeforeNs = new long[Membership.MEMBERS_MAX];
-    /** For each peer, the first entry after the last snapshot sent to it, or 0, and until when the log is retained from there. */
-    private final long[] logNeededIndex = new long[Membership.MEMBERS_MAX];
-    private final long[] logNeededUntilNs = new long[Membership.MEMBERS_MAX];
+    private final CatchUpRetention retention = new CatchUpRetention();
     /** For each peer, when a transfer message was last sent to it or received from it. */
     private final long[] lastMessageNs = new long[Membership.MEMBERS_MAX];
     private final TransferMessage message = new TransferMessage();
@@ -164,7 +160,17 @@ final class Transfers implements TransferOutlet, AutoCloseable {
             work += requestSnapshot();
         }
         releaseConnections();
+        followReplication();
         return work;
+    }
+
+    private void followReplication() {
+        for (long rest = mailbox.otherMembers(); rest != 0; rest &= rest - 1) {
+            final int peer = Long.numberOfTrailingZeros(rest);
+            if (senders[peer] == null) {
+                retention.onReplicated(peer, mailbox.matchIndex(peer), mailbox.behindNs(peer), nowNs);
+            }
+        }
     }
 
     /** Returns true if a transfer is running or due, so that messages must be polled frequently. */
@@ -221,8 +227,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         final boolean isDone = sender.state() == SnapshotSender.State.DONE;
         incrementals.onTransferEnded(peer, isDone, sender.isRefused(), sender.isIncremental());
         notBeforeNs[peer] = nowNs + RETRY_NS;
-        logNeededIndex[peer] = sender.index() + 1;
-        logNeededUntilNs[peer] = nowNs + LOG_KEPT_NS;
+        retention.onTransferEnded(peer, nowNs);
         if (sender.isIncremental()) {
             endedIncrementalBytes += sender.sentBytes();
             counts.incrementalsSent.set(counts.incrementalsSent.getPlain() + (isDone ? 1 : 0));
@@ -278,6 +283,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         senders[peer] = new SnapshotSender(settings, source, this, peer, mailbox.term(), ++transferCount, nowNs);
         wasRequested[peer] = onRequest;
         senderCount++;
+        retention.onTransferBegun(peer, source.index(), nowNs);
         mailbox.onBegun(peer, source.index());
     }
 
@@ -337,6 +343,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
     private void forwardToSender() {
         if (senders[message.from] != null) {
             senders[message.from].onMessage(message, nowNs);
+            retention.onTransferAcknowledged(message.from, message.position, Math.max(store.liveBytes(), store.allBytes()), nowNs);
         }
     }
 
@@ -382,19 +389,10 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         return taken;
     }
 
-    /**
-     * Returns the lowest log index that a current or recent recipient of a snapshot needs to catch up, or {@link Long#MAX_VALUE} if there is none.
-     */
-    long logNeededFrom() {
-        long from = incrementals.logNeededFrom();
-        for (int peer = 0; peer < senders.length; peer++) {
-            if (senders[peer] != null) {
-                from = Math.min(from, senders[peer].index() + 1);
-            } else if (logNeededIndex[peer] != 0 && nowNs - logNeededUntilNs[peer] < 0) {
-                from = Math.min(from, logNeededIndex[peer]);
-            }
-        }
-        return from;
+    /** Returns the lowest index of at least {@code indexMin} from which an advancing peer needs the log, or else {@link Long#MAX_VALUE}. */
+    long logNeededFrom(final long indexMin) {
+        final long preparedIndex = incrementals.logNeededFrom();
+        return Math.min(preparedIndex >= indexMin ? preparedIndex : Long.MAX_VALUE, retention.neededFrom(indexMin, nowNs));
     }
 
     @Override
