@@ -371,7 +371,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         if (payloadLength > requestBytesMax) {
             return ReplyStatus.TOO_LARGE;
         }
-        if (inFlight >= inFlightMax) {
+        // A client whose commands wait for their turn leaves half of the shared ring to the others.
+        final boolean isCrowding = channel.hasBacklog() && ingress.size() > ingress.capacity() / 2;
+        if (inFlight >= inFlightMax || isCrowding) {
             channel.onBackPressured();
             return ReplyStatus.BACK_PRESSURED;
         }

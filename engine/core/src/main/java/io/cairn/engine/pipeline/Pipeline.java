@@ -434,11 +434,23 @@ public final class Pipeline implements AutoCloseable {
         if (member.transport() == null || !backgroundThreads) {
             return;
         }
+        // Commands that still wait for their turn would be refused from here on.
+        final long acceptedPosition = path.ingress().producerPosition();
+        awaitAsLeader(acceptedPosition, false);
         control().retire();
         sequencerWakeup.signal();
+        awaitAsLeader(0, true);
+    }
+
+    /** Waits briefly until the ingress ring is consumed up to a position and, if asked, this member has retired. The heap may be full. */
+    private void awaitAsLeader(final long ingressPosition, final boolean awaitsRetirement) {
         final long startNs = nanoClock.nanoTime();
         final long waitMaxNs = 2 * configuration.durationNs(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MAX);
-        while (isOpen() && isLeader() && !control().isRetired() && nanoClock.nanoTime() - startNs < waitMaxNs) {
+        while (isOpen() && isLeader() && nanoClock.nanoTime() - startNs < waitMaxNs) {
+            final boolean isRetiring = awaitsRetirement && !control().isRetired();
+            if (!isRetiring && path.positions().ingressConsumed.get() >= ingressPosition) {
+                return;
+            }
             if (doWork() == 0) {
                 pause();
             }

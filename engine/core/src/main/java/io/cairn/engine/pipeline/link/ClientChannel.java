@@ -34,6 +34,8 @@ public final class ClientChannel implements LocalWrite.Channel {
     /** Why a member refused this remote client, or null. */
     private volatile String cause;
     private volatile int recordBytesMax;
+    /** True while requests of this client wait in the ingress ring for their turn. Owner: the Sequencer. */
+    private volatile boolean hasBacklog;
     /** Set by the registry before the channel is published. Null if the channel was created outside a registry. */
     private ClientRegistry registry;
     /** Never changes after construction. */
@@ -89,6 +91,14 @@ public final class ClientChannel implements LocalWrite.Channel {
 
     long backPressuredCount() {
         return backPressured.get();
+    }
+
+    public boolean hasBacklog() {
+        return hasBacklog;
+    }
+
+    public void hasBacklog(final boolean value) {
+        hasBacklog = value;
     }
 
     public long lastAppendedIndex() {

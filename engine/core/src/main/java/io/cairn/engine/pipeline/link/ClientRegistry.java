@@ -19,7 +19,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * client id combines a slot with a generation, so a late reply never reaches the next client in the same slot.
  */
 public final class ClientRegistry {
-    private static final int SLOT_BITS = 10;
+    /** The most clients of any registry. */
+    public static final int SLOTS = 1 << 10;
+
+    private static final int SLOT_BITS = Integer.numberOfTrailingZeros(SLOTS);
     private static final int SMALL_RING_BYTES = 1 << 20;
     private static final int SLOT_MASK = (1 << SLOT_BITS) - 1;
     private static final int SMALL_SLOT_BYTES = 128;
@@ -153,6 +156,11 @@ public final class ClientRegistry {
             count += channel == null ? 0 : channel.backPressuredCount();
         }
         return count;
+    }
+
+    /** Returns a number below {@link #SLOTS} that no other connected client has. */
+    public static int slotOf(final int clientId) {
+        return clientId & SLOT_MASK;
     }
 
     public ClientChannel find(final int clientId) {

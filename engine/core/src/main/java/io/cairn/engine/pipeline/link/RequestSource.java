@@ -30,6 +30,9 @@ public interface RequestSource extends AutoCloseable {
 
         ClusterConfiguration configuration();
 
+        /** Returns true if the client's next command must wait for earlier ones to commit. Ask in every cycle, or the client loses its place. */
+        boolean mustAwaitTurn(int clientId, int payloadLength);
+
         /**
          * Submits one request. Its reply eventually appears in the client's reply ring.
          *

@@ -9,7 +9,7 @@ import org.agrona.MutableDirectBuffer;
  * <pre>
  *   0        8        12           16      20       24
  *   +--------+--------+------------+-------+--------+----------------
- *   | correl | client | payloadCrc | flags | unused | payload ...
+ *   | correl | client | payloadCrc | flags | next   | payload ...
  *   +--------+--------+------------+-------+--------+----------------
  * </pre>
  *
@@ -38,7 +38,7 @@ public final class IngressDescriptor {
     private static final int CLIENT_ID_OFFSET = 8;
     private static final int PAYLOAD_CRC_OFFSET = 12;
     private static final int FLAGS_OFFSET = 16;
-    private static final int UNUSED_OFFSET = 20;
+    private static final int NEXT_OFFSET = 20;
 
     private IngressDescriptor() {
     }
@@ -62,7 +62,7 @@ public final class IngressDescriptor {
         buffer.putInt(offset + CLIENT_ID_OFFSET, clientId);
         buffer.putInt(offset + PAYLOAD_CRC_OFFSET, payloadCrc);
         buffer.putInt(offset + FLAGS_OFFSET, flags);
-        buffer.putInt(offset + UNUSED_OFFSET, 0);
+        buffer.putInt(offset + NEXT_OFFSET, 0);
     }
 
     public static long correlationId(final DirectBuffer buffer, final int offset) {
@@ -75,6 +75,15 @@ public final class IngressDescriptor {
 
     public static int payloadCrc(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + PAYLOAD_CRC_OFFSET);
+    }
+
+    /** Returns where the same client's next record is in the ring. The Sequencer sets it while both wait. */
+    public static int next(final DirectBuffer buffer, final int offset) {
+        return buffer.getInt(offset + NEXT_OFFSET);
+    }
+
+    public static void next(final MutableDirectBuffer buffer, final int offset, final int recordOffset) {
+        buffer.putInt(offset + NEXT_OFFSET, recordOffset);
     }
 
     public static int flags(final DirectBuffer buffer, final int offset) {

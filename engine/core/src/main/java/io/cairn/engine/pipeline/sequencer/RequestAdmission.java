@@ -43,6 +43,7 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.ControlledMessageHandler;
+import org.agrona.concurrent.ringbuffer.RingBuffer;
 
 /**
  * Admits or refuses each request. A command is validated and appended, and a query is forwarded to the Applier. Each handler returns an outcome:
@@ -68,6 +69,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final StateAdmission stateAdmission;
     private final SpaceAdmission spaceAdmission;
     private final EntryCost cost;
+    private final RingBuffer ingress;
+    private final IngressBacklog backlog;
+    /** Null on a single node. */
+    private final CommitWindow window;
     private final PendingCommands pending;
     private final LocalWrites localWrites;
     private final OffHeapRequests localRequests;
@@ -85,6 +90,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private long cachedAppliedIndex;
     /** True while the request at the head of the ring waits. Local writes that arrive meanwhile wait behind it, so neither kind starves. */
     private boolean isRingBlocked;
+    /** True if a command has had to wait for its turn since the ring was last read in order. */
+    private boolean isTurnAwaited;
 
     RequestAdmission(
         final NodeSettings settings,
@@ -113,6 +120,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         counts = reports.counts();
         guard = new MachineGuard(reports.statistics());
         isMember = settings.member();
+        ingress = path.ingress();
+        backlog = new IngressBacklog(ingress, clients, this);
+        window = isMember ? new CommitWindow(pending.capacity()) : null;
         baseRecordBytesMax = baseRecordBytesMax(settings.configuration());
         storage = member.storage;
         spaceAdmission = new SpaceAdmission(positions, settings.nanoClock());
@@ -135,6 +145,28 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     /** Switches to the state machine of a rebuilt state. */
     void useCurrentMachine() {
         machine = storage.state().machine();
+    }
+
+    /** Call this once per duty cycle, after the peers' messages and before any request. */
+    void beginCycle(final long nowNs) {
+        if (isMember) {
+            window.beginCycle(core.term(), core.commitIndex(), nowNs);
+        }
+    }
+
+    /** Offers the requests in the ingress ring, in order unless a client waits for its turn. Returns the amount of work done. */
+    int readIngress(final int limit) {
+        if (!backlog.isEmpty()) {
+            return backlog.read(limit);
+        }
+        isTurnAwaited = false;
+        final int count = ingress.controlledRead(this, limit);
+        return isTurnAwaited ? count + backlog.read(limit) : count;
+    }
+
+    @Override
+    public boolean mustAwaitTurn(final int clientId, final int payloadLength) {
+        return isMember && positions.hasPeers.get() != 0 && core.acceptsCommands() && !window.admits(clientId, payloadLength);
     }
 
     @Override
@@ -233,6 +265,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             return ReplyStatus.DAMAGED;
         }
         if (upgrades.isPending()) {
+            return WAIT;
+        }
+        if (mustAwaitTurn(clientId, payloadLength)) {
+            isTurnAwaited = true;
             return WAIT;
         }
         final int commandOffset = payloadOffset + headerLength;
@@ -376,6 +412,9 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             return onEntryRefused(index, costBytes, payloadCrc);
         }
         spaceAdmission.onLogged(costBytes, isCommand, payloadCrc);
+        if (isMember && isCommand) {
+            window.onLogged(clientId, payloadLength, index);
+        }
         pending.put(index, core.term(), clientId, correlationId, reservedPages);
         final ClientChannel channel = clients.find(clientId);
         if (channel != null) {

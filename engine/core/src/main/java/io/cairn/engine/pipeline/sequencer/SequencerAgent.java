@@ -60,7 +60,7 @@ public final class SequencerAgent implements Agent {
     private static final long PARK_MIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final Outlined<SequencerAgent> CYCLE = (sequencer, unused) -> sequencer.cycle();
-    private static final Outlined<SequencerAgent> READ_INGRESS = (sequencer, limit) -> sequencer.ingress.controlledRead(sequencer.requests, limit);
+    private static final Outlined<SequencerAgent> READ_INGRESS = (sequencer, limit) -> sequencer.requests.readIngress(limit);
     private static final Outlined<SequencerAgent> POLL = (sequencer, unused) -> sequencer.poll();
 
     private final RaftCore core;
@@ -189,6 +189,7 @@ public final class SequencerAgent implements Agent {
             work += (int)Outlined.call(POLL, this, 0);
         }
         work += peers.receive();
+        requests.beginCycle(lastPollNs);
         work += requests.admitLocalWrites();
         work += (int)Outlined.call(READ_INGRESS, this, INGRESS_LIMIT);
         if (remoteClients != null) {

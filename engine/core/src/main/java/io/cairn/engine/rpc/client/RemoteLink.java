@@ -5,6 +5,7 @@ import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.link.InFlightLimit;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
@@ -66,6 +67,8 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private final ManyToOneRingBuffer ingress;
     private final ClientChannel channel;
     private final RequestStore store;
+    /** Keeps a shared stream short, because the requests of the client's other users wait behind all that is in it. */
+    private final InFlightLimit sendLimit = new InFlightLimit();
     private final UnsafeBuffer keepAlive = new UnsafeBuffer(BufferUtil.allocateDirectAligned(RequestEntry.alignedLength(Long.BYTES), 64));
     private Subchannel connection;
     private boolean isConnected;
@@ -73,6 +76,8 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private long nextToSend;
     private int outstanding;
     private long nowNs;
+    /** The timeout after the last reply to the oldest request. No request expires earlier, because until that reply it only stood in line. */
+    private long progressDeadlineNs;
     private long sessionId = NO_SESSION;
     private long historyId;
     /** The id of this link's session in the previous history. It is cleared if the new history issues the same id. */
@@ -138,6 +143,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             connection = search.connect(this, nowNs);
             work += connection == null ? 0 : 1 + pollConnection();
         }
+        sendLimit.onRemaining(store.sentBytes(), nowNs);
         work += ingress.controlledRead(this, INGRESS_POLL_LIMIT);
         if (isConnected && !isRedirecting && !delay.shouldDelay(outstanding, store.tail() - nextToSend, nowNs)) {
             work += send();
@@ -169,6 +175,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             channel.cause(connection.recentPathFault());
             isRedirecting = false;
             outstanding = 0;
+            sendLimit.reset();
             enterHistory(connection.historyId());
             nextToSend = store.head();
         }
@@ -279,6 +286,9 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     @Override
     public Action onMessage(final int typeId, final MutableDirectBuffer buffer, final int offset, final int length) {
         final int slot = EmbeddedClient.slotOf(IngressDescriptor.correlationId(buffer, offset));
+        if (store.head() == store.tail()) {
+            progressDeadlineNs = nowNs;
+        }
         if (!store.add(typeId, slot, buffer, offset, length, nowNs + settings.timeoutNs())) {
             return Action.ABORT;
         }
@@ -297,7 +307,8 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             while (nextToSend < store.tail() && store.state(nextToSend) != RequestStore.WAITING) {
                 nextToSend++;
             }
-            if (nextToSend >= store.tail() || outstanding >= connection.inFlightMax()) {
+            final boolean isStreamFull = connection.isShared() && sendLimit.isReached();
+            if (nextToSend >= store.tail() || outstanding >= connection.inFlightMax() || isStreamFull) {
                 break;
             }
             if (isTooLong(nextToSend)) {
@@ -350,6 +361,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             }
         }
         delay.onSent(nowNs);
+        sendLimit.onAdded(length, nowNs);
         outstanding += (int)(to - nextToSend);
         nextToSend = to;
         return true;
@@ -422,6 +434,9 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     private void onOutcome(
         final long sequence, final int status, final long index, final DirectBuffer body, final int offset, final int length) {
+        if (sequence == store.head() && index >= 0) {
+            progressDeadlineNs = nowNs + settings.timeoutNs();
+        }
         final int type = store.type(sequence);
         if (type == IngressDescriptor.OPEN_SESSION && status >= 0 && length >= Long.BYTES) {
             sessionId = body.getLong(offset);
@@ -460,7 +475,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     private int expire() {
         int work = 0;
-        while (store.head() < store.tail() && nowNs - store.deadlineNs(store.head()) > 0) {
+        while (store.head() < store.tail() && nowNs - store.deadlineNs(store.head()) > 0 && nowNs - progressDeadlineNs > 0) {
             final long sequence = store.head();
             final boolean isUnknown = store.type(sequence) != IngressDescriptor.QUERY &&
                 (store.state(sequence) == RequestStore.SENT || store.isAttempted(sequence));

@@ -32,6 +32,7 @@ final class RequestStore {
     private long head;
     private long tail;
     private int writeOffset;
+    private long sentBytes;
 
     /**
      * @param lengthBytes the length of the byte ring, a power of two.
@@ -119,18 +120,29 @@ final class RequestStore {
     }
 
     void markDone(final long sequence) {
-        states[(int)sequence & mask] = DONE;
+        enterState(sequence, DONE);
         while (head < tail && states[(int)head & mask] == DONE) {
             head++;
         }
     }
 
     void markWaiting(final long sequence) {
-        states[(int)sequence & mask] = WAITING;
+        enterState(sequence, WAITING);
     }
 
     void markSent(final long sequence) {
-        states[(int)sequence & mask] = SENT;
+        enterState(sequence, SENT);
+    }
+
+    private void enterState(final long sequence, final byte state) {
+        sentBytes -= state(sequence) == SENT ? entryLength(sequence) : 0;
+        sentBytes += state == SENT ? entryLength(sequence) : 0;
+        states[(int)sequence & mask] = state;
+    }
+
+    /** Returns the total length of the requests that are SENT. */
+    long sentBytes() {
+        return sentBytes;
     }
 
     byte state(final long sequence) {

@@ -70,6 +70,9 @@ final class ClientConnection {
     /** For a partly processed message that will be redelivered: its position in the stream, and how many bytes were processed. */
     private long resumePosition = -1;
     private int resumeOffset;
+    /** If that message stopped at a command: its subchannel and its length. Otherwise the subchannel is null. */
+    private ServedSubchannel deferredSubchannel;
+    private int deferredLength;
 
     ClientConnection(
         final GatewaySettings settings,
@@ -254,6 +257,21 @@ final class ClientConnection {
     void resumeFrom(final long position, final int offset) {
         resumePosition = position;
         resumeOffset = offset;
+    }
+
+    void onCommandDeferred(final ServedSubchannel subchannel, final int length) {
+        deferredSubchannel = subchannel;
+        deferredLength = length;
+    }
+
+    /** Returns true if the stream's next command still waits for its turn, so that decoding and checking it again would be in vain. */
+    boolean awaitsTurn(final RequestSource.Sink sink) {
+        final boolean isDeferred = deferredSubchannel != null && isOpen() && deferredSubchannel.acceptsRequests();
+        if (isDeferred && sink.mustAwaitTurn(deferredSubchannel.clientId(), deferredLength)) {
+            return true;
+        }
+        deferredSubchannel = null;
+        return false;
     }
 
     /** Starts closing the connection. The reason is sent as soon as the client can be reached. */

@@ -133,7 +133,7 @@ public final class ClientGateway implements RequestSource {
         firstImage = images > 0 && firstImage < images - 1 ? firstImage + 1 : 0;
         for (int i = 0; i < images; i++) {
             final int at = firstImage + i;
-            work += poll(subscription.imageAtIndex(at < images ? at : at - images));
+            work += poll(subscription.imageAtIndex(at < images ? at : at - images), to);
         }
         work += pollAdminAnswers();
         closedStreams.doWork(nowNs);
@@ -232,9 +232,14 @@ public final class ClientGateway implements RequestSource {
         return work;
     }
 
-    private int poll(final Image image) {
+    private int poll(final Image image, final Sink to) {
         polledImage = image;
         final ClientConnection client = bySession.get(image.sessionId());
+        if (client != null && !isStopping && client.awaitsTurn(to)) {
+            // The client is not silent: its heartbeats are behind the command.
+            client.onReceived(nowNs);
+            return 0;
+        }
         // Reassemble fragments only for authenticated clients, so that others cannot take memory. TLS frames are never fragmented.
         final TlsSession tls = client == null ? null : client.tlsSession();
         final boolean mayBeLong = client != null && client.isAuthenticated() && tls == null;

@@ -51,6 +51,9 @@ final class RequestIntake {
             }
             if (!processRequest(client, subchannel, body, at)) {
                 client.resumeFrom(position, at);
+                if (RequestEntry.type(body, at) == IngressDescriptor.COMMAND) {
+                    client.onCommandDeferred(subchannel, RequestEntry.length(body, at));
+                }
                 return false;
             }
             at += RequestEntry.alignedLength(RequestEntry.length(body, at));

@@ -1,0 +1,118 @@
+package io.cairn.engine.pipeline.sequencer;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** The window in front of a quorum with a rate and a round trip, in virtual time. */
+final class CommitWindowTest {
+    private static final int LARGEST = 1536 << 10;
+    private static final int CYCLES_PER_MS = 4;
+    private static final int OFFERS_PER_CYCLE = 16;
+
+    private final CommitWindow window = new CommitWindow(1 << 16);
+    private final Deque<Double> commitTimesMs = new ArrayDeque<>();
+    private double bytesPerMs = 2_500;
+    private double roundTripMs = 50;
+    private double nowMs;
+    private double linkFreeMs;
+    private double queueMaxMs;
+    private long lastIndex;
+    private long term = 1;
+
+    @ParameterizedTest
+    @CsvSource({"2500, 2, 1000", "2500, 50, 16000", "2500, 50, 1572864", "1000, 50, 16000", "20000, 400, 64000", "500000, 1, 1572864"})
+    void shouldKeepThePathBusyAndItsQueueShort(final int rate, final int delayMs, final int length) {
+        bytesPerMs = rate;
+        roundTripMs = delayMs;
+        load(10_000, length);
+        assertTrue(load(20_000, length)[0] > 0.88 * 20_000 * rate);
+        assertTrue(queueMaxMs < 500 + length / bytesPerMs, "queued " + queueMaxMs + " ms");
+    }
+
+    @Test
+    void shouldFollowThePathWhenItChanges() {
+        bytesPerMs = 20_000;
+        roundTripMs = 1;
+        load(2_000, 16_000);
+        roundTripMs = 400;
+        load(15_000, 16_000);
+        assertTrue(load(5_000, 16_000)[0] > 0.9 * 5_000 * bytesPerMs);
+        bytesPerMs = 2_500;
+        load(10_000, 16_000);
+        load(5_000, 16_000);
+        assertTrue(queueMaxMs < 500, "queued " + queueMaxMs + " ms");
+    }
+
+    @Test
+    void shouldOpenAtOnceOnAFastPathAndForgetItWhenIdle() {
+        bytesPerMs = 500_000;
+        roundTripMs = 0.25;
+        assertTrue(load(4, 16_000)[0] > 4 * bytesPerMs);
+        load(3_000);
+        bytesPerMs = 2_500;
+        load(3_000, 16_000);
+        assertTrue(queueMaxMs < 500, "queued " + queueMaxMs + " ms");
+    }
+
+    @Test
+    void shouldShareByBytes() {
+        final long[] bytes = load(60_000, LARGEST, LARGEST, 64_000, 1_000);
+        for (final long each : bytes) {
+            assertEquals(0.25, each / (60_000 * bytesPerMs), 0.05, Arrays.toString(bytes));
+        }
+    }
+
+    @Test
+    void shouldTakeAShortCommandBeforeTheLongOnesThatWait() {
+        load(5_000, LARGEST, LARGEST, LARGEST, LARGEST);
+        assertTrue(load(1_400, LARGEST, LARGEST, LARGEST, LARGEST, 8_000)[4] > 0);
+    }
+
+    @Test
+    void shouldNotWaitForAClientThatHasGone() {
+        load(3_000, LARGEST, 8_000);
+        assertTrue(load(3_000, LARGEST)[0] >= 4L * LARGEST);
+    }
+
+    @Test
+    void shouldTakeOnlyRenewalsWhileNothingCommitsAndStartAfreshInANewTerm() {
+        roundTripMs = 1e9;
+        assertEquals(LARGEST, load(1_000, LARGEST)[0]);
+        assertFalse(window.admits(0, 50));
+        assertTrue(window.admits(1, 50));
+        term++;
+        assertEquals(LARGEST, load(1_000, LARGEST)[0]);
+    }
+
+    /** Runs one client at full speed for each length, and returns the bytes that each has logged. */
+    private long[] load(final int durationMs, final int... lengths) {
+        final long[] bytes = new long[lengths.length];
+        queueMaxMs = 0;
+        for (int cycle = 0; cycle < durationMs * CYCLES_PER_MS; cycle++) {
+            nowMs += 1.0 / CYCLES_PER_MS;
+            while (!commitTimesMs.isEmpty() && commitTimesMs.peek() <= nowMs) {
+                commitTimesMs.remove();
+            }
+            window.beginCycle(term, lastIndex - commitTimesMs.size(), (long)(nowMs * 1e6));
+            for (int client = 0; client < lengths.length; client++) {
+                for (int i = 0; i < OFFERS_PER_CYCLE && window.admits(client, lengths[client]); i++) {
+                    window.onLogged(client, lengths[client], ++lastIndex);
+                    bytes[client] += lengths[client];
+                    linkFreeMs = Math.max(linkFreeMs, nowMs) + lengths[client] / bytesPerMs;
+                    commitTimesMs.add(linkFreeMs + roundTripMs);
+                    queueMaxMs = Math.max(queueMaxMs, linkFreeMs - nowMs);
+                }
+            }
+        }
+        return bytes;
+    }
+}
