@@ -31,6 +31,8 @@ final class BulkMeasurement {
     private static final int IN_FLIGHT_MIN = 8;
     private static final int IN_FLIGHT_MAX = 256;
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    /** A member updates its counters file this often. */
+    private static final long COUNTER_AGE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final int COMPACTIONS_MAX = 8;
 
     private final MemberProcesses processes;
@@ -155,7 +157,7 @@ final class BulkMeasurement {
         final MutableLong startNs = new MutableLong(System.nanoTime());
         final JoinMembers timed = new JoinMembers(processes, client, () -> {
             if (processes.counter(leader, EngineCounter.SNAPSHOT_SENT_BYTES) == sentBefore) {
-                startNs.set(System.nanoTime());
+                startNs.set(Math.max(startNs.get(), System.nanoTime() - COUNTER_AGE_NS));
             }
             Threads.sleep(POLL_NS);
         });

@@ -24,6 +24,7 @@ final class MeasuredRuns {
     static final String TIME = "timeNs";
     static final String SIZE = "sizeBytes";
     static final String RATIO = "ratio";
+    static final String BYTE_RATE = "bytesPerSecond";
     /** The metric that counts Cairn's snapshots and RocksDB's flushes. */
     static final String BACKGROUND = "background";
     /** The metric that counts the latencies of a run. It is stored for every series of which a percentile is published. */
@@ -134,6 +135,12 @@ final class MeasuredRuns {
             // An election reports only its median, minimum and maximum, which have the same spread as all its kills.
             case "election" -> List.of("ledNs", "silentNs").forEach(metric -> ((Map<?, ?>) fields.get(metric)).values().forEach(value ->
                 add(benchmark, fields.get("signal").toString(), metric, product, value)));
+            case "tcp" -> {
+                // A put takes one round trip to the leader, and one from there to a follower.
+                add(benchmark, "put, closed 1 in flight", "p50", product, 2 * ((Number) fields.get("roundTripNs")).doubleValue());
+                Stream.of("replication", "snapshot transfer", "backup")
+                    .forEach(series -> add(benchmark, series, BYTE_RATE, product, fields.get(BYTE_RATE)));
+            }
             case "ycsb-client" -> loadYcsb(benchmark, Document.fromJson(json));
             default -> load(benchmark, product, Document.fromJson(json));
         }
@@ -168,7 +175,8 @@ final class MeasuredRuns {
         document.runs().stream().flatMap(List::stream).forEach(result -> {
             final String product = result.extraFields().getOrDefault(Result.VARIANT, otherwise).toString();
             final String series = result.series();
-            add(benchmark, series, Summary.RATE, product, result.achievedRate());
+            final boolean countsBytes = Result.BYTES.equals(result.extraFields().get(Result.RATE_UNIT));
+            add(benchmark, series, countsBytes ? BYTE_RATE : Summary.RATE, product, result.achievedRate());
             if (result.latency() != null) {
                 add(benchmark, series, CALLS, product, result.recordedCount());
                 Latency.KEYS.forEach(key -> add(benchmark, series, key, product, result.latency().percentile(key)));

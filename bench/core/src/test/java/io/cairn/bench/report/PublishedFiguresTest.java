@@ -130,6 +130,7 @@ class PublishedFiguresTest {
         "p99; 200 210 220; 100 105 110; 500 600 700; **loss**, 2.00 ×",
         "achievedRate; 200 210 220; 100 105 110; 50 60 205; undecided, median ahead",
         "p99; 100 210 220; 100 105 110; 500 600 700; undecided, median **behind**",
+        "bytesPerSecond; 200 210 220; 100 105 110; 50 60 70; win, 2.00 ×",
         "p99; 102 102 102; 100 100 100; 500 600 700; tie",
         "sizeBytes; 200; 100; 300; **behind** in one run"})
     void shouldJudgeCairnAgainstEveryPeer(final String metric, final String cairn, final String first, final String second, final String verdict) {
