@@ -24,6 +24,8 @@ final class KeepAlive {
     private long partialBytes;
     /** The leader's last index at the previous heartbeat. */
     private long expectedIndex;
+    /** The entry that was last sent to repair the peer's log, or 0. */
+    private long repairIndex;
     /** True if the last heartbeat found the peer late, but not stalled. */
     private boolean isActive;
     private boolean isDue;
@@ -37,6 +39,7 @@ final class KeepAlive {
         messageDeadlineNs = state.nowNs;
         partialBytes = 0;
         expectedIndex = 0;
+        repairIndex = 0;
         isActive = false;
         isDue = false;
     }
@@ -45,6 +48,14 @@ final class KeepAlive {
     void renew() {
         stallDeadlineNs = state.nowNs + STALL_TIMEOUTS * state.settings.electionTimeoutMaxNs;
         messageDeadlineNs = state.nowNs + MESSAGE_TIMEOUTS * state.settings.electionTimeoutMaxNs;
+    }
+
+    /** Entries for a repair delay heartbeats too. A repeated request is no progress. */
+    void onRepairSent(final long index) {
+        if (index != repairIndex) {
+            repairIndex = index;
+            renew();
+        }
     }
 
     /** Records how much of an incomplete message the peer has. Returns true if more has arrived. */

@@ -426,6 +426,10 @@ final class Leader {
         }
     }
 
+    void onRepairSent(final Message response) {
+        keepAlives[response.to].onRepairSent(response.logIndex);
+    }
+
     PeerProgress peer(final int id) {
         return peers[id];
     }

@@ -36,6 +36,9 @@ public final class PeerProgress {
     boolean heartbeatDue;
     /** True if a probe with entries is unanswered. No more entries are sent until the peer answers it or a heartbeat. */
     boolean isProbeSent;
+    /** The last index and the length of that probe. Valid while {@link #isProbeSent}. */
+    private long probeLastIndex;
+    private long probeLength;
     /**
      * True while a snapshot is being sent. {@link #snapshotIndex} is its last index, or 0 before the transfer; both apply only in {@link #SNAPSHOT}.
      */
@@ -120,10 +123,15 @@ public final class PeerProgress {
 
     /**
      * Switches to pipelined replication. The acknowledgement must cover the probed index; a lower one proves nothing about the entries in between.
+     * The probe's own entries may still be on their way, so they are not sent again unless a heartbeat finds them lost.
      */
     private void becomeReplicate() {
+        final boolean isProbeInFlight = isProbeSent && probeLastIndex > match;
         becomeProbe(next);
         state = REPLICATE;
+        if (isProbeInFlight) {
+            onSent(probeLastIndex, probeLength);
+        }
     }
 
     boolean maySend() {
@@ -171,6 +179,8 @@ public final class PeerProgress {
             next = lastSent + 1;
         } else {
             isProbeSent = true;
+            probeLastIndex = lastSent;
+            probeLength = length;
         }
     }
 

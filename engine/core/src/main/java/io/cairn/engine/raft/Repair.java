@@ -81,6 +81,9 @@ public final class Repair {
     private final long[] fetchAnchorIndexes = new long[Membership.MEMBERS_MAX];
     private final long[] fetchAnchorChains = new long[Membership.MEMBERS_MAX];
     private final long[] fetchNonces = new long[Membership.MEMBERS_MAX];
+    /** The entry that was last sent to each member, or 0, and when. */
+    private final long[] suppliedIndexes = new long[Membership.MEMBERS_MAX];
+    private final long[] suppliedNs = new long[Membership.MEMBERS_MAX];
 
     Repair(final RaftState state, final Follower follower, final Leader leader) {
         this.state = state;
@@ -167,6 +170,10 @@ public final class Repair {
 
     /** Records a peer's repair request. {@link #fill} builds the response later. */
     void onFetch(final Message message) {
+        if (message.logIndex == suppliedIndexes[message.from] && state.nowNs - suppliedNs[message.from] < state.settings.electionTimeoutMaxNs) {
+            // The entry may still be on its way. A copy for each repeated request would fill a slow path.
+            return;
+        }
         fetchIndexes[message.from] = message.logIndex;
         fetchTerms[message.from] = message.logTerm;
         fetchAnchorIndexes[message.from] = message.anchorIndex;
@@ -248,6 +255,11 @@ public final class Repair {
     void onSent(final Message message) {
         if (message.type == Message.FETCH_RESPONSE) {
             responsesDue &= ~(1L << message.to);
+            if (message.fetchResult == FetchResult.PRESENT) {
+                suppliedIndexes[message.to] = message.logIndex;
+                suppliedNs[message.to] = state.nowNs;
+                leader.onRepairSent(message);
+            }
         } else {
             fetchDueMember = NONE;
             requestedAtNs = state.nowNs;

@@ -65,7 +65,7 @@ public final class Replicator implements Transport.Receiver {
     private final long[] batchFirstIndex = new long[Membership.MEMBERS_MAX];
     /** For each peer, the last index of that batch. Valid only if its {@link #batchFirstIndex} is not 0. */
     private final long[] batchLastIndex = new long[Membership.MEMBERS_MAX];
-    /** For each peer, the first index of the last batch sent. Reading the same batch again means that it is a retransmission. */
+    /** For each peer, the first index of the last batch sent. A batch that starts there or earlier is a retransmission. */
     private final long[] sentFirstIndex = new long[Membership.MEMBERS_MAX];
     private final Message outgoing = new Message();
     private final RecordRun run = new RecordRun();
@@ -522,7 +522,7 @@ public final class Replicator implements Transport.Receiver {
             batchFirstIndex[peer] = 0;
             return false;
         }
-        if (first == sentFirstIndex[peer] && !cursor.verifyRun()) {
+        if (first <= sentFirstIndex[peer] && !cursor.verifyRun()) {
             // Verify the checksums before a retransmission: the peer may have rejected the entries because they were corrupted on this disk.
             batchFirstIndex[peer] = 0;
             return false;

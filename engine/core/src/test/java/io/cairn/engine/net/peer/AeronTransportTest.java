@@ -229,6 +229,45 @@ final class AeronTransportTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(Way.class)
+    void shouldReportAPartialMessageAndLetAKeepAliveOvertakeIt(final Way way) {
+        launch(way, 2);
+        final AeronTransport follower = transports.get(1);
+        final List<String> seen = new ArrayList<>();
+        final Transport.Receiver receiver = (message, records) -> seen.add(message.isKeepAlive ? "keep-alive" : records.count() + " entries");
+        final Message append = message(Message.APPEND, 0, 1, 3);
+        for (final RecordRun run : List.of(new RecordRun().empty(), new Records().add(1, 3, 100_000).run())) {
+            while (!transports.get(0).send(append, run)) {
+                work();
+                transports.forEach(transport -> transport.poll(receiver, 2));
+            }
+        }
+        while (follower.partialBytes(0) < 20_000) {
+            assertTrue(seen.size() < 2, "no part of the message was reported");
+            work();
+            follower.poll(receiver, 2);
+        }
+        append.isKeepAlive = true;
+        while (!transports.get(0).send(append, new RecordRun().empty())) {
+            work();
+            // A limit of one fragment leaves none for the log stream.
+            transports.forEach(transport -> transport.poll(receiver, 1));
+        }
+        while (seen.size() < 3) {
+            work();
+            follower.poll(receiver, seen.size());
+        }
+        assertEquals(List.of("0 entries", "keep-alive", "1 entries"), seen);
+        assertEquals(0, follower.partialBytes(0));
+    }
+
+    @Test
+    void shouldReportAPartialMessageOverTls() {
+        ca = new TestCa("ca");
+        shouldReportAPartialMessageAndLetAKeepAliveOvertakeIt(Way.UDP);
+    }
+
     private void receive(final List<Long> lengths) {
         transports.get(1).poll((message, records) -> {
             lengths.add((long)records.buffer().getInt(records.seek(0)) - 48);
