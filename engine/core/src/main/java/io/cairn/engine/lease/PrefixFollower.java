@@ -20,7 +20,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
  * The thread of a {@link PrefixCache}: it loads one version of the keys and applies the changes after it.
  *
  * <p>A stream is silent both when nothing changes and when its member is cut off. So a linearizable query asks for the current log index. Once the
- * stream has passed that index in the same history, the rows are at least as new as the moment at which the query was sent.
+ * stream has passed that index in the same history, the rows are at least as new as the moment at which the query was sent. The query is urgent,
+ * because the time that it spent behind the application's writes would count as staleness.
  */
 final class PrefixFollower implements AutoCloseable {
     private static final long PROBE_NS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -136,10 +137,10 @@ final class PrefixFollower implements AutoCloseable {
     private void confirm(final long appliedIndex) {
         if (probe == null && scheduler.nanoTime() - probeSentNs >= PROBE_NS) {
             probeSentNs = scheduler.nanoTime();
-            probe = Requests.probe(backend.ordered());
+            probe = Requests.probe(backend.urgent());
         } else if (probe != null && probe.isDone()) {
             try {
-                if (backend.ordered().await(probe).index() > appliedIndex || backend.historyId() != historyId) {
+                if (backend.urgent().await(probe).index() > appliedIndex || backend.historyId() != historyId) {
                     return;
                 }
                 currentAtNs = probeSentNs;

@@ -35,7 +35,7 @@ final class StoreBackend implements Backend {
     private final Supplier<MachineClient> urgentSource;
     private final Subscriber changes;
     private final LongSupplier historyId;
-    /** Null until it is first used, since a cache needs none. Guarded by this object's monitor. */
+    /** Null until it is first used. Guarded by this object's monitor. */
     private MachineClient urgent;
 
     /** Opens a stream that has at least the changes to the keys with a prefix. */
