@@ -242,7 +242,7 @@ public final class Backup {
      * up to date, takes a snapshot and sends it. Successive backups may come from different members.
      *
      * @return the newest snapshot and the number of bytes written.
-     * @throws KeyValueException if no up-to-date member responds within the client's timeout, or the connection to that member is lost.
+     * @throws KeyValueException if no up-to-date member responds within the client's timeout, or that member restarts or stays silent as long.
      */
     public SnapshotCopy.Result take(final CairnClient client) {
         return take(client::backupSession, SourceId.ofCluster(client.endpoints()), () -> readIndex(client), NodeSource::park);

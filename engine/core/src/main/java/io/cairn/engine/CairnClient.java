@@ -400,9 +400,12 @@ public final class CairnClient implements AutoCloseable {
         final long deadlineNs = System.nanoTime() + timeoutNs;
         final byte[] request = {(byte)(includeSystem ? 1 : 0)};
         do {
+            // Each round may take as long as all before it and more, so that a slow leader gets to answer.
+            final long leftNs = deadlineNs - System.nanoTime();
+            final long roundNs = Math.min(leftNs, PROBE_NS + timeoutNs - leftNs);
             final CompletableFuture<byte[]> found = new CompletableFuture<>();
             final CompletableFuture<?>[] asked = agent.targets().stream()
-                .map(target -> agent.sendAdminToOwnCluster(target, request, Math.min(timeoutNs, PROBE_NS)).handle((answer, failure) -> {
+                .map(target -> agent.sendAdminToOwnCluster(target, request, roundNs).handle((answer, failure) -> {
                     if (answer != null && answer.length == AdminFrames.DIGEST_ANSWER_LENGTH && answer[0] != 0) {
                         found.complete(answer);
                     }

@@ -148,6 +148,9 @@ final class TransactionRunner {
     private PinnedReads pin() {
         final PinnedReads pinned = canPin ? store.tryPin() : null;
         canPin = pinned != null;
+        if (canPin) {
+            pinned.version().failFast();
+        }
         return pinned;
     }
 

@@ -3,6 +3,7 @@ package io.cairn.engine.versions;
 import io.cairn.fsm.salvage.Losses;
 import org.agrona.DirectBuffer;
 
+import java.util.List;
 import java.util.function.Supplier;
 
 /** A pinned, read-only version of the state, held by this process or by a cluster member. Not thread-safe. */
@@ -45,6 +46,18 @@ public interface Version extends AutoCloseable {
 
     /** Runs an encoded query against this version. */
     Answer query(byte[] query);
+
+    /**
+     * Like {@link #query(byte[])}, but a remote version also sends the queries that will probably follow, and keeps their answers for the next calls
+     * of this method. None of these queries may have an effect.
+     */
+    default Answer query(final byte[] query, final List<byte[]> following) {
+        return query(query);
+    }
+
+    /** Makes a remote version end with its connection instead of waiting for its member, for a reader that can begin again on another. */
+    default void failFast() {
+    }
 
     @Override
     void close();

@@ -25,11 +25,15 @@ public final class BackupSession implements Version {
      * date.
      */
     static final byte CLOCK = 6;
-    /** Query that loads a batch of at most {@code length} entries from index {@code position} on, and returns its size in bytes as an i64. */
+    /**
+     * Query that loads a batch of at most {@code length} entries from index {@code position} on, and returns its size in bytes as an i64. Its path
+     * is empty, or a decimal number that grows with each batch. A numbered batch is longer, and is loaded only once: the query may be repeated after
+     * a lost connection, and its first copy may arrive late.
+     */
     static final byte LOAD_LOG = 7;
     /**
      * Query that returns bytes of the loaded batch from offset {@code position}. Batches are read in pieces because one entry may exceed the message
-     * size.
+     * size. A piece has {@code length} bytes, or as many as possible if that is 0 or the member is of an older release.
      */
     static final byte READ_LOG = 8;
     /** Query that confirms again that the member is up to date, and returns a committed index that covers every acknowledged write, as an i64. */
@@ -42,6 +46,7 @@ public final class BackupSession implements Version {
      * member and returns to this one later.
      */
     private static final long CONFIRM_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final int NUMBERED_BATCH_BYTES = 4 << 20;
 
     private final NodeSource node;
     private final long index;
@@ -50,6 +55,7 @@ public final class BackupSession implements Version {
     private final SnapshotFiles files;
     private final SegmentLogSource log;
     private DirectBuffer batch = new UnsafeBuffer(new byte[0]);
+    private long batchNumber;
 
     private BackupSession(final NodeSource node, final long index, final boolean isCurrent, final Runnable pause) {
         this.pause = pause;
@@ -81,23 +87,38 @@ public final class BackupSession implements Version {
         }
         final UnsafeBuffer request = new UnsafeBuffer(query);
         final long position = request.getLong(1, ByteOrder.LITTLE_ENDIAN);
+        final int length = request.getInt(1 + Long.BYTES, ByteOrder.LITTLE_ENDIAN);
         return switch (query[0]) {
             case CLOCK -> SnapshotFiles.longAnswer(node.logTimeMs(isCurrent));
             case CONFIRM -> confirm();
             case HISTORY -> SnapshotFiles.longAnswer(node.historyId());
-            case LOAD_LOG -> load(position, request.getInt(1 + Long.BYTES, ByteOrder.LITTLE_ENDIAN));
-            case READ_LOG -> position < 0 || position >= batch.capacity() ? SnapshotFiles.failed("the position is outside the batch") : new Answer(
-                SnapshotFiles.OK, new UnsafeBuffer(batch, (int)position, Math.min(batch.capacity() - (int)position, SnapshotFiles.LENGTH_MAX)));
+            case LOAD_LOG -> load(position, length, numberOf(request));
+            case READ_LOG -> readBatch(position, length > 0 ? Math.min(length, SnapshotFiles.LENGTH_MAX) : SnapshotFiles.LENGTH_MAX);
             default -> files.query(query);
         };
     }
 
-    private Answer load(final long fromIndex, final int count) {
+    private static long numberOf(final DirectBuffer request) {
+        final String path = request.getStringWithoutLengthAscii(SnapshotFiles.HEADER_LENGTH, request.capacity() - SnapshotFiles.HEADER_LENGTH);
+        return path.matches("[0-9]{1,18}") ? Long.parseLong(path) : 0;
+    }
+
+    private Answer readBatch(final long position, final int length) {
+        return position < 0 || position >= batch.capacity() ? SnapshotFiles.failed("the position is outside the batch") :
+            new Answer(SnapshotFiles.OK, new UnsafeBuffer(batch, (int)position, Math.min(batch.capacity() - (int)position, length)));
+    }
+
+    private Answer load(final long fromIndex, final int count, final long number) {
         if (fromIndex < 1 || count < 1) {
             return SnapshotFiles.failed("the range of entries is empty");
         }
         try {
-            batch = log.read(fromIndex, fromIndex + count - 1);
+            if (number == 0) {
+                batch = log.read(fromIndex, fromIndex + count - 1);
+            } else if (number > batchNumber) {
+                batch = log.read(fromIndex, fromIndex + count - 1, NUMBERED_BATCH_BYTES);
+                batchNumber = number;
+            }
             return SnapshotFiles.longAnswer(batch.capacity());
         } catch (final StorageException ex) {
             return SnapshotFiles.failed(ex.getMessage());

@@ -96,7 +96,9 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
                 }
                 // Opening a session confirms too. That finds another member, and works with those of older releases.
                 close();
-                member = new MemberSnapshots(members.open(0));
+                final Version session = members.open(0);
+                session.failFast();
+                member = new MemberSnapshots(session);
                 historyId = member.historyId();
                 final boolean isForked = member.index() == position.index() && Continuity.match(this, position) == Continuity.Match.DIFFERENT;
                 return isForked ? -1 : member.index();

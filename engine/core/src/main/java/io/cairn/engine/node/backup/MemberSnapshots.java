@@ -18,6 +18,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.io.File;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -33,9 +34,20 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     public static final SnapshotCopy.Holds HOLDS = (snapshot, bytes, revoke) -> () -> { };
 
     private static final int PAUSES_PER_POLL = 20;
+    /** A copy reads files in pieces of this length. Shorter reads are not sequential. */
+    private static final int PIECE_BYTES = 256 << 10;
+    private static final int PIECES_AHEAD = 8;
+    /** Asking for the free space drains the reads in flight, so the answer is used until this share of it, or this much, has been read. */
+    private static final int SPACE_SHARE = 64;
+    private static final long SPACE_INTERVAL_BYTES_MAX = 32 << 20;
 
     private final ExpandableArrayBuffer batch = new ExpandableArrayBuffer();
     private final Version member;
+    private long batchNumber;
+    /** True once the member has cut a piece of its log as asked. An older one sends longer pieces, which would overlap if they were read ahead. */
+    private boolean cutsPieces;
+    private long spaceBytes;
+    private long readSinceSpaceBytes;
 
     /** @param member the session with the remote member; closed together with this object. */
     public MemberSnapshots(final Version member) {
@@ -86,18 +98,23 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     /** Reads a batch of entries from the member's log, with the contract of {@link LogSource#read}. */
     public DirectBuffer readLog(final long fromIndex, final long toIndex) {
         final int count = (int)Math.min(Integer.MAX_VALUE, toIndex - fromIndex + 1);
-        final long size = request(BackupSession.LOAD_LOG, fromIndex, count, ROOT).body().getLong(0, ByteOrder.LITTLE_ENDIAN);
+        final Path number = ROOT.resolve(Long.toString(++batchNumber));
+        final long size = request(BackupSession.LOAD_LOG, fromIndex, count, number).body().getLong(0, ByteOrder.LITTLE_ENDIAN);
         int length = 0;
         while (length < size) {
-            final DirectBuffer piece = request(BackupSession.READ_LOG, length, 0, ROOT).body();
+            final DirectBuffer piece = checked(readAhead(BackupSession.READ_LOG, length, PIECE_BYTES, cutsPieces ? size : 0, number)).body();
             batch.putBytes(length, piece, 0, piece.capacity());
             length += piece.capacity();
+            cutsPieces |= piece.capacity() == PIECE_BYTES && length < size;
         }
         return new UnsafeBuffer(batch.byteArray(), 0, length);
     }
 
     private Version.Answer request(final byte operation, final long position, final int length, final Path path) {
-        final Version.Answer answer = query(operation, position, length, path);
+        return checked(query(operation, position, length, path));
+    }
+
+    private static Version.Answer checked(final Version.Answer answer) {
         if (answer.status() == SnapshotFiles.FAILED) {
             throw new MemberException("the member: " + SnapshotFiles.text(answer.body()));
         }
@@ -105,8 +122,21 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     }
 
     private Version.Answer query(final byte operation, final long position, final int length, final Path path) {
+        return member.query(encode(operation, position, length, path));
+    }
+
+    /** Reads a piece of a file or batch of {@code size} bytes, and asks for the next pieces too. */
+    private Version.Answer readAhead(final byte operation, final long position, final int length, final long size, final Path path) {
+        final List<byte[]> following = new ArrayList<>();
+        for (long at = position + length; at + length <= size && following.size() < PIECES_AHEAD; at += length) {
+            following.add(encode(operation, at, length, path));
+        }
+        return member.query(encode(operation, position, length, path), following);
+    }
+
+    private static byte[] encode(final byte operation, final long position, final int length, final Path path) {
         // Always send forward slashes, because the member may run on another operating system.
-        return member.query(SnapshotFiles.encode(operation, position, length, ROOT.relativize(path).toString().replace(File.separatorChar, '/')));
+        return SnapshotFiles.encode(operation, position, length, ROOT.relativize(path).toString().replace(File.separatorChar, '/'));
     }
 
     @Override
@@ -180,7 +210,11 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     /** Members of older releases do not tell, and count as having enough. */
     @Override
     public long usableSpaceBytes(final Path dir) {
-        return queryLong(SnapshotFiles.SPACE).orElse(Long.MAX_VALUE);
+        if (readSinceSpaceBytes == 0 || readSinceSpaceBytes >= Math.min(SPACE_INTERVAL_BYTES_MAX, spaceBytes / SPACE_SHARE)) {
+            spaceBytes = queryLong(SnapshotFiles.SPACE).orElse(Long.MAX_VALUE);
+            readSinceSpaceBytes = 0;
+        }
+        return spaceBytes;
     }
 
     @Override
@@ -219,7 +253,9 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
 
         @Override
         public int read(final long position, final MutableDirectBuffer dst, final int offset, final int length) {
-            final Version.Answer answer = query(SnapshotFiles.READ, position, length, path);
+            final Version.Answer answer = length == PIECE_BYTES ? readAhead(SnapshotFiles.READ, position, length, size, path) :
+                query(SnapshotFiles.READ, position, length, path);
+            readSinceSpaceBytes += length;
             final DirectBuffer bytes = answer.body();
             if (answer.status() != SnapshotFiles.OK) {
                 throw new StorageException(StorageException.Kind.IO, path, "the member: " + SnapshotFiles.text(bytes));

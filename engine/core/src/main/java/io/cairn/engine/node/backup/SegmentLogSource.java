@@ -41,10 +41,15 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
 
     @Override
     public DirectBuffer read(final long fromIndex, final long toIndex) {
+        return read(fromIndex, toIndex, BATCH_BYTES);
+    }
+
+    /** Like {@link #read(long, long)}, but the batch ends with the entry that reaches {@code batchBytes}. */
+    DirectBuffer read(final long fromIndex, final long toIndex, final int batchBytes) {
         length = 0;
         for (int attempt = 1; length == 0 && attempt <= ATTEMPTS; attempt++) {
             try {
-                fill(fromIndex, toIndex);
+                fill(fromIndex, toIndex, batchBytes);
             } catch (final WalException unreadable) {
                 // Return what was read so far. The caller reports the missing entries.
                 discardReader();
@@ -58,7 +63,7 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
         return new UnsafeBuffer(buffer.byteArray(), 0, length);
     }
 
-    private void fill(final long fromIndex, final long toIndex) {
+    private void fill(final long fromIndex, final long toIndex, final int batchBytes) {
         final boolean isAtPosition = reader != null && reader.end() == null && reader.index() == fromIndex - 1;
         if (!isAtPosition || isSuspended && !reader.resume()) {
             discardReader();
@@ -66,7 +71,7 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
             reader.seek(fromIndex);
         }
         isSuspended = false;
-        while (length < BATCH_BYTES && reader.index() >= fromIndex - 1 && reader.index() < toIndex && reader.next()) {
+        while (length < batchBytes && reader.index() >= fromIndex - 1 && reader.index() < toIndex && reader.next()) {
             length = EntryCursor.encode(reader, buffer, length);
         }
     }

@@ -1,6 +1,7 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.rpc.protocol.ClientMessage;
 
 import java.util.concurrent.CompletableFuture;
 
@@ -27,7 +28,7 @@ final class AdminCall implements ClientTask {
         this.target = target;
         this.request = request;
         this.deadlineNs = deadlineNs;
-        channel = new AdminChannel(agent, target, context, false);
+        channel = new AdminChannel(agent, target, context, ClientMessage.FLAG_ANY_MEMBER, false);
         explanation = "member " + target + " " + RemoteAgent.NO_RESPONSE_TEXT;
     }
 

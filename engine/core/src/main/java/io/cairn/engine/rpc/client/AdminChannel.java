@@ -5,10 +5,12 @@ import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends administrative requests to one member, one at a time, and receives their replies. After a connection is dropped, it reconnects following a
+ * Sends administrative requests to one member, and receives their replies. After a connection is dropped, it reconnects following a
  * pause. Owned by the client's network thread.
  */
 final class AdminChannel implements MemberConnection.Listener {
@@ -17,18 +19,20 @@ final class AdminChannel implements MemberConnection.Listener {
     private final RemoteAgent agent;
     private final String target;
     private final long context;
+    private final int flags;
     private final boolean isShared;
+    private final Queue<byte[]> replies = new ArrayDeque<>();
     private Subchannel connection;
     private long disconnectedNs;
     private boolean isPaused;
-    private boolean isWaiting;
-    private byte[] reply;
+    private int openCount;
 
     /**
      * @param context selects the member's handler: the engine's or the application's.
      * @param isShared false for a connection of its own, on which no request waits behind commands that the member cannot take yet.
      */
-    AdminChannel(final RemoteAgent agent, final String target, final long context, final boolean isShared) {
+    AdminChannel(final RemoteAgent agent, final String target, final long context, final int flags, final boolean isShared) {
+        this.flags = flags;
         this.isShared = isShared;
         this.agent = agent;
         this.target = target;
@@ -42,10 +46,10 @@ final class AdminChannel implements MemberConnection.Listener {
     int doWork(final long nowNs) {
         if (connection == null && !(isPaused && nowNs - disconnectedNs < PAUSE_NS)) {
             isPaused = false;
-            connection = agent.connect(target, ClientMessage.FLAG_ANY_MEMBER, isShared, this, nowNs);
+            connection = agent.connect(target, flags, isShared, this, nowNs);
         }
         final int work = connection == null ? 0 : connection.doWork(nowNs);
-        if (reply == null && isClosed()) {
+        if (replies.isEmpty() && isClosed()) {
             agent.onRefused(connection);
         }
         return work;
@@ -53,25 +57,25 @@ final class AdminChannel implements MemberConnection.Listener {
 
     /** Tries to send a request. Returns false if it must be sent again later. */
     boolean send(final byte[] request) {
-        isWaiting = connection.send(ClientMessage.ADMIN, context, new UnsafeBuffer(request), 0, request.length);
-        return isWaiting;
+        final boolean isSent = connection.send(ClientMessage.ADMIN, context, new UnsafeBuffer(request), 0, request.length);
+        openCount += isSent ? 1 : 0;
+        return isSent;
     }
 
-    /** Removes and returns the reply, or null if none has arrived. */
+    /** Removes and returns the oldest reply, or null if none has arrived. */
     byte[] takeReply() {
-        final byte[] taken = reply;
-        reply = null;
-        isWaiting &= taken == null;
+        final byte[] taken = replies.poll();
+        openCount -= taken == null ? 0 : 1;
         return taken;
     }
 
     /** Returns true if a request has been sent and its reply has not been taken yet. */
     boolean isWaiting() {
-        return isWaiting;
+        return openCount > 0;
     }
 
     boolean canSend() {
-        return isOpen() && !isWaiting;
+        return isOpen() && !isWaiting();
     }
 
     boolean isOpen() {
@@ -105,8 +109,8 @@ final class AdminChannel implements MemberConnection.Listener {
     }
 
     void close() {
-        isWaiting = false;
-        reply = null;
+        openCount = 0;
+        replies.clear();
         if (connection != null) {
             connection.close();
             connection = null;
@@ -115,6 +119,8 @@ final class AdminChannel implements MemberConnection.Listener {
 
     @Override
     public void onAdminReply(final long ofContext, final UnsafeBuffer body) {
-        reply = AdminFrames.copy(body, body.capacity());
+        if (replies.size() < openCount) {
+            replies.add(AdminFrames.copy(body, body.capacity()));
+        }
     }
 }

@@ -207,12 +207,16 @@ final class ChangeFeed {
         return bufferedBytes.get() <= watches.bufferBytes() / 2;
     }
 
-    /** Buffers an entry, ignoring duplicates. Returns false if the buffer is full; the entry is then requested again later. */
-    boolean offer(final WatchedEntry entry) {
+    /**
+     * Buffers an entry, ignoring duplicates. Returns false if the buffer is full; the entry is then requested again later.
+     *
+     * @param isBulk true if the reply may be as long as the buffer, which then takes twice its share.
+     */
+    boolean offer(final WatchedEntry entry, final boolean isBulk) {
         if (entry.index() < nextIndex) {
             return true;
         }
-        if (isDone() || bufferedBytes.get() >= watches.bufferBytes()) {
+        if (isDone() || bufferedBytes.get() >= (isBulk ? 2 : 1) * watches.bufferBytes()) {
             isCaughtUp = false;
             advance(entry.index());
             return false;

@@ -528,7 +528,7 @@ final class MemberConnection {
             // A refusal at a reported address may be a stranger's, so it is not final.
             closeReason = place != null && place.isReported() ? CloseReason.TIMED_OUT : closeReason;
         }
-        final boolean isFullAfterHandshake = closeReason == CloseReason.FULL && isTlsBegun && state == State.GREETED;
+        final boolean isFullAfterHandshake = closeReason == CloseReason.FULL && isTlsBegun && state == State.GREETED && !ClientMessage.isBulk(flags);
         if (isAttemptBegun && (closeReason == CloseReason.NOT_AUTHENTICATED || isFullAfterHandshake)) {
             refusals.onRefused(refusalKey(), new RefusedTargets.Refusal(closeReason, why), nowNs);
         } else if (isAttemptBegun && (closeReason == CloseReason.NOT_LEADER)) {
@@ -608,6 +608,10 @@ final class MemberConnection {
     /** Returns the endpoints by member id that the member last sent, or null if it sent none. */
     Map<Integer, String> members() {
         return members;
+    }
+
+    long partCount() {
+        return parts.partCount();
     }
 
     long lastReceivedNs() {

@@ -10,19 +10,22 @@ import io.cairn.fsm.ApplyStatus;
 import org.agrona.DirectBuffer;
 
 import java.util.HashSet;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Queries a version that a member pins for an iterator or backup. It uses the first member that agrees to pin one, and the version is lost if that
- * member is.
+ * Queries a version that a member pins for an iterator or backup. It uses the first member that agrees to pin one.
  *
- * <p>Two threads exchange one request at a time. The reader sets {@code pendingRequest} and waits for {@code answer}. The client's network thread,
- * which owns all other state, sends the request and sets the answer. While the reader is idle, the network thread sends keep-alives so that the
- * member keeps the version.
+ * <p>After a lost connection, the open requests are sent to that member again. A version's id is random and exists only in the memory of the process
+ * that made it, so a restarted member, or another one at its address, can only answer that the version is gone.
+ *
+ * <p>The reader queues requests and waits for their answers. The client's network thread owns all other state. While the reader is idle, that thread
+ * sends keep-alives so that the member keeps the version.
  */
-final class MemberVersion implements ClientTask, SharedChannel.Caller {
+final class MemberVersion implements ClientTask {
     private static final byte[] NO_QUERY = new byte[0];
     private static final int UNKNOWN = -1;
     private static final int DENIED = -2;
@@ -30,6 +33,9 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     private static final String INVOKER_REFUSAL = "this member is driven by its application";
     private static final long KEEP_ALIVE_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long RESUME_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    /** A member keeps an unused version for this long. */
+    private static final long GAP_MAX_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(20);
 
     private final RemoteAgent agent;
@@ -37,19 +43,20 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     /** The history that the minimum index belongs to, or 0 for the history of the client's cluster. */
     private final long historyId;
     private final long timeoutNs;
-    private volatile VersionRequest pendingRequest;
-    private volatile VersionReply answer;
+    private final Queue<Request> unsent = new ConcurrentLinkedQueue<>();
+    /** The reply that has ended the version, or null. */
+    private volatile VersionReply failure;
+    private volatile boolean isResumable = true;
+    private volatile long answeredNs = System.nanoTime();
     private volatile boolean isEnded;
     private volatile long versionId;
     private volatile long otherHistoryId;
     private volatile String explanation = "no member answers";
     private volatile boolean isReleased;
-    /** True if the reader stopped waiting for its last request. Owned by the reader. */
-    private boolean isAnswerDue;
-
-    private VersionRequest currentRequest;
-    private boolean isKeepAlive;
-    private boolean isQueued;
+    /** The number of requests that the shared channel has. */
+    private int queuedCount;
+    private boolean isInGap;
+    private long gapSinceNs;
     /** The member that holds the version, or that is being asked for one. */
     private String target;
     private int failureCount;
@@ -67,32 +74,31 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
     }
 
     /**
-     * Sends a request and blocks until its reply arrives. Called by the reader.
+     * Queues a request. Called by the reader.
      *
      * @param leastIndex the log index that a new version must include.
      * @param query the query, or empty for none.
-     * @param driver runs repeatedly during the wait.
      */
-    VersionReply execute(final long leastIndex, final byte[] query, final Runnable driver) {
-        final long startNs = System.nanoTime();
-        if (isAnswerDue) {
-            // That reply must not be mistaken for the reply to this request.
-            awaitAnswer(startNs, driver);
+    Request send(final long leastIndex, final byte[] query) {
+        final Request request = new Request(new VersionRequest(versionId, kind, leastIndex, false, query));
+        if (!isEnded) {
+            unsent.add(request);
+            agent.signal();
         }
-        isAnswerDue = true;
-        answer = null;
-        pendingRequest = new VersionRequest(versionId, kind, leastIndex, false, query);
-        agent.signal();
-        final VersionReply reply = awaitAnswer(startNs, driver);
-        isAnswerDue = false;
-        return reply;
+        return request;
     }
 
-    /** An interrupt ends only the wait, because other threads may share the version. */
-    private VersionReply awaitAnswer(final long startNs, final Runnable driver) {
+    /**
+     * Blocks until the reply arrives, or the member has answered nothing for the timeout. An interrupt ends only the wait, because other threads may
+     * share the version. Called by the reader.
+     *
+     * @param driver runs repeatedly during the wait.
+     */
+    VersionReply await(final Request request, final Runnable driver) {
+        final long startNs = System.nanoTime();
         while (true) {
             final boolean wasOver = isEnded;
-            final VersionReply reply = answer;
+            final VersionReply reply = request.answer != null ? request.answer : failure;
             if (reply != null && reply.code() == VersionReply.OK) {
                 return reply;
             }
@@ -105,13 +111,15 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
             if (reply != null && reply.code() == VersionReply.ELSEWHERE) {
                 throw new KeyValueException(ReplyStatus.UNSUPPORTED, "members in invoker mode serve no iterators: read pages, or use scan");
             }
-            final boolean isLate = System.nanoTime() - startNs > timeoutNs;
+            final boolean isLate = System.nanoTime() - startNs > timeoutNs && System.nanoTime() - answeredNs > timeoutNs;
             final boolean hasGivenUp = wasOver || isLate;
             if (hasGivenUp && versionId == 0 && otherHistoryId != 0) {
                 isEnded = true;
                 throw new HistoryChangedException("this read", historyId, otherHistoryId);
             }
-            if (reply != null || wasOver) {
+            final boolean isHolderLate = isLate && versionId != 0;
+            if (reply != null || wasOver || isHolderLate) {
+                isEnded = true;
                 throw new KeyValueException(ReplyStatus.UNAVAILABLE, "the member that held this state is lost: begin again (" + explanation + ")");
             }
             if (isLate) {
@@ -126,6 +134,10 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
         }
     }
 
+    void failFast() {
+        isResumable = false;
+    }
+
     /** Releases the version without waiting. Called by the reader. If the request is lost, the member's idle timeout releases it. */
     void end() {
         isReleased = true;
@@ -134,121 +146,158 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
 
     @Override
     public int doWork(final long nowNs) {
-        if (isQueued) {
+        final boolean isBackingOff = isPaused && nowNs - lastRequestNs < (isInGap ? RESUME_PAUSE_NS : RETRY_NS);
+        if (isEnded || isBackingOff) {
             return 0;
         }
-        final VersionRequest next = isReleased ? new VersionRequest(versionId, kind, 0, true, NO_QUERY) : pendingRequest;
-        if (next != null && next.isLast() && versionId == 0) {
+        if (isReleased) {
+            return queuedCount == 0 ? release(nowNs) : 0;
+        }
+        final Request next = unsent.poll();
+        if (next != null) {
+            return enqueue(next, nowNs);
+        }
+        final boolean isKeepAliveDue = queuedCount == 0 && versionId != 0 && nowNs - lastRequestNs > KEEP_ALIVE_NS;
+        return isKeepAliveDue ? enqueue(new Request(new VersionRequest(versionId, kind, 0, false, NO_QUERY)), nowNs) : 0;
+    }
+
+    private int release(final long nowNs) {
+        if (versionId == 0) {
             isEnded = true;
             return 1;
         }
-        if (next != null && currentRequest == null) {
-            pendingRequest = null;
-            currentRequest = next;
-            isKeepAlive = false;
-        } else if (currentRequest == null && versionId != 0 && nowNs - lastRequestNs > KEEP_ALIVE_NS) {
-            currentRequest = new VersionRequest(versionId, kind, 0, false, NO_QUERY);
-            isKeepAlive = true;
-        }
-        final boolean isBackingOff = isPaused && nowNs - lastRequestNs < RETRY_NS;
-        if (currentRequest == null || isEnded || isBackingOff) {
-            return 0;
-        }
+        return enqueue(new Request(new VersionRequest(versionId, kind, 0, true, NO_QUERY)), nowNs);
+    }
+
+    private int enqueue(final Request request, final long nowNs) {
         target = target == null ? agent.view().versionTarget() : target;
         isPaused = false;
-        isQueued = true;
-        agent.channels().enqueue(target, SharedChannel.Purpose.VERSIONS, this, nowNs);
+        queuedCount++;
+        final SharedChannel.Purpose purpose = kind == VersionRequest.SNAPSHOTS ? SharedChannel.Purpose.BACKUPS : SharedChannel.Purpose.VERSIONS;
+        agent.channels().enqueue(target, purpose, request, nowNs);
         return 1;
     }
 
-    @Override
-    public byte[] request(final Subchannel connection, final long nowNs) {
-        lastRequestNs = nowNs;
-        if (isEnded) {
-            return null;
-        }
-        if (historyId != 0 && connection.historyId() != historyId) {
-            onOtherHistory(connection.historyId(), nowNs);
-            return null;
-        }
-        if (historyId == 0 && versionId == 0 && !agent.survey().isOwnCluster(connection)) {
-            final String conflict = agent.conflict();
-            onLost(conflict != null ? conflict : "member " + target + " does not belong to this cluster", false, nowNs);
-            return null;
-        }
-        return currentRequest.encode();
+    private void fail(final VersionReply reply) {
+        failure = reply;
+        isEnded = true;
     }
 
-    @Override
-    public long replyTimeoutNs() {
-        return timeoutNs;
-    }
+    /** One request and its reply. */
+    final class Request implements SharedChannel.Caller {
+        private final VersionRequest message;
+        private volatile VersionReply answer;
 
-    /**
-     * Skips a member whose history differs from the client's, and gives up if all do. A member that was left out of a cluster recovery may still be
-     * running. Its log can be past the requested index, but holds other entries there.
-     */
-    private void onOtherHistory(final long id, final long nowNs) {
-        if (id != 0) {
-            otherHistoryId = id;
-            otherHistoryMembers.add(target);
+        private Request(final VersionRequest message) {
+            this.message = message;
         }
-        onLost("member " + target + " does not belong to this cluster", false, nowNs);
-        if (otherHistoryMembers.containsAll(agent.targets())) {
-            isEnded = true;
-        }
-    }
 
-    @Override
-    public void onReply(final DirectBuffer bytes, final long nowNs) {
-        isQueued = false;
-        final VersionReply decoded = VersionReply.decode(bytes);
-        final VersionReply reply = decoded != null ? decoded : VersionReply.empty(UNKNOWN, "member " + target + " is of an older version");
-        if (reply.code() == UNKNOWN || kind == VersionRequest.STATE && reply.text().startsWith(INVOKER_REFUSAL)) {
-            unsupportedMembers.add(target);
+        /** Each query of an iterator depends on the last answer. */
+        @Override
+        public boolean gainsFromBulk() {
+            return kind == VersionRequest.SNAPSHOTS;
         }
-        if (currentRequest.isLast()) {
-            isEnded = true;
-        } else if (reply.code() == VersionReply.OK) {
-            versionId = reply.versionId();
-            deliverReply(reply);
-        } else if (unsupportedMembers.containsAll(agent.targets())) {
-            deliverReply(reply);
-        } else {
-            onLost(reply.text(), false, nowNs);
-        }
-    }
 
-    private void deliverReply(final VersionReply reply) {
-        final boolean isForReader = !isKeepAlive || reply.code() != VersionReply.OK;
-        currentRequest = null;
-        if (isForReader) {
-            answer = reply;
+        /** A member answers the queries of a version in order. Only a refusal can overtake them, and that ends the version. */
+        @Override
+        public Object pipeline() {
+            return MemberVersion.this;
         }
-    }
 
-    /** Fails the reader if the member held its version. If there is no version yet, tries the next member. */
-    @Override
-    public void onLost(final String why, final boolean isRejected, final long nowNs) {
-        explanation = why;
-        isQueued = false;
-        agent.view().onVersionLost(target);
-        if (versionId != 0) {
-            isKeepAlive = false;
-            deliverReply(VersionReply.empty(VersionReply.GONE, why));
-            isEnded = true;
-        } else {
-            target = agent.view().targetAfter(target, ++failureCount);
+        @Override
+        public byte[] request(final Subchannel connection, final long nowNs) {
+            lastRequestNs = nowNs;
+            final boolean isUnwanted = isReleased && !message.isLast();
+            if (isEnded || isUnwanted) {
+                queuedCount--;
+                return null;
+            }
+            if (historyId != 0 && connection.historyId() != historyId) {
+                onOtherHistory(connection.historyId(), nowNs);
+                return null;
+            }
+            if (historyId == 0 && versionId == 0 && !agent.survey().isOwnCluster(connection)) {
+                final String conflict = agent.conflict();
+                onLost(conflict != null ? conflict : "member " + target + " does not belong to this cluster", true, nowNs);
+                return null;
+            }
+            return message.encode();
+        }
+
+        @Override
+        public long replyTimeoutNs() {
+            return timeoutNs;
+        }
+
+        /**
+         * Skips a member whose history differs from the client's, and gives up if all do. A member that was left out of a cluster recovery may still
+         * be running. Its log can be past the requested index, but holds other entries there.
+         */
+        private void onOtherHistory(final long id, final long nowNs) {
+            if (id != 0) {
+                otherHistoryId = id;
+                otherHistoryMembers.add(target);
+            }
+            onLost("member " + target + " does not belong to this cluster", true, nowNs);
+            if (otherHistoryMembers.containsAll(agent.targets())) {
+                isEnded = true;
+            }
+        }
+
+        @Override
+        public void onReply(final DirectBuffer bytes, final long nowNs) {
+            final VersionReply decoded = VersionReply.decode(bytes);
+            final VersionReply reply = decoded != null ? decoded : VersionReply.empty(UNKNOWN, "member " + target + " is of an older version");
+            final boolean isInvoker = kind == VersionRequest.STATE && reply.text().startsWith(INVOKER_REFUSAL);
+            if (reply.code() == UNKNOWN || isInvoker) {
+                unsupportedMembers.add(target);
+            }
+            if (isEnded || message.isLast()) {
+                isEnded = true;
+            } else if (reply.code() == VersionReply.OK) {
+                queuedCount--;
+                isInGap = false;
+                versionId = reply.versionId();
+                answeredNs = System.nanoTime();
+                answer = reply;
+            } else if (unsupportedMembers.containsAll(agent.targets())) {
+                fail(reply);
+            } else {
+                onLost(reply.text(), true, nowNs);
+            }
+        }
+
+        /** Tries the next member if there is no version yet, and otherwise the same one while it may still hold the version. */
+        @Override
+        public void onLost(final String why, final boolean isRejected, final long nowNs) {
+            if (isEnded) {
+                return;
+            }
+            explanation = why;
+            queuedCount--;
+            agent.view().onVersionLost(target);
+            gapSinceNs = isInGap ? gapSinceNs : nowNs;
+            isInGap = versionId != 0;
+            if (versionId == 0) {
+                target = agent.view().targetAfter(target, ++failureCount);
+            } else if (isRejected || isReleased || !isResumable || nowNs - gapSinceNs > GAP_MAX_NS) {
+                fail(VersionReply.empty(VersionReply.GONE, why));
+                return;
+            }
             lastRequestNs = nowNs;
             isPaused = true;
+            unsent.add(this);
         }
-    }
 
-    @Override
-    public void onDenied(final String reason, final long nowNs) {
-        isQueued = false;
-        deliverReply(VersionReply.empty(DENIED, reason));
-        isEnded = true;
+        @Override
+        public void onStopping(final String reason, final long nowNs) {
+            onLost(reason, true, nowNs);
+        }
+
+        @Override
+        public void onDenied(final String reason, final long nowNs) {
+            fail(VersionReply.empty(DENIED, reason));
+        }
     }
 
     @Override
@@ -263,6 +312,6 @@ final class MemberVersion implements ClientTask, SharedChannel.Caller {
 
     @Override
     public void onNetworkLost() {
-        // The shared channel fails any outstanding request. If there is none, the member still holds the version.
+        // The shared channel reports the outstanding requests as lost, and the member still holds the version.
     }
 }

@@ -136,6 +136,7 @@ final class MemberWatches {
         private final SharedChannel.Purpose purpose;
         /** The watches that share the request, or null between requests. */
         private List<ChangeFeed> group;
+        private SharedChannel channel;
         private int waitMs;
         /** Null until the request is sent. */
         private ChangesRequest sent;
@@ -150,7 +151,7 @@ final class MemberWatches {
         void begin(final List<ChangeFeed> feeds, final int longestWaitMs, final long nowNs) {
             group = feeds;
             waitMs = longestWaitMs;
-            agent.channels().enqueue(target, purpose, this, nowNs);
+            channel = agent.channels().enqueue(target, purpose, this, nowNs);
         }
 
         private List<ChangeFeed> activeFeeds() {
@@ -171,8 +172,11 @@ final class MemberWatches {
             final Set<KeyFilter> filters = group.stream().map(ChangeFeed::filter).collect(Collectors.toSet());
             isShared = filters.size() > 1 || group.stream().anyMatch(feed -> feed.nextIndex() != fromIndex || feed.wantsDetails() != wantsDetails);
             historyId = connection.historyId();
+            // More than an ordinary reply must fit in one buffer, because a single watch may select all of it.
+            final long replyBytes = Math.max(
+                Math.min(BulkPace.UNIT_BYTES, watches.bufferBytes() * filters.size()), Math.min(channel.windowBytes(), watches.bufferBytes()));
             final int flags = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LAG | (wantsDetails ? ChangesRequest.DETAILS : 0) |
-                ChangesRequest.LARGE_BATCHES | ChangesRequest.flagsOfReplyBytes(watches.bufferBytes() * filters.size());
+                ChangesRequest.LARGE_BATCHES | ChangesRequest.flagsOfReplyBytes(replyBytes);
             sent = ChangesRequest.of(fromIndex, waitMs, flags, filters, connection.messageBytesMax());
             return sent.encode();
         }
@@ -180,6 +184,11 @@ final class MemberWatches {
         @Override
         public long replyTimeoutNs() {
             return REPLY_TIMEOUT_NS;
+        }
+
+        @Override
+        public boolean gainsFromBulk() {
+            return watches.bufferBytes() >= 2 * BulkPace.UNIT_BYTES;
         }
 
         @Override

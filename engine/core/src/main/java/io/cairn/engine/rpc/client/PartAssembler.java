@@ -14,6 +14,11 @@ final class PartAssembler {
 
     private UnsafeBuffer assembled = new UnsafeBuffer(0, 0);
     private int length;
+    private long partCount;
+
+    long partCount() {
+        return partCount;
+    }
 
     /** Returns true if the part's lengths are valid and consistent with the bytes received so far. */
     boolean isValidPart(final ClientMessage part) {
@@ -29,6 +34,7 @@ final class PartAssembler {
         }
         assembled.putBytes(length, part.body, 0, part.body.capacity());
         length += part.body.capacity();
+        partCount++;
         if (length < part.totalLength) {
             return false;
         }

@@ -239,7 +239,7 @@ public final class RemoteAgent implements Agent {
     }
 
     private MemberConnection newConnection(final String target, final int flags, final boolean isShared, final long nowNs) {
-        final boolean isShort = isShared || flags == ClientMessage.FLAG_STANDBY;
+        final boolean isShort = isShared || flags == ClientMessage.FLAG_STANDBY || ClientMessage.isBulk(flags);
         return new MemberConnection(network, isShort ? shortTermSettings : connectionSettings, codec, view, refusals, target, flags, nowNs);
     }
 

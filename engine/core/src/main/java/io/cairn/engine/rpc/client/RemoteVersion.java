@@ -3,6 +3,11 @@ package io.cairn.engine.rpc.client;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.versions.Version;
 
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
 /** A point-in-time view that a member of a remote cluster pins for this client. Not thread-safe. */
 final class RemoteVersion implements Version {
     private static final byte[] NO_QUERY = new byte[0];
@@ -10,12 +15,14 @@ final class RemoteVersion implements Version {
     private final MemberVersion memberVersion;
     private final Runnable driver;
     private final long index;
+    /** The requests that were sent ahead, by their queries. */
+    private Map<ByteBuffer, MemberVersion.Request> ahead = Map.of();
 
     RemoteVersion(final MemberVersion memberVersion, final long leastIndex, final Runnable driver) {
         this.memberVersion = memberVersion;
         this.driver = driver;
         try {
-            index = memberVersion.execute(leastIndex, NO_QUERY, driver).index();
+            index = memberVersion.await(memberVersion.send(leastIndex, NO_QUERY), driver).index();
         } catch (final RuntimeException ex) {
             memberVersion.end();
             throw ex;
@@ -29,8 +36,31 @@ final class RemoteVersion implements Version {
 
     @Override
     public Answer query(final byte[] query) {
-        final VersionReply reply = memberVersion.execute(0, query, driver);
+        return await(memberVersion.send(0, query));
+    }
+
+    @Override
+    public Answer query(final byte[] query, final List<byte[]> following) {
+        final MemberVersion.Request request = sendOnce(query);
+        final Map<ByteBuffer, MemberVersion.Request> next = new HashMap<>();
+        following.forEach(each -> next.put(ByteBuffer.wrap(each), sendOnce(each)));
+        ahead = next;
+        return await(request);
+    }
+
+    private MemberVersion.Request sendOnce(final byte[] query) {
+        final MemberVersion.Request sent = ahead.get(ByteBuffer.wrap(query));
+        return sent != null ? sent : memberVersion.send(0, query);
+    }
+
+    private Answer await(final MemberVersion.Request request) {
+        final VersionReply reply = memberVersion.await(request, driver);
         return new Answer(reply.status(), reply.body());
+    }
+
+    @Override
+    public void failFast() {
+        memberVersion.failFast();
     }
 
     @Override

@@ -25,6 +25,7 @@ final class ReplyDelivery {
 
     private final ChangesReply reply;
     private final boolean isShort;
+    private final boolean isBulk;
     /** The receiving watches. An element becomes null when that watch's buffer is full. */
     private final ChangeFeed[] feeds;
     private final boolean isAnySelective;
@@ -40,8 +41,9 @@ final class ReplyDelivery {
         this.reply = reply;
         final LogTerms terms = reply.terms();
         final boolean endsAtNewTerm = terms.lastIndex() >= request.fromIndex() && terms.earlierTerm() != terms.lastTerm();
-        isShort = !endsAtNewTerm &&
-            reply.entries().capacity() < request.replyBytes() / 4 && reply.nextIndex() - request.fromIndex() < SHORT_REPLY_ENTRIES;
+        isShort = !endsAtNewTerm && reply.entries().capacity() < Math.min(BulkPace.UNIT_BYTES, request.replyBytes()) / 4 &&
+            reply.nextIndex() - request.fromIndex() < SHORT_REPLY_ENTRIES;
+        isBulk = request.replyBytes() > BulkPace.UNIT_BYTES;
         feeds = group.toArray(new ChangeFeed[0]);
         isAnySelective = group.stream().anyMatch(feed -> feed.filter().isSelective());
         isSelectedByCommand = new boolean[feeds.length];
@@ -105,7 +107,7 @@ final class ReplyDelivery {
             final boolean hasCommand = entry.command() != null && (isAll || isSelectedByCommand[i]);
             final boolean hasDetails = entry.details() != null && feed.wantsDetails() &&
                 (isAll || isSelectedByDetails[i] || feed.filter().matchesEvents(details));
-            if ((hasCommand || hasDetails) && !feed.offer(hasCommand ? entry : entry.withoutCommand())) {
+            if ((hasCommand || hasDetails) && !feed.offer(hasCommand ? entry : entry.withoutCommand(), isBulk)) {
                 feed.wakeReader();
                 feeds[i] = null;
             }

@@ -1,6 +1,7 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.rpc.protocol.ClientMessage;
+import io.cairn.engine.rpc.protocol.CloseReason;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -9,8 +10,11 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A subchannel to one member that several callers share, one request at a time. It needs no correlation ids in replies, so it works with members of
- * every release. It connects when there is a caller, and disconnects after being idle for a while. Owned by the client's network thread.
+ * A subchannel to one member that several callers share in turn. It needs no correlation ids in replies, so it works with members of every release.
+ * It connects when there is a caller, and disconnects after being idle for a while. Owned by the client's network thread.
+ *
+ * <p>On the shared connection, one request is in flight. While full replies come slowly, the channel moves to a bulk connection of its own, if the
+ * member has room for one. That has a longer window, and the client's other replies do not queue behind it.
  */
 final class SharedChannel {
     /** How long an unused connection stays open. This is longer than the keep-alive interval of an open iterator. */
@@ -22,24 +26,39 @@ final class SharedChannel {
         TAIL,
         /** Requests for the watches that are catching up. */
         CATCH_UP,
-        /** Iterators and backups. */
-        VERSIONS
+        /** Iterators and pinned stores. */
+        VERSIONS,
+        BACKUPS
     }
 
     /**
-     * A user of the channel. Each turn ends with one call of {@link #onReply}, {@link #onLost} or {@link #onDenied}, or when {@link #request} returns
-     * null.
+     * A user of the channel. Each turn ends with one call of {@link #onReply}, {@link #onLost}, {@link #onStopping} or {@link #onDenied}, or when
+     * {@link #request} returns null.
      */
     interface Caller {
         /** Returns the request to send now that it is this caller's turn on an open connection, or null to skip the turn. */
         byte[] request(Subchannel connection, long nowNs);
 
+        /** Returns how long to wait for the reply, or for its next part. */
         long replyTimeoutNs();
+
+        /** Returns true if this caller could have more than one ordinary reply in flight. */
+        boolean gainsFromBulk();
+
+        /** Returns an object that is the same for the callers whose requests the member answers in order, so that they may overlap. */
+        default Object pipeline() {
+            return this;
+        }
 
         void onReply(DirectBuffer reply, long nowNs);
 
         /** Called if the connection fails or times out. {@code isRejected} is true if the same request would fail again. */
         void onLost(String reason, boolean isRejected, long nowNs);
+
+        /** Called instead of {@link #onLost} if the member has said that it stops. */
+        default void onStopping(final String reason, final long nowNs) {
+            onLost(reason, false, nowNs);
+        }
 
         /** Called instead of {@link #onLost} if the client's certificate lacks the role, in which case every member would deny the request. */
         default void onDenied(final String reason, final long nowNs) {
@@ -47,13 +66,22 @@ final class SharedChannel {
         }
     }
 
+    private record Turn(Caller caller, long startNs) {
+    }
+
     private final ClusterSurvey survey;
     private final String target;
     private final Purpose purpose;
-    private final AdminChannel channel;
+    private final AdminChannel shared;
+    private final AdminChannel bulk;
+    private final BulkPace pace = new BulkPace();
     private final Deque<Caller> waiting = new ArrayDeque<>();
-    private Caller current;
-    /** The current caller's request, until the connection has accepted it. */
+    private final Deque<Turn> inFlight = new ArrayDeque<>();
+
+    /** One of {@link #shared} and {@link #bulk}. It changes only while nothing is in flight. */
+    private AdminChannel channel;
+    private long partCount;
+    /** The latest caller's request, until the connection has accepted it. */
     private byte[] unsent;
     private boolean wasOpen;
     private long lastUsedNs;
@@ -62,7 +90,9 @@ final class SharedChannel {
         survey = agent.survey();
         this.target = target;
         this.purpose = purpose;
-        channel = new AdminChannel(agent, target, ClientMessage.TO_ENGINE, true);
+        shared = new AdminChannel(agent, target, ClientMessage.TO_ENGINE, ClientMessage.FLAG_ANY_MEMBER, true);
+        bulk = new AdminChannel(agent, target, ClientMessage.TO_ENGINE, ClientMessage.FLAGS_BULK, false);
+        channel = shared;
     }
 
     boolean isFor(final String member, final Purpose use) {
@@ -71,7 +101,7 @@ final class SharedChannel {
 
     void enqueue(final Caller caller, final long nowNs) {
         waiting.add(caller);
-        lastUsedNs = current == null ? nowNs : lastUsedNs;
+        lastUsedNs = inFlight.isEmpty() ? nowNs : lastUsedNs;
     }
 
     int doWork(final long nowNs) {
@@ -90,33 +120,97 @@ final class SharedChannel {
     private int exchange(final long nowNs) {
         int work = channel.doWork(nowNs);
         wasOpen |= channel.isOpen();
-        final byte[] reply = channel.takeReply();
-        if (reply != null && current != null) {
+        for (byte[] reply = channel.takeReply(); reply != null && !inFlight.isEmpty(); reply = channel.takeReply()) {
+            if (inFlight.element().caller.gainsFromBulk()) {
+                pace.onReply(reply.length, nowNs - inFlight.element().startNs, nowNs);
+            }
             finishRequest(nowNs).onReply(new UnsafeBuffer(reply), nowNs);
         }
         if (channel.isClosed()) {
-            if (channel.isDenied() && current != null) {
-                finishRequest(nowNs).onDenied(channel.connection().explanation(), nowNs);
-            }
-            onConnectionLost(channel.connection().explanation(), channel.isRejected(), nowNs);
+            onClosed(nowNs);
             return work + 1;
         }
-        if (current != null && nowNs - lastUsedNs > current.replyTimeoutNs()) {
+        if (!inFlight.isEmpty() && isOverdue(nowNs)) {
             onConnectionLost("member " + target + " is too slow", false, nowNs);
             return work + 1;
         }
-        if (current == null && channel.isOpen() && !waiting.isEmpty()) {
-            current = waiting.remove();
-            lastUsedNs = nowNs;
-            unsent = current.request(channel.connection(), nowNs);
-            current = unsent == null ? null : current;
+        work += chooseConnection(nowNs);
+        if (channel.isOpen() && !waiting.isEmpty() && maySend(waiting.element())) {
+            beginTurn(waiting.remove(), nowNs);
             work++;
-            if (current == null && isOutdated(channel.connection(), nowNs)) {
-                channel.disconnect(nowNs);
-                wasOpen = false;
-            }
         }
         return work + flush();
+    }
+
+    private void onClosed(final long nowNs) {
+        final String reason = channel.connection().explanation();
+        if (!inFlight.isEmpty() && channel.isDenied()) {
+            finishRequest(nowNs).onDenied(reason, nowNs);
+        } else if (!inFlight.isEmpty() && channel.connection().closeReason() == CloseReason.STOPPING) {
+            finishRequest(nowNs).onStopping(reason, nowNs);
+        }
+        onConnectionLost(reason, channel.isRejected(), nowNs);
+    }
+
+    private boolean isOverdue(final long nowNs) {
+        if (partCount != channel.connection().partCount()) {
+            partCount = channel.connection().partCount();
+            lastUsedNs = nowNs;
+        }
+        return nowNs - lastUsedNs > inFlight.element().caller.replyTimeoutNs();
+    }
+
+    /** Requests continue on the shared connection until the bulk connection is open. */
+    private int chooseConnection(final long nowNs) {
+        if (channel == bulk) {
+            return inFlight.isEmpty() && pace.isIdle(nowNs) ? moveTo(shared) : 0;
+        }
+        final boolean isWanted = pace.wantsConnection(nowNs) && shared.isOpen() && shared.connection().supportsBulk();
+        final int work = isWanted || bulk.connection() != null ? bulk.doWork(nowNs) : 0;
+        if (bulk.isClosed()) {
+            bulk.close();
+            pace.onRefused(nowNs);
+        }
+        return bulk.isOpen() && inFlight.isEmpty() ? moveTo(bulk) : work;
+    }
+
+    private int moveTo(final AdminChannel next) {
+        channel.close();
+        channel = next;
+        wasOpen = next.isOpen();
+        return 1;
+    }
+
+    /** Returns how many bytes of replies may be in flight. */
+    int windowBytes() {
+        return (channel == bulk ? pace.units() : 1) * BulkPace.UNIT_BYTES;
+    }
+
+    private boolean maySend(final Caller next) {
+        if (inFlight.isEmpty()) {
+            return true;
+        }
+        return unsent == null && inFlight.size() * BulkPace.UNIT_BYTES < windowBytes() && inFlight.getLast().caller.pipeline() == next.pipeline();
+    }
+
+    private void beginTurn(final Caller caller, final long nowNs) {
+        lastUsedNs = nowNs;
+        inFlight.add(new Turn(caller, nowNs));
+        unsent = caller.request(channel.connection(), nowNs);
+        if (unsent == null) {
+            inFlight.removeLast();
+        }
+        if (inFlight.isEmpty() && isOutdated(channel.connection(), nowNs)) {
+            disconnect(nowNs);
+        }
+    }
+
+    private void disconnect(final long nowNs) {
+        bulk.close();
+        shared.disconnect(nowNs);
+        channel = shared;
+        unsent = null;
+        wasOpen = false;
     }
 
     /** Sends the current request unless it has been sent. Returns the amount of work done. */
@@ -137,22 +231,18 @@ final class SharedChannel {
     }
 
     private Caller finishRequest(final long nowNs) {
-        final Caller caller = current;
-        current = null;
-        unsent = null;
         lastUsedNs = nowNs;
-        return caller;
+        return inFlight.remove().caller;
     }
 
     /**
-     * Drops the connection and fails the current request. If the connection had opened, that request may have been the cause, so the waiting callers
+     * Drops the connection and fails the requests in flight. If the connection had opened, they may have been the cause, so the waiting callers
      * get a new connection. Otherwise they fail too.
      */
     void onConnectionLost(final String reason, final boolean isRejected, final long nowNs) {
-        channel.disconnect(nowNs);
         final int failedCount = wasOpen ? 0 : waiting.size();
-        wasOpen = false;
-        if (current != null) {
+        disconnect(nowNs);
+        while (!inFlight.isEmpty()) {
             finishRequest(nowNs).onLost(reason, isRejected, nowNs);
         }
         for (int i = 0; i < failedCount; i++) {
@@ -161,10 +251,11 @@ final class SharedChannel {
     }
 
     boolean isIdle(final long nowNs) {
-        return current == null && waiting.isEmpty() && nowNs - lastUsedNs > IDLE_NS;
+        return inFlight.isEmpty() && waiting.isEmpty() && nowNs - lastUsedNs > IDLE_NS;
     }
 
     void close() {
-        channel.close();
+        shared.close();
+        bulk.close();
     }
 }

@@ -12,16 +12,18 @@ final class SharedChannels {
         this.agent = agent;
     }
 
-    void enqueue(final String target, final SharedChannel.Purpose purpose, final SharedChannel.Caller caller, final long nowNs) {
+    /** Returns the channel that has taken the caller. */
+    SharedChannel enqueue(final String target, final SharedChannel.Purpose purpose, final SharedChannel.Caller caller, final long nowNs) {
         for (final SharedChannel channel : channels) {
             if (channel.isFor(target, purpose)) {
                 channel.enqueue(caller, nowNs);
-                return;
+                return channel;
             }
         }
         final SharedChannel channel = new SharedChannel(agent, target, purpose);
         channels.add(channel);
         channel.enqueue(caller, nowNs);
+        return channel;
     }
 
     int doWork(final long nowNs) {

@@ -228,6 +228,15 @@ final class Subchannel {
         return connection.isInTlsHandshake();
     }
 
+    /** Returns a number that grows while a long reply arrives. */
+    long partCount() {
+        return id == 0 ? connection.partCount() : parts.partCount();
+    }
+
+    boolean supportsBulk() {
+        return connection.supports(ClientMessage.FLAG_BULK_CONNECTIONS);
+    }
+
     boolean supportsUnorderedQueries() {
         return connection.supports(ClientMessage.FLAG_UNORDERED_QUERIES);
     }

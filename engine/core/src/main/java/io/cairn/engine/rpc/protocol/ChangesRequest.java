@@ -40,7 +40,8 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     /** The bits of the first byte from here up hold the base-2 logarithm of the reply length that the client can buffer, or 0 for no preference. */
     private static final int LENGTH_SHIFT = 3;
     private static final int REPLY_BYTES_MIN = 4 << 10;
-    private static final int REPLY_BYTES_MAX = 256 << 10;
+    private static final int REPLY_BYTES_DEFAULT = 256 << 10;
+    private static final int REPLY_BYTES_MAX = 2 << 20;
     private static final int SCRATCH_LENGTH = 256;
 
     /**
@@ -75,7 +76,7 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     /** Returns the length in bytes after which no more entries are added to a reply. */
     public int replyBytes() {
         final int logarithm = (flags & 0xFF) >>> LENGTH_SHIFT;
-        return logarithm == 0 ? REPLY_BYTES_MAX : (int)Math.min(REPLY_BYTES_MAX, 1L << logarithm);
+        return logarithm == 0 ? REPLY_BYTES_DEFAULT : (int)Math.min(REPLY_BYTES_MAX, 1L << logarithm);
     }
 
     public boolean has(final int flag) {

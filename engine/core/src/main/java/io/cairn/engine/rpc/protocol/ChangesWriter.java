@@ -43,7 +43,8 @@ public final class ChangesWriter implements Changes.Handler {
 
     public void begin(final ChangesRequest of, final Changes from) {
         // Replace a buffer that grew unusually large.
-        entries = entries == null || entries.capacity() > 2 * REPLY_BYTES ? new ExpandableArrayBuffer(REPLY_BYTES / 4) : entries;
+        final int capacityMax = 2 * Math.max(REPLY_BYTES, of.replyBytes());
+        entries = entries == null || entries.capacity() > capacityMax ? new ExpandableArrayBuffer(REPLY_BYTES / 4) : entries;
         request = of;
         changes = from;
         length = 0;
@@ -54,7 +55,7 @@ public final class ChangesWriter implements Changes.Handler {
     }
 
     public boolean isComplete() {
-        return length >= Math.min(request.replyBytes(), entriesBytesMax / 2) || undecodableIndex != 0;
+        return length >= Math.min(request.replyBytes(), Math.max(entriesBytesMax / 2, entriesBytesMax - REPLY_BYTES)) || undecodableIndex != 0;
     }
 
     /** Returns a reply with the collected entries, or null if there is nothing to send. */

@@ -94,6 +94,10 @@ public final class ClientMessage {
     public static final int FLAG_TLS = 128;
     /** In CONNECTED: the member accepts {@link #OPEN}. */
     public static final int FLAG_SUBCHANNELS = 1;
+    /** In CONNECTED: the member knows {@link #FLAGS_BULK}. */
+    public static final int FLAG_BULK_CONNECTIONS = 2;
+    /** In CONNECT, both together: the connection is for a backup or for watches, and needs a long window. The client can do without it. */
+    public static final int FLAGS_BULK = FLAG_ANY_MEMBER | FLAG_READER;
     /** In OPEN: the replies are short, so a small reply ring is enough. */
     public static final int FLAG_SHORT_REPLIES = 16;
 
@@ -129,6 +133,11 @@ public final class ClientMessage {
     public int flags;
     /** A view of the body in the receive buffer, valid only while the message is being handled. */
     public final UnsafeBuffer body = new UnsafeBuffer(0, 0);
+
+    /** Returns true if the flags of a CONNECT ask for a bulk connection. */
+    public static boolean isBulk(final int connectFlags) {
+        return (connectFlags & FLAGS_BULK) == FLAGS_BULK;
+    }
 
     /** Prepares this object for a new message on the given connection, and returns it. Member ids become -1 and the other numeric fields 0. */
     public ClientMessage reset(final int newType, final long newConnection) {

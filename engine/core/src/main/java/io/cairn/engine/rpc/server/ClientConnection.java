@@ -115,6 +115,10 @@ final class ClientConnection {
         return request.has(ClientMessage.FLAG_ANY_MEMBER);
     }
 
+    boolean isBulk() {
+        return ClientMessage.isBulk(request.flags());
+    }
+
     long ageNs(final long nowNs) {
         return nowNs - startNs;
     }
@@ -401,7 +405,8 @@ final class ClientConnection {
 
     private int connect(final RequestSource.Sink sink, final long nowNs) {
         final ClientMessage connected = main.sender().begin(ClientMessage.CONNECTED);
-        connected.flags = ClientMessage.FLAG_UNORDERED_QUERIES | ClientMessage.FLAG_SUBCHANNELS;
+        connected.flags = ClientMessage.FLAG_UNORDERED_QUERIES | ClientMessage.FLAG_SUBCHANNELS |
+            (settings.isSharedMemory() ? 0 : ClientMessage.FLAG_BULK_CONNECTIONS);
         // Advertise slightly less than the enforced limit, to leave room for the client's session keep-alives.
         connected.inFlightMax = Math.max(1, settings.inFlightMax() - 2);
         connected.requestBytesMax = settings.requestBytesMax();

@@ -438,7 +438,8 @@ public final class ClientGateway implements RequestSource {
             new ClientHandshake(settings.authenticator(), macKeys, request, message.body, asksForTls() || settings.tls().isRequired());
         final ClientTls tls = asksForTls() && settings.tls().service() != null ? new ClientTls(settings, request, source::wake) : null;
         final ReplyPublisher publisher = new ReplyPublisher(source, settings, codec, request, nowNs);
-        publisher.open(isCrowded ? Purpose.REFUSAL : handshake.isRequired() ? Purpose.HANDSHAKE : Purpose.REPLIES);
+        final boolean awaitsAdmission = handshake.isRequired() || ClientMessage.isBulk(request.flags());
+        publisher.open(isCrowded ? Purpose.REFUSAL : awaitsAdmission ? Purpose.HANDSHAKE : Purpose.REPLIES);
         return new ClientConnection(settings, request, handshake, tls, publisher, allocator, nowNs);
     }
 

@@ -29,6 +29,8 @@ record ConnectionLimits(GatewaySettings settings, List<ClientConnection> clients
     /** A client with eight auxiliary connections gets no more from the last quarter of the table. Older clients open one for each watch. */
     private static final int RESERVED_SHARE = 4;
     private static final int AUXILIARY_SHARE = 8;
+    private static final int BULK_CONNECTIONS_MAX = 8;
+    private static final long BULK_RESERVE_BYTES = 128L << 20;
     private static final int MIB_SHIFT = 20;
 
     /** Returns true if the table has no slot left, even for a connection that is only to be refused. */
@@ -54,6 +56,14 @@ record ConnectionLimits(GatewaySettings settings, List<ClientConnection> clients
         if (hasCertificate && identityMax > 0 && count(client, other -> client.identity().equals(other.identity())) > identityMax) {
             return "member " + settings.memberId() + " serves " + identityMax + " connections with the certificate " + client.identity() +
                 " already: close one, or raise clients.identity.max";
+        }
+        if (client.isBulk()) {
+            // Its client can do without it, so it gets only what is plentiful.
+            final boolean isIdentityCrowded =
+                hasCertificate && identityMax > 0 && count(client, other -> client.identity().equals(other.identity())) > identityMax / 2;
+            final boolean isCrowded = isIdentityCrowded || count > max - max / RESERVED_SHARE;
+            return isCrowded || count(client, ClientConnection::isBulk) > BULK_CONNECTIONS_MAX ?
+                "member " + settings.memberId() + " has no room for a bulk connection" : spaceRefusal(driverDirectory, BULK_RESERVE_BYTES);
         }
         if (client.isAuxiliary() && count > max - max / RESERVED_SHARE &&
             count(client, other -> other.isAuxiliary() && other.source().equals(client.source())) > AUXILIARY_SHARE) {

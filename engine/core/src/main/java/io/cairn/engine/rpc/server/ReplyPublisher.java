@@ -41,6 +41,10 @@ final class ReplyPublisher {
 
     /** Term length during the handshake. Aeron's message limit, an eighth of it, holds the longest member list. */
     private static final int HANDSHAKE_TERM_LENGTH = 1 << 18;
+    /** A window is at most half of a term, so this one can use the whole socket buffer. */
+    private static final int BULK_TERM_LENGTH = 4 << 20;
+    /** Each part shows progress to both ends, so parts stay short however long the terms are. */
+    private static final int PART_BYTES_MAX = 128 << 10;
 
     private final Aeron aeron;
     private final boolean sharesSocket;
@@ -94,10 +98,11 @@ final class ReplyPublisher {
 
     private int termLength() {
         final int longest = settings.responseTermLength();
+        final int inParts = ClientMessage.isBulk(request.flags()) ? BULK_TERM_LENGTH : TransportChannels.CLIENT_TERM_LENGTH;
         return switch (purpose) {
             case REFUSAL -> LogBufferDescriptor.TERM_MIN_LENGTH;
             case HANDSHAKE -> Math.min(longest, HANDSHAKE_TERM_LENGTH);
-            case REPLIES -> request.has(ClientMessage.FLAG_PARTS) ? Math.min(longest, TransportChannels.CLIENT_TERM_LENGTH) : longest;
+            case REPLIES -> request.has(ClientMessage.FLAG_PARTS) ? Math.min(longest, inParts) : longest;
         };
     }
 
@@ -209,7 +214,8 @@ final class ReplyPublisher {
          *     resumes where it stopped.
          */
         boolean send(final DirectBuffer body, final int offset, final int length, final long nowNs) {
-            final int partBytesMax = publication.maxMessageLength() - ClientCodec.PREFIX_LENGTH;
+            final int limit = request.has(ClientMessage.FLAG_PARTS) ? PART_BYTES_MAX : Integer.MAX_VALUE;
+            final int partBytesMax = Math.min(limit, publication.maxMessageLength()) - ClientCodec.PREFIX_LENGTH;
             if (length <= partBytesMax) {
                 return offer(body, offset, length, nowNs);
             }

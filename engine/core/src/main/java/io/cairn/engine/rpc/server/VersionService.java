@@ -136,7 +136,8 @@ public final class VersionService implements AutoCloseable {
                 return VersionReply.empty(VersionReply.GONE, "it is of another kind");
             }
             final PinnedVersion pinned = request.isLast() ? versions.remove(id) : versions.get(id);
-            return pinned == null ? VersionReply.empty(VersionReply.GONE, "it was not read for too long") : reply(request, id, pinned);
+            return pinned != null ? reply(request, id, pinned) :
+                VersionReply.empty(VersionReply.GONE, "it was not read for too long, or the member has restarted");
         } catch (final RuntimeException ex) {
             return VersionReply.empty(VersionReply.ELSEWHERE, String.valueOf(ex.getMessage()));
         }

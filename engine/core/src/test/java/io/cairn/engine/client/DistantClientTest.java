@@ -1,0 +1,153 @@
+package io.cairn.engine.client;
+
+import io.cairn.engine.Backup;
+import io.cairn.engine.CairnClient;
+import io.cairn.engine.ChangeStream;
+import io.cairn.engine.KeyValueChanges;
+import io.cairn.engine.fixture.DistantMember;
+import io.cairn.engine.fixture.Members;
+import io.cairn.engine.lease.PrefixCache;
+import io.cairn.engine.status.EngineCounter;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Backups, watches, iterators and caches on a path with delay and gaps. */
+@Tag("full")
+@Timeout(180)
+final class DistantClientTest {
+    private static final Duration LIVENESS = Duration.ofMillis(500);
+    private static final Duration GAP = Duration.ofMillis(800);
+
+    @TempDir
+    Path dir;
+    private DistantMember member;
+
+    @AfterEach
+    void close() {
+        member.close();
+    }
+
+    private void launch(final int clientsMax) {
+        member = new DistantMember(dir, engine -> engine.set("clients.max", "" + clientsMax).set("snapshot.rate", "0"));
+    }
+
+    private static byte[] value(final int row) {
+        final byte[] value = new byte[60_000];
+        new Random(row).nextBytes(value);
+        return value;
+    }
+
+    private void fill(final int rows) {
+        try (KeyValueStore store = member.members.engine(0).keyValueStore()) {
+            IntStream.range(0, rows).forEach(row -> store.put(new byte[] {(byte)row}, value(row)));
+        }
+    }
+
+    @Test
+    void shouldResumeABackupThatIsCutOffOnItsBulkConnection() {
+        launch(16);
+        fill(200);
+        member.relay.roundTripMs(20);
+        final AtomicLong bulkChunks = new AtomicLong();
+        final Backup backup = new Backup(dir.resolve("backup")).includeLog(true).progress((name, copied, all) -> {
+            if (member.members.remoteClients(0) > 1 && bulkChunks.incrementAndGet() == 8) {
+                member.cut(GAP);
+            }
+        });
+        try (CairnClient client = CairnClient.connect(member.context().livenessTimeout(LIVENESS)); KeyValueStore store = client.keyValueStore()) {
+            // The store keeps the shared connection open.
+            store.count();
+            backup.take(client);
+            fill(100);
+            backup.take(client);
+        }
+        assertTrue(bulkChunks.get() >= 8);
+        assertEquals(List.of(), backup.report().gaps());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {16, 1})
+    void shouldWatchOverABulkConnectionIfTheMemberHasRoom(final int clientsMax) {
+        launch(clientsMax);
+        fill(120);
+        member.relay.roundTripMs(20);
+        final List<KeyValueChange> changes = new ArrayList<>();
+        final KeyValueChanges handler = new KeyValueChanges(changes::add);
+        try (CairnClient client = CairnClient.connect(member.context()); ChangeStream watch = client.subscribe(1);
+            KeyValueStore store = client.keyValueStore()) {
+            assertEquals(120, store.count());
+            Members.await(() -> watch.poll(handler, 100) >= 0 && changes.size() >= 120);
+            Members.await(() ->
+                clientsMax > 1 ? member.members.remoteClients(0) == 2 : member.members.counter(0, EngineCounter.CLIENT_CONNECTIONS_REFUSED) > 0);
+        }
+        IntStream.range(0, changes.size()).forEach(row -> assertArrayEquals(value(row), changes.get(row).value()));
+    }
+
+    @Test
+    void shouldResumeAnIteratorAtItsVersionButNotAfterARestart() {
+        launch(16);
+        fill(60);
+        try (CairnClient client = CairnClient.connect(member.context().livenessTimeout(LIVENESS)); KeyValueStore store = client.keyValueStore();
+            RowIterator rows = store.iterate(KeyRange.all()); RowIterator lost = store.iterate(KeyRange.all())) {
+            store.deleteRange(new byte[] {0}, new byte[] {100});
+            member.cut(GAP);
+            IntStream.range(0, 60).forEach(row -> assertArrayEquals(value(row), rows.next().value()));
+            assertFalse(rows.hasNext());
+
+            member.relay.drop(port -> true);
+            member.members.restart(0);
+            member.relay.drop(port -> false);
+            final String message = assertThrows(KeyValueException.class, () -> lost.forEachRemaining(row -> { })).getMessage();
+            assertTrue(message.contains("begin again") && message.contains("restarted"), message);
+        }
+    }
+
+    @Test
+    void shouldGiveUpAVersionAfterTheTimeout() {
+        launch(16);
+        fill(60);
+        try (CairnClient client = CairnClient.connect(member.context().timeout(Duration.ofSeconds(4))); KeyValueStore store = client.keyValueStore();
+            RowIterator rows = store.iterate(KeyRange.all())) {
+            member.relay.drop(port -> true);
+            assertEquals(ReplyStatus.UNAVAILABLE, assertThrows(KeyValueException.class, () -> rows.forEachRemaining(row -> { })).status());
+        }
+    }
+
+    /** The client's writes are all queued before the moment that the cache confirms, so a query behind them could not have confirmed it. */
+    @Test
+    void shouldConfirmACacheWhileTheClientsWritesAreQueued() {
+        launch(16);
+        try (CairnClient client = CairnClient.connect(member.context()); KeyValueStore store = client.keyValueStore();
+            PrefixCache cache = PrefixCache.open(client, store.createTable("services"), new byte[0], changed -> { })) {
+            final long openedNs = System.nanoTime();
+            Members.await(() -> System.nanoTime() - openedNs > cache.staleness().toNanos());
+            member.relay.roundTripMs(200);
+            final List<CompletableFuture<Long>> puts = IntStream.range(0, 240).mapToObj(row -> store.putAsync(new byte[1], value(row))).toList();
+            final long queuedNs = System.nanoTime();
+            Members.await(() -> System.nanoTime() - queuedNs > cache.staleness().toNanos());
+            final boolean wasQueued = !puts.get(puts.size() - 1).isDone();
+            member.relay.roundTripMs(0);
+            assertTrue(wasQueued);
+        }
+    }
+}
