@@ -36,12 +36,16 @@ public final class ClusterConsole implements AutoCloseable {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long STATUS_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long SINGLE_ATTEMPT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(8);
+    /** A query takes up to this many rounds of requests. */
+    private static final int ROUNDS = 4;
 
     private final CairnClient client;
     private final List<String> targets;
-    private final long deadlineNs;
-    /** How long to wait for a member's status before the member is considered unreachable. */
-    private final long statusTimeoutNs;
+    private final long statusTimeoutMinNs;
+    private long deadlineNs;
+    /** How long to wait for a member's status before the member is considered unreachable. It is longer while all members are slow. */
+    private long statusTimeoutNs;
+    private boolean mayExtendDeadline;
 
     /**
      * The result of querying one member's status.
@@ -104,6 +108,7 @@ public final class ClusterConsole implements AutoCloseable {
 
     ClusterConsole(final String members, final ConnectionOptions connection, final long timeoutNs, final long statusTimeoutNs) {
         this.statusTimeoutNs = Math.max(STATUS_TIMEOUT_NS, statusTimeoutNs);
+        statusTimeoutMinNs = this.statusTimeoutNs;
         targets = new ArrayList<>(new LinkedHashSet<>(List.of(members.replace(" ", "").split(","))));
         deadlineNs = System.nanoTime() + timeoutNs;
         client = CairnClient.unconnected(connection.context(members).timeout(Duration.ofNanos(timeoutNs)));
@@ -115,6 +120,12 @@ public final class ClusterConsole implements AutoCloseable {
      */
     public static ClusterConsole forEachMember(final String members, final ConnectionOptions connection, final long timeoutNs) {
         return new ClusterConsole(members, connection, timeoutNs, Math.min(timeoutNs / 4, SINGLE_ATTEMPT_TIMEOUT_NS));
+    }
+
+    /** Lets the timeout grow once if the members answer slowly. For a timeout that the user has not chosen. */
+    public ClusterConsole extendIfSlow() {
+        mayExtendDeadline = true;
+        return this;
     }
 
     private long remainingNs(final long atMostNs) {
@@ -131,15 +142,56 @@ public final class ClusterConsole implements AutoCloseable {
 
     /** Sends a request to several members in parallel. Maps each endpoint to its reply, or to a string that explains the failure. */
     private Map<String, Object> sendToAll(final Collection<String> endpoints, final AdminRequest request, final long atMostNs) {
+        final Map<String, Object> answers = new LinkedHashMap<>();
+        ask(endpoints, request, atMostNs).forEach((endpoint, answer) -> answers.put(endpoint, answer.join()));
+        return answers;
+    }
+
+    private Map<String, CompletableFuture<Object>> ask(final Collection<String> endpoints, final AdminRequest request, final long atMostNs) {
         final Map<String, CompletableFuture<Object>> asked = new LinkedHashMap<>();
         final Duration patience = Duration.ofNanos(remainingNs(atMostNs));
         for (final String endpoint : endpoints) {
             asked.put(endpoint, client.administer(endpoint, request, patience).handle(
                 (reply, failure) -> failure == null ? reply : describeFailure(failure)));
         }
+        return asked;
+    }
+
+    /** Asks the given endpoints for their status. A silent member counts as down once others have answered; if none has, all may just be slow. */
+    private Map<String, Object> queryTargets() {
         final Map<String, Object> answers = new LinkedHashMap<>();
-        asked.forEach((endpoint, answer) -> answers.put(endpoint, answer.join()));
+        final AdminRequest request = AdminRequest.withOperation(AdminRequest.STATUS);
+        if (statusTimeoutNs == statusTimeoutMinNs) {
+            answers.putAll(sendToAll(targets, request, statusTimeoutNs));
+            if (answers.values().stream().anyMatch(AdminReply.class::isInstance) || client.refusal() != null || isTimedOut()) {
+                return answers;
+            }
+        }
+        final long startNs = System.nanoTime();
+        final Map<String, CompletableFuture<Object>> asked = ask(targets, request, ROUNDS * statusTimeoutMinNs);
+        final boolean isAnswered = awaitFirstReply(asked.values());
+        if (isAnswered) {
+            statusTimeoutNs = Math.max(statusTimeoutMinNs, 2 * (System.nanoTime() - startNs));
+            deadlineNs += mayExtendDeadline ? ROUNDS * statusTimeoutNs : 0;
+            mayExtendDeadline = false;
+        }
+        asked.forEach((endpoint, answer) -> {
+            final Object earlier = answers.getOrDefault(endpoint, "member " + endpoint + " does not answer");
+            final Object late = answer.completeOnTimeout(earlier, startNs + statusTimeoutNs - System.nanoTime(), TimeUnit.NANOSECONDS).join();
+            answers.merge(endpoint, late, (first, second) -> second instanceof AdminReply ? second : first);
+        });
         return answers;
+    }
+
+    /** Returns false if all requests have failed. */
+    private static boolean awaitFirstReply(final Collection<CompletableFuture<Object>> answers) {
+        final CompletableFuture<Boolean> result = new CompletableFuture<>();
+        CompletableFuture.allOf(answers.stream().map(answer -> answer.thenAccept(value -> {
+            if (value instanceof AdminReply) {
+                result.complete(true);
+            }
+        })).toArray(CompletableFuture[]::new)).thenRun(() -> result.complete(false));
+        return result.join();
     }
 
     private static String describeFailure(final Throwable failure) {
@@ -161,7 +213,7 @@ public final class ClusterConsole implements AutoCloseable {
 
     /** Queries the given endpoints and all other members that they know. A member of another cluster is reported as unreachable. */
     public View queryMembers() {
-        final Map<String, Object> answers = sendToAll(targets, AdminRequest.withOperation(AdminRequest.STATUS), statusTimeoutNs);
+        final Map<String, Object> answers = queryTargets();
         final Map<String, Long> clusterIds = new LinkedHashMap<>();
         answers.forEach((endpoint, answer) -> clusterIds.put(endpoint, clusterIdOf(answer)));
         clusterIds.values().removeIf(id -> id == 0);
@@ -357,7 +409,7 @@ public final class ClusterConsole implements AutoCloseable {
 
     /** Sends a request to one member. Returns its reply, or a string that explains the failure. */
     public Object send(final String endpoint, final AdminRequest request) {
-        return sendToAll(Set.of(endpoint), request, SINGLE_ATTEMPT_TIMEOUT_NS).get(endpoint);
+        return sendToAll(Set.of(endpoint), request, Math.max(statusTimeoutNs, SINGLE_ATTEMPT_TIMEOUT_NS)).get(endpoint);
     }
 
     @Override

@@ -49,7 +49,8 @@ public final class ClusterGroup extends Subcommand {
     private ConnectionOptions connection;
 
     @Option(names = "--timeout", scope = ScopeType.INHERIT, paramLabel = "DURATION", converter = DurationNs.class,
-        description = "Time limit (default: 8s for queries, 60s for changes). A query waits a quarter of it for each member, at least 2s.")
+        description = "Time limit (default: 8s for queries, 60s for changes, more if all members are slow). " +
+            "A query waits a quarter of it for each member, at least 2s, and all of it if none answers.")
     private Long timeoutNs;
 
     private static final long STATUS_TIMEOUT_NS = 8_000_000_000L;
@@ -67,7 +68,8 @@ public final class ClusterGroup extends Subcommand {
         final long limitNs = timeoutNs == null ? otherwiseNs : timeoutNs;
         // A query takes up to four rounds, so each gets a quarter of the timeout. A change polls repeatedly, so it waits only briefly for a member
         // that is down.
-        return new ClusterConsole(cluster, connection, limitNs, otherwiseNs == STATUS_TIMEOUT_NS ? limitNs / 4 : 0);
+        final ClusterConsole console = new ClusterConsole(cluster, connection, limitNs, otherwiseNs == STATUS_TIMEOUT_NS ? limitNs / 4 : 0);
+        return timeoutNs == null ? console.extendIfSlow() : console;
     }
 
     @Command(name = "status", description = "Shows every member: role, term, log, snapshot, lag, sessions, machine, and the settings that differ.")

@@ -26,8 +26,13 @@ record ClusterInspection(ClusterConsole console, CairnCommand root) {
         final boolean isOneClusterWithLeader = view.conflict() == null && view.leader() != null;
         if (isOneClusterWithLeader && (wantsDigests || isStateSmall(view))) {
             digests = console.bestEffortDigests(view);
-            // Query again, so that the indexes shown are not older than the digests.
-            view = console.queryMembers();
+            // Query again, so that the indexes shown are not older than the digests. If the time is up, show the first answers without digests.
+            final ClusterConsole.View later = console.queryMembers();
+            if (console.isTimedOut() && later.reachable().count() < view.reachable().count()) {
+                digests = Map.of();
+            } else {
+                view = later;
+            }
         }
         if (root.isJson()) {
             root.console().printLine(ClusterReport.json(view, digests));

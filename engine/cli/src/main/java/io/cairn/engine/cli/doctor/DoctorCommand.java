@@ -76,7 +76,7 @@ public final class DoctorCommand extends DirectoryCommand implements Runnable {
             throw usageError(configuration.firstGivenOption() + " is checked against this machine: leave out --cluster");
         }
         parse(() -> MemberList.checkEndpoints(cluster));
-        try (ClusterConsole console = new ClusterConsole(cluster, connection, CLUSTER_TIMEOUT_NS)) {
+        try (ClusterConsole console = new ClusterConsole(cluster, connection, CLUSTER_TIMEOUT_NS).extendIfSlow()) {
             return new NetworkChecks(console, connection.mtuLength()).findings();
         }
     }

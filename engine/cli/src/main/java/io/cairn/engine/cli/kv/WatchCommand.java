@@ -4,6 +4,7 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.ChangeStream;
 import io.cairn.engine.EventStream;
 import io.cairn.engine.KeyValueChanges;
+import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.cli.command.Arguments;
 import io.cairn.engine.cli.command.CliFailure;
@@ -28,9 +29,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntBiFunction;
+import java.util.stream.Stream;
 
 /** Implements {@code cairn watch}, which prints a cluster's changes as they are committed. */
 @Command(
@@ -47,6 +50,7 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
     private static final int POLL_LIMIT = 256;
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(4);
+    private static final Duration SLOW_STATUS_TIMEOUT = Duration.ofSeconds(30);
 
     @Option(names = "--from", paramLabel = "INDEX", description = "First entry of the log (default: what is committed from now on).")
     private Long fromIndex;
@@ -165,12 +169,22 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
 
     /** Returns the highest commit index reported by the members listed in {@code --cluster}. */
     private long committedIndex(final CairnClient client) {
+        try {
+            return committedIndex(client, STATUS_TIMEOUT);
+        } catch (final CliFailure noneAnswered) {
+            // A member has accepted this client, so the cluster is probably just slow.
+            return committedIndex(client, SLOW_STATUS_TIMEOUT);
+        }
+    }
+
+    private long committedIndex(final CairnClient client, final Duration timeout) {
+        final List<CompletableFuture<AdminReply>> replies = Stream.of(cluster.replace(" ", "").split(","))
+            .map(member -> client.administer(member, AdminRequest.withOperation(AdminRequest.STATUS), timeout)).toList();
         long index = -1;
         RuntimeException failure = null;
-        for (final String member : cluster.replace(" ", "").split(",")) {
+        for (final CompletableFuture<AdminReply> reply : replies) {
             try {
-                index = Math.max(
-                    index, client.administer(member, AdminRequest.withOperation(AdminRequest.STATUS), STATUS_TIMEOUT).join().status().commitIndex());
+                index = Math.max(index, reply.join().status().commitIndex());
             } catch (final CompletionException ex) {
                 failure = ex;
             }

@@ -10,6 +10,7 @@ import io.cairn.engine.lease.Lease;
 import io.cairn.engine.lease.Leases;
 import io.cairn.engine.lease.queue.QueueEntry;
 import io.cairn.fsm.lease.LeaseRules;
+import org.agrona.CloseHelper;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
@@ -21,6 +22,7 @@ import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Implements {@code cairn lock}, which holds a lock of a cluster while another program runs. */
 @Command(
@@ -43,6 +45,8 @@ public final class LockCommand extends ClusterClientCommand implements Callable<
     private static final int GRACE_PER_TTL = 10;
     /** A signal to the process group can end the command before this process has noticed that signal. */
     private static final long SIGNAL_DELAY_MAX_NS = Duration.ofMillis(500).toNanos();
+    /** How long a release may take, unless the lease is still valid. After that, the lease is left to expire. */
+    private static final long RELEASE_MIN_MS = 2_000;
 
     @Option(names = "--ttl", paramLabel = "DURATION", defaultValue = "10s", converter = TtlOption.Millis.class,
         description = "How long the lock outlasts this process if it dies; at least 2s (default: ${DEFAULT-VALUE}).")
@@ -78,12 +82,26 @@ public final class LockCommand extends ClusterClientCommand implements Callable<
     public Integer call() throws InterruptedException {
         checkArguments();
         final Interruption interruption = root.console().interruption();
-        try (CairnClient client = connect(); Leases leases = Leases.of(client)) {
+        try (CairnClient client = connect()) {
+            final Leases leases = Leases.of(client);
             interruption.deferExit(true);
-            // Closing the leases releases the lock.
-            final FencedLock lock = acquire(leases.grant(Duration.ofMillis(ttlMs)), interruption);
-            return lock == null ? reportBusy() : run(lock, interruption);
+            Lease lease = null;
+            try {
+                lease = leases.grant(Duration.ofMillis(ttlMs));
+                final FencedLock lock = acquire(lease, interruption);
+                return lock == null ? reportBusy() : run(lock, interruption);
+            } finally {
+                release(leases, lease != null && lease.state() == Lease.State.VALID ? ttlMs : RELEASE_MIN_MS);
+            }
         }
+    }
+
+    /** Releases the lock. Without a cluster, that would take several timeouts of the client; closing the client then ends the attempt. */
+    private static void release(final Leases leases, final long limitMs) throws InterruptedException {
+        final Thread closer = new Thread(() -> CloseHelper.quietClose(leases), "cairn-lock-release");
+        closer.setDaemon(true);
+        closer.start();
+        closer.join(limitMs);
     }
 
     private int reportBusy() {
@@ -120,12 +138,19 @@ public final class LockCommand extends ClusterClientCommand implements Callable<
         }, "cairn-lock-signal");
         closer.setDaemon(true);
         closer.start();
+        final AtomicBoolean isWaiting = new AtomicBoolean(true);
+        lease.onStateChange(state -> {
+            if (state == Lease.State.IN_DOUBT && isWaiting.get()) {
+                root.console().warn("the cluster does not answer; still waiting for lock '" + name + "': check the cluster, or set --wait");
+            }
+        });
         final FencedLock lock;
         try {
             lock = lease.tryLock(name, Duration.ofMillis(waitMs));
         } catch (final RuntimeException ex) {
             throw interruption.isRequested() ? new CliFailure("interrupted") : ex;
         } finally {
+            isWaiting.set(false);
             closer.interrupt();
             closer.join();
         }
