@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -119,6 +121,31 @@ final class DistantClientTest {
             member.relay.drop(port -> false);
             final String message = assertThrows(KeyValueException.class, () -> lost.forEachRemaining(row -> { })).getMessage();
             assertTrue(message.contains("begin again") && message.contains("restarted"), message);
+        }
+    }
+
+    /** Aeron's timeouts are scaled down for the member. The secret puts a filter on its port, which has a record of each stream too. */
+    @Test
+    void shouldKeepASilentClientBeyondTheTimeoutsOfTheDriver() {
+        final SharedSecret secret = new SharedSecret(Arrays.copyOf(value(0), 32));
+        final List<String> timeouts = List.of("aeron.image.liveness.timeout", "aeron.publication.connection.timeout");
+        member = new DistantMember(dir, engine -> engine.set("client.timeout", "5s"));
+        member.members.cluster(cluster -> cluster.member(0, member.endpoint()).authenticator(secret));
+        // The filter reads Aeron's timeout once, and must not keep the short one for other tests.
+        assertDoesNotThrow(() -> Class.forName("io.cairn.engine.net.auth.AdmittedStream"));
+        timeouts.forEach(name -> System.setProperty(name, "1s"));
+        try {
+            member.members.restart(0);
+        } finally {
+            timeouts.forEach(System::clearProperty);
+        }
+        try (CairnClient client = CairnClient.connect(member.context().authenticator(secret)); ChangeStream watch = client.subscribe(1)) {
+            Members.await(() -> watch.poll(new KeyValueChanges(change -> { }), 1) >= 0 && member.members.remoteClients(0) == 1);
+            final long heardAfterNs = System.nanoTime();
+            client.keyValueStore().count();
+            member.relay.drop(port -> true);
+            Members.await(() -> member.members.remoteClients(0) == 0);
+            assertTrue(System.nanoTime() - heardAfterNs >= Duration.ofMillis(4_900).toNanos());
         }
     }
 

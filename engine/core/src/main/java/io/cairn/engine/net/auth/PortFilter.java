@@ -97,6 +97,14 @@ public final class PortFilter {
         return acceptedLength > 0 ? accept(stream, nowNs) : refuse();
     }
 
+    /** Keeps the record of a silent stream from expiring, because the driver still has its image. */
+    public void keep(final int sessionId, final long nowNs) {
+        final AdmittedStream stream = bySession.get(sessionId);
+        if (stream != null) {
+            stream.onDatagram(nowNs);
+        }
+    }
+
     /** Returns how many bytes of the datagram that {@link #onData} has just accepted the driver may have. */
     public int acceptedLength() {
         return acceptedLength;

@@ -219,6 +219,11 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     @Override
+    public HeldImages heldImages() {
+        return sockets == null ? null : sockets.heldImages();
+    }
+
+    @Override
     public PathFaults pathFaults() {
         return pathFaults;
     }

@@ -45,6 +45,11 @@ public interface AeronSource {
     /** Returns the record of streams that a remote port has told to wait, or null unless the current driver is embedded. */
     PendingSetups pendingSetups();
 
+    /** Returns the streams that outlast the driver's timeout, or null unless the current driver is embedded. */
+    default HeldImages heldImages() {
+        return null;
+    }
+
     /** Wakes the owning thread if it is sleeping on the sockets; otherwise it is polling anyway. Any thread may call this. */
     default void wake() {
         final Sleeper sleeper = sleeper();

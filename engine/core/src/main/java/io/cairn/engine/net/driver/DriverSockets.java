@@ -22,6 +22,7 @@ final class DriverSockets {
     private final PathFaults faults;
     private final SocketBuffers buffers;
     private final File directory;
+    private final HeldImages heldImages;
     /** Writes admission tokens on the driver's sender thread. Null if there is no shared secret. */
     private final AdmissionToken token;
     /** Null if this Aeron version does not allow sockets to be shared. */
@@ -40,6 +41,7 @@ final class DriverSockets {
         this.watch = watch;
         this.faults = faults;
         this.buffers = buffers;
+        heldImages = new HeldImages(context.imageLivenessTimeoutNs());
         directory = new File(context.aeronDirectoryName());
         token = admission.usesTokens() ? admission.newToken() : null;
         controlFrames = ControlFrameQueue.install(context);
@@ -69,6 +71,11 @@ final class DriverSockets {
         return pending;
     }
 
+    /** Any thread may call this. */
+    HeldImages heldImages() {
+        return heldImages;
+    }
+
     /** Returns true if publications can send through a subscription's socket. Any thread may call this. */
     boolean canShare() {
         return controlFrames != null;
@@ -93,6 +100,7 @@ final class DriverSockets {
         if (isShared) {
             shared[channel.hasTag() ? (int)channel.tag() : SharedSockets.CLIENT_PORT] = socket;
         }
+        socket.heldImages(heldImages);
         return socket;
     }
 

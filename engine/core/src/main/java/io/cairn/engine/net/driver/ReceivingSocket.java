@@ -33,6 +33,7 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     /** Null if this port admits every stream. */
     private final PortFilter filter;
     private final ProbeResponder probes;
+    private HeldImages heldImages;
     /** Null unless this socket is shared. */
     private final ControlFrameQueue controlFrames;
     /** The endpoints that send through this socket, by destination. Written by the driver's conductor. */
@@ -81,6 +82,25 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         super.openChannel();
         if (watch != null) {
             watch.add(receiveDatagramChannel());
+        }
+    }
+
+    /** Called by the driver's conductor, before the socket is opened. */
+    void heldImages(final HeldImages value) {
+        heldImages = value;
+    }
+
+    @Override
+    public void sendStatusMessage(
+        final ImageConnection[] connections, final int sessionId, final int streamId, final int termId, final int termOffset, final int window,
+        final short flags) {
+        super.sendStatusMessage(connections, sessionId, streamId, termId, termOffset, window, flags);
+        final DataHeaderFlyweight heartbeat = heldImages.heartbeat(sessionId, streamId, termId, termOffset);
+        if (heartbeat != null && connections[0] != null) {
+            super.onDataPacket(heartbeat, heartbeat, heartbeat.capacity(), connections[0].controlAddress, 0);
+            if (filter != null) {
+                filter.keep(sessionId, clock.nanoTime());
+            }
         }
     }
 

@@ -423,7 +423,7 @@ final class ClientConnection {
         if (main.isOpen()) {
             work += main.serve(sink, stopping && subchannels.isEmpty(), nowNs);
         }
-        if (publisher.blockedNs(nowNs) > settings.timeoutNs() / 2) {
+        if (publisher.blockedNs(nowNs) > (publisher.isUnheard() ? settings.timeoutNs() : settings.timeoutNs() / 2)) {
             disconnect();
             return 1;
         }

@@ -153,7 +153,12 @@ public final class ClientGateway implements RequestSource {
 
     private int pollClient(final ClientConnection client, final Sink to) {
         try {
-            return client.doWork(to, isStopping, nowNs);
+            final boolean wasOpen = client.isOpen();
+            final int work = client.doWork(to, isStopping, nowNs);
+            if (!wasOpen && client.isOpen() && source.heldImages() != null) {
+                source.heldImages().hold(client.image().sessionId(), settings.timeoutNs());
+            }
+            return work;
         } catch (final RuntimeException ex) {
             onClientError(client, ex);
             return 1;
@@ -268,6 +273,9 @@ public final class ClientGateway implements RequestSource {
             bySession.remove(client.image().sessionId());
             source.admission().onClientClosed(client.image().sessionId());
             assembler.freeSessionBuffer(client.image().sessionId());
+            if (source.heldImages() != null) {
+                source.heldImages().release(client.image().sessionId());
+            }
         }
     }
 

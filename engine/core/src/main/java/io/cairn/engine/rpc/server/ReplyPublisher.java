@@ -59,6 +59,7 @@ final class ReplyPublisher {
     private ExclusivePublication publication;
     private boolean isBroken;
     private boolean isBlocked;
+    private boolean isUnheard;
     private long sentCount;
     private long blockedSinceNs;
     private long lastSentNs;
@@ -137,6 +138,11 @@ final class ReplyPublisher {
     /** Returns how long the stream has been back pressured, or 0 if it is not. */
     long blockedNs(final long nowNs) {
         return isBlocked ? nowNs - blockedSinceNs : 0;
+    }
+
+    /** Returns true if the last message could not be sent because the client's driver is silent, and not because the client does not read. */
+    boolean isUnheard() {
+        return isUnheard;
     }
 
     long lastSentNs() {
@@ -241,6 +247,7 @@ final class ReplyPublisher {
 
     private boolean offer(final DirectBuffer body, final int offset, final int length, final long nowNs) {
         final long result = writer.offer(publication, message, body, offset, length);
+        isUnheard = result == Publication.NOT_CONNECTED;
         if (result > 0) {
             lastSentNs = nowNs;
             isBlocked = false;
