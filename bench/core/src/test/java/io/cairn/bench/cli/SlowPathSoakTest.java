@@ -109,7 +109,7 @@ final class SlowPathSoakTest {
     }
 
     private Backup backup() {
-        return new Backup(directory.resolve("backup")).retain(1);
+        return new Backup(directory.resolve("backup")).retain(2);
     }
 
     private void loadAndBackUp(final JoinMembers members, final KeyValueStore store, final int keys) {
