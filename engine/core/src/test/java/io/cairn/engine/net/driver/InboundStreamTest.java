@@ -3,6 +3,7 @@ package io.cairn.engine.net.driver;
 import io.cairn.engine.net.driver.VirtualPath.Link;
 import io.cairn.engine.net.driver.VirtualPath.Result;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,5 +51,15 @@ final class InboundStreamTest {
         assertTrue(result.slowestRate() > result.rate() / streamCount / 4, result::toString);
         assertTrue(result.overflow() < 0.03, result::toString);
         assertTrue(result.meanQueueMs() < 50, result::toString);
+    }
+
+    @Test
+    void shouldCarryTheLongestEntryWithinTwoSecondsAfterCongestion() throws IOException {
+        try (VirtualPath path = new VirtualPath(directory)) {
+            path.addStream(2 << 20, 1_216);
+            path.run(new Link(50, 1, 32 << 10, 0), 3_000);
+            final Result result = path.run(new Link(50, 400, 2 << 20, 0.01), 2_000);
+            assertTrue(2 * result.rate() > 1.5, result::toString);
+        }
     }
 }
