@@ -132,7 +132,7 @@ public final class CairnClientContext {
 
     /**
      * Sets how long a request is retried across lost connections and elections. After that it fails with {@code UNAVAILABLE} if no member accepted
-     * it, and otherwise with {@code UNKNOWN}.
+     * it, and otherwise with {@code UNKNOWN}. For a request that is queued behind others, the time starts again whenever the oldest is answered.
      *
      * @param value at least one millisecond; 30 seconds by default.
      */

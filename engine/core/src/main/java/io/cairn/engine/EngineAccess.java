@@ -57,6 +57,11 @@ public final class EngineAccess {
         return client.urgentMachineClient();
     }
 
+    /** Returns a client for short requests that must not wait while a leader holds back the commands of its own stores. */
+    public static MachineClient urgentMachineClient(final StorageEngine engine) {
+        return engine.urgentMachineClient();
+    }
+
     /** Returns true if a client runs on its own thread and its reads are linearizable, as leases and caches need. */
     public static boolean hasThreadAndCurrentReads(final CairnClient client) {
         return !client.isInvoker() && client.readFrom() != ReadFrom.LOCAL;

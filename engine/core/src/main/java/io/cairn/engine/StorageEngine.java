@@ -96,6 +96,8 @@ public final class StorageEngine implements AutoCloseable {
     private final NodeSource backupSource;
     private final LocalReads localReads;
     private final StoreGroup stores;
+    /** Null on a single node. On a member, lease renewals are a client of their own, so that they do not wait for the stores' turn. */
+    private final StoreGroup urgentCalls;
     private final Set<ChangeStream> streams = ConcurrentHashMap.newKeySet();
     private final HeapWait heapWait = new HeapWait();
     /** The steps of {@link #close}, in order. Allocated in advance, because the heap may be full at shutdown. */
@@ -158,8 +160,10 @@ public final class StorageEngine implements AutoCloseable {
             .loadingInto(LoadTarget.open(configuration, storage, pipeline.positions().space.holders))
             .queryingWith(settings.runsMachineLocally() ? pipeline.localReader() : null)
             .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, CycleArbiter.Scheduler.THREADS) : null);
+        urgentCalls = cluster == null ? null : newStoreGroup(true);
         shutdown = new AutoCloseable[] {stores::drainQueries,
-            pipeline::giveUpLeadership, adminServer, pipeline, stores, network, this::closeStreams, monitor, this::closeStorage, events};
+            pipeline::giveUpLeadership, adminServer, pipeline, stores, urgentCalls, network, this::closeStreams, monitor,
+            this::closeStorage, events};
         isLaunched = true;
     }
 
@@ -287,6 +291,10 @@ public final class StorageEngine implements AutoCloseable {
     /** Returns a thread-safe client of a custom state machine, which the caller must close. Each command takes effect exactly once. */
     public MachineClient machineClient() {
         return stores.machineClient();
+    }
+
+    MachineClient urgentMachineClient() {
+        return urgentCalls == null ? machineClient() : urgentCalls.machineClient();
     }
 
     /**

@@ -68,8 +68,8 @@ final class StoreBackend implements Backend {
             throw new IllegalArgumentException("leases and caches call the engine from their threads; choose a threading.mode other than invoker");
         }
         return new StoreBackend(
-            engine.keyValueStore(), engine.machineClient(), engine::machineClient, (from, tableId, prefix) -> engine.subscribe(from),
-            engine::historyId);
+            engine.keyValueStore(), engine.machineClient(), () -> EngineAccess.urgentMachineClient(engine),
+            (from, tableId, prefix) -> engine.subscribe(from), engine::historyId);
     }
 
     @Override

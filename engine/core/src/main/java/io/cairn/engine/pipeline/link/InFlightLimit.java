@@ -43,6 +43,11 @@ public final class InFlightLimit {
         return limitBytes;
     }
 
+    /** Returns about how long the path is busy with one byte. */
+    public double nsPerByte() {
+        return (double)(roundTripNs + QUEUE_NS) / limitBytes;
+    }
+
     public void onAdded(final int bytes, final long nowNs) {
         if (addedBytes == deliveredBytes) {
             limitBytes = decayedLimit(nowNs - roundStartNs, IDLE_NS);

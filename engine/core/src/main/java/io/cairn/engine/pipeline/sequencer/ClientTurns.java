@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.pipeline.link.ClientRegistry;
+import io.cairn.engine.pipeline.link.InFlightLimit;
 
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
@@ -12,6 +13,11 @@ import java.util.concurrent.TimeUnit;
 final class ClientTurns {
     /** After the window opens, a client that was served has this long to present its next command, which may take many cycles to reassemble. */
     private static final long GRACE_NS = TimeUnit.MILLISECONDS.toNanos(5);
+    /**
+     * The grace before a command that is longer than the whole window. The others' share is then more than they have in flight, so they need round
+     * trips to use it. It lasts as long as they keep the path half busy.
+     */
+    private static final long LONG_GRACE_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final class Client {
         /** True exactly while it is among the contenders. */
@@ -25,6 +31,7 @@ final class ClientTurns {
         long offeredNs;
     }
 
+    private final InFlightLimit limit;
     private final Client[] bySlot = new Client[ClientRegistry.SLOTS];
     /** The first {@link #count} elements are the contenders, in no order. */
     private final Client[] contenders = new Client[ClientRegistry.SLOTS];
@@ -35,20 +42,32 @@ final class ClientTurns {
     private long cycle;
     private long nowNs;
     private long fullNs;
+    /** How long the path is busy with what contenders were served since {@link #fullNs}, at its rate then. Later rates are only the clients'. */
+    private long servedNs;
+    private double nsPerByte;
+    /** The longest command that has had to wait in this cycle. */
+    private int waitingLengthMax;
 
-    ClientTurns() {
+    ClientTurns(final InFlightLimit limit) {
+        this.limit = limit;
         Arrays.setAll(bySlot, slot -> new Client());
     }
 
     /** Drops the contenders that have stopped waiting, so that a client that has gone holds up nobody. */
     void beginCycle(final boolean wasFull, final long timeNs) {
         nowNs = timeNs;
-        fullNs = wasFull ? nowNs : fullNs;
+        if (wasFull) {
+            fullNs = nowNs;
+            servedNs = 0;
+            nsPerByte = limit.nsPerByte();
+        }
+        final boolean isLongGrace = waitingLengthMax > limit.limitBytes() && nowNs - fullNs < LONG_GRACE_NS + 2 * servedNs;
+        waitingLengthMax = 0;
         long leastStartBytes = Long.MAX_VALUE;
         for (int i = count - 1; i >= 0; i--) {
             final Client client = contenders[i];
             final boolean isExpected = nowNs - fullNs < GRACE_NS && nowNs - client.offeredNs < GRACE_NS;
-            if (client.waitedCycle == cycle || isExpected) {
+            if (client.waitedCycle == cycle || isExpected || isLongGrace) {
                 leastStartBytes = Math.min(leastStartBytes, client.startBytes);
             } else {
                 client.isContending = false;
@@ -59,12 +78,8 @@ final class ClientTurns {
         cycle++;
     }
 
-    /**
-     * Returns true if there is room and it is this client's turn. Otherwise records that it waits.
-     *
-     * @param leadBytesMax how far a client may get ahead of the others, so that a turn is a batch and not one command.
-     */
-    boolean request(final int slot, final int length, final boolean hasRoom, final long leadBytesMax) {
+    /** Returns true if there is room and it is this client's turn. Otherwise records that it waits. */
+    boolean request(final int slot, final int length, final boolean hasRoom) {
         if (hasRoom && count == 0) {
             return true;
         }
@@ -77,16 +92,20 @@ final class ClientTurns {
         }
         client.length = length;
         client.offeredNs = nowNs;
-        if (hasRoom && !finishesAnyBefore(client.startBytes + length - leadBytesMax)) {
+        // A client may get half a window ahead, so that a turn is a batch and not one command.
+        if (hasRoom && !finishesAnyBefore(client.startBytes + length - limit.limitBytes() / 2, length > limit.limitBytes())) {
             return true;
         }
         client.waitedCycle = cycle;
+        waitingLengthMax = Math.max(waitingLengthMax, length);
         return false;
     }
 
-    private boolean finishesAnyBefore(final long bytes) {
+    private boolean finishesAnyBefore(final long bytes, final boolean isLong) {
         for (int i = 0; i < count; i++) {
-            if (contenders[i].startBytes + contenders[i].length < bytes) {
+            final Client other = contenders[i];
+            final boolean isPresent = isLong || other.waitedCycle >= cycle - 1 || nowNs - other.offeredNs < GRACE_NS;
+            if (isPresent && other.startBytes + other.length < bytes) {
                 return true;
             }
         }
@@ -96,6 +115,7 @@ final class ClientTurns {
     void onServed(final int slot, final int length) {
         if (count > 0 && bySlot[slot].isContending) {
             bySlot[slot].startBytes += length;
+            servedNs += (long)(length * nsPerByte);
             shareBytes += Math.max(1, length / count);
         }
     }

@@ -15,7 +15,7 @@ final class CommitWindow {
     private static final int OVERHEAD_BYTES = 48;
 
     private final InFlightLimit limit = new InFlightLimit();
-    private final ClientTurns turns = new ClientTurns();
+    private final ClientTurns turns = new ClientTurns(limit);
     /** For each slot of the registry, the sum of its {@link #lengths}. */
     private final long[] clientBytes = new long[ClientRegistry.SLOTS];
     /** A ring of the uncommitted commands of {@link #term}, from {@link #head} up to {@link #tail}, in ascending order. */
@@ -42,7 +42,7 @@ final class CommitWindow {
     /** Frees what has been committed. Call it once per duty cycle, before any command is offered. */
     void beginCycle(final long currentTerm, final long commitIndex, final long timeNs) {
         nowNs = timeNs;
-        turns.beginCycle(isFull(), nowNs);
+        final boolean wasFull = isFull();
         if (currentTerm == term) {
             removeUpTo(commitIndex);
             limit.onRemaining(totalBytes, nowNs);
@@ -51,6 +51,7 @@ final class CommitWindow {
             removeUpTo(Long.MAX_VALUE);
             limit.reset();
         }
+        turns.beginCycle(wasFull, nowNs);
     }
 
     private void removeUpTo(final long index) {
@@ -64,7 +65,7 @@ final class CommitWindow {
     boolean admits(final int clientId, final int payloadLength) {
         final int slot = ClientRegistry.slotOf(clientId);
         final int bytes = payloadLength + OVERHEAD_BYTES;
-        return clientBytes[slot] + bytes <= EXEMPT_BYTES || turns.request(slot, bytes, !isFull(), limit.limitBytes() / 2);
+        return clientBytes[slot] + bytes <= EXEMPT_BYTES || turns.request(slot, bytes, !isFull());
     }
 
     private boolean isFull() {

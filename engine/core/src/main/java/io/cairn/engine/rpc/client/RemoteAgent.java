@@ -239,7 +239,8 @@ public final class RemoteAgent implements Agent {
     }
 
     private MemberConnection newConnection(final String target, final int flags, final boolean isShared, final long nowNs) {
-        final boolean isShort = isShared || flags == ClientMessage.FLAG_STANDBY || ClientMessage.isBulk(flags);
+        final boolean isUrgent = (flags & ClientMessage.FLAG_SHORT_REPLIES) != 0;
+        final boolean isShort = isShared || isUrgent || flags == ClientMessage.FLAG_STANDBY || ClientMessage.isBulk(flags);
         return new MemberConnection(network, isShort ? shortTermSettings : connectionSettings, codec, view, refusals, target, flags, nowNs);
     }
 

@@ -78,6 +78,8 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private long nowNs;
     /** The timeout after the last reply to the oldest request. No request expires earlier, because until that reply it only stood in line. */
     private long progressDeadlineNs;
+    /** True if such a reply has arrived in this cycle. On a shared connection that is before {@link #nowNs} is updated. */
+    private boolean hasProgressed;
     private long sessionId = NO_SESSION;
     private long historyId;
     /** The id of this link's session in the previous history. It is cleared if the new history issues the same id. */
@@ -434,9 +436,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     private void onOutcome(
         final long sequence, final int status, final long index, final DirectBuffer body, final int offset, final int length) {
-        if (sequence == store.head() && index >= 0) {
-            progressDeadlineNs = nowNs + settings.timeoutNs();
-        }
+        hasProgressed |= sequence == store.head() && index >= 0;
         final int type = store.type(sequence);
         if (type == IngressDescriptor.OPEN_SESSION && status >= 0 && length >= Long.BYTES) {
             sessionId = body.getLong(offset);
@@ -474,6 +474,10 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     }
 
     private int expire() {
+        if (hasProgressed) {
+            hasProgressed = false;
+            progressDeadlineNs = nowNs + settings.timeoutNs();
+        }
         int work = 0;
         while (store.head() < store.tail() && nowNs - store.deadlineNs(store.head()) > 0 && nowNs - progressDeadlineNs > 0) {
             final long sequence = store.head();

@@ -27,6 +27,8 @@ final class CommitWindowTest {
     private double queueMaxMs;
     private long lastIndex;
     private long term = 1;
+    /** The clients other than the first present their next command this long after one was taken. */
+    private double pauseMs;
 
     @ParameterizedTest
     @CsvSource({"2500, 2, 1000", "2500, 50, 16000", "2500, 50, 1572864", "1000, 50, 16000", "20000, 400, 64000", "500000, 1, 1572864"})
@@ -72,6 +74,20 @@ final class CommitWindowTest {
     }
 
     @Test
+    void shouldShareWithAClientWhoseCommandsArriveOneByOne() {
+        pauseMs = 20;
+        assertEquals(0.5, load(30_000, LARGEST, 64_000)[1] / (30_000 * bytesPerMs), 0.1);
+    }
+
+    /** Each largest entry takes 630 ms, and is followed by a round trip and about 150 ms of grace. */
+    @Test
+    void shouldNotSlowALoadToThePaceOfALightWriter() {
+        pauseMs = 50;
+        assertEquals(1, load(30_000, LARGEST, 8_000)[0] / (30_000 * bytesPerMs), 0.3);
+        assertTrue(load(30_000, 16_000, 8_000)[0] > 0.85 * 30_000 * bytesPerMs);
+    }
+
+    @Test
     void shouldTakeAShortCommandBeforeTheLongOnesThatWait() {
         load(5_000, LARGEST, LARGEST, LARGEST, LARGEST);
         assertTrue(load(1_400, LARGEST, LARGEST, LARGEST, LARGEST, 8_000)[4] > 0);
@@ -96,6 +112,7 @@ final class CommitWindowTest {
     /** Runs one client at full speed for each length, and returns the bytes that each has logged. */
     private long[] load(final int durationMs, final int... lengths) {
         final long[] bytes = new long[lengths.length];
+        final double[] readyMs = new double[lengths.length];
         queueMaxMs = 0;
         for (int cycle = 0; cycle < durationMs * CYCLES_PER_MS; cycle++) {
             nowMs += 1.0 / CYCLES_PER_MS;
@@ -104,8 +121,9 @@ final class CommitWindowTest {
             }
             window.beginCycle(term, lastIndex - commitTimesMs.size(), (long)(nowMs * 1e6));
             for (int client = 0; client < lengths.length; client++) {
-                for (int i = 0; i < OFFERS_PER_CYCLE && window.admits(client, lengths[client]); i++) {
+                for (int i = 0; i < OFFERS_PER_CYCLE && nowMs >= readyMs[client] && window.admits(client, lengths[client]); i++) {
                     window.onLogged(client, lengths[client], ++lastIndex);
+                    readyMs[client] = client == 0 ? 0 : nowMs + pauseMs;
                     bytes[client] += lengths[client];
                     linkFreeMs = Math.max(linkFreeMs, nowMs) + lengths[client] / bytesPerMs;
                     commitTimesMs.add(linkFreeMs + roundTripMs);
