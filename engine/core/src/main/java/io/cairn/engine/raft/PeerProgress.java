@@ -21,6 +21,8 @@ public final class PeerProgress {
     private static final int MESSAGES_PER_SECOND = 256;
     /** The number of catch-up rounds after which the rate limit stops doubling. By then it is effectively unlimited. */
     private static final int THROTTLED_ROUNDS_MAX = 20;
+    /** An unacknowledged probe up to this length is sent once more, which costs less than waiting for a heartbeat to find it lost. */
+    private static final int REPEATED_PROBE_BYTES_MAX = 4 << 10;
 
     /** {@link #PROBE}, {@link #REPLICATE} or {@link #SNAPSHOT}. */
     int state;
@@ -123,10 +125,10 @@ public final class PeerProgress {
 
     /**
      * Switches to pipelined replication. The acknowledgement must cover the probed index; a lower one proves nothing about the entries in between.
-     * The probe's own entries may still be on their way, so they are not sent again unless a heartbeat finds them lost.
+     * A long probe's entries may still be on their way, so they are not sent again unless a heartbeat finds them lost.
      */
     private void becomeReplicate() {
-        final boolean isProbeInFlight = isProbeSent && probeLastIndex > match;
+        final boolean isProbeInFlight = isProbeSent && probeLastIndex > match && probeLength > REPEATED_PROBE_BYTES_MAX;
         becomeProbe(next);
         state = REPLICATE;
         if (isProbeInFlight) {

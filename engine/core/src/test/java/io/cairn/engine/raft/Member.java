@@ -52,6 +52,8 @@ final class Member implements RaftLog {
     boolean isUnverified;
     Health health = Health.GOOD;
     long repaired;
+    /** The length that the core is told for each entry sent. */
+    long entryBytes = 1;
 
     Member(final int id, final Membership initial, final RaftSettings settings, final long nowNs) {
         this.id = id;
@@ -451,7 +453,7 @@ final class Member implements RaftLog {
                 entries.add(entry(index));
             }
         }
-        core.onSent(out, lastSent, entries.size());
+        core.onSent(out, lastSent, entries.size() * entryBytes);
         return new Packet(new Message().copyFrom(out), entries);
     }
 

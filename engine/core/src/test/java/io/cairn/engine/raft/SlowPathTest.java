@@ -174,6 +174,7 @@ final class SlowPathTest {
 
     @Test
     void shouldNotRepeatAProbeWithEveryHeartbeat() {
+        leader.entryBytes = 1 << 20;
         cluster.cut(0, 1);
         final long index = leader.propose(LARGE);
         run(1);
