@@ -14,6 +14,8 @@ final class Coverage {
         MESSAGE_LOST,
         MESSAGE_DUPLICATED,
         MESSAGE_DELAYED,
+        MESSAGE_WAITED_IN_ITS_STREAM,
+        SLOW_PATH_CHECKED,
         MESSAGE_CORRUPTED,
         SEND_REFUSED,
         LINK_CUT_ONE_WAY,

@@ -82,7 +82,8 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
 
     /** Returns every defect that the simulator must detect. */
     static List<Defect> all() {
-        return Stream.of(common(), ofVariants(), ofDiskSpace(), ofLeaseClients(), ofTimers(), rare()).flatMap(List::stream).toList();
+        return Stream.of(common(), ofVariants(), ofDiskSpace(), ofLeaseClients(), ofTimers(), ofSlowPaths(), rare())
+            .flatMap(List::stream).toList();
     }
 
     private static List<Defect> common() {
@@ -305,6 +306,17 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("fire-a-timer-early", timers, "firstMs <= tickMs", "firstMs <= tickMs + 1", 60),
             new Defect("forget-timers-at-a-restart", timers, "table.size() / 2", "0", 60))
             .map(Defect::withTimers).toList();
+    }
+
+    private static List<Defect> ofSlowPaths() {
+        final Predicate<FaultMix> isSlow = mix -> mix.variant().isSlowPath();
+        return Stream.of(
+            new Defect("let-heartbeats-wait-behind-entries", RAFT + "KeepAlive.java", "isDue = isActive;", "isDue = false;", 10, isSlow),
+            new Defect("log-commands-without-a-bound", PIPELINE + "sequencer/CommitWindow.java", "return limit.isReached();", "return false;", 10,
+                isSlow),
+            new Defect("keep-the-log-for-a-minute-after-a-transfer", PIPELINE + "snapshotter/CatchUpRetention.java",
+                "matchIndex != 0 && matchIndex != seenMatchIndex[peer]", "false", 10, isSlow))
+            .map(defect -> defect.withVariants().startingAt(22)).toList();
     }
 
     private static List<Defect> rare() {

@@ -322,6 +322,17 @@ record FaultMix(
             variant);
     }
 
+    /** Returns the mix of a {@link SlowPathScenario}. A delay stands for the retransmission of a datagram, and takes up to two round trips. */
+    static FaultMix drawSlowPath(final SplittableRandom random) {
+        final int[] sizes = {2, 3, 3, 3, 5};
+        final long latencyNs = MS * (1 + random.nextInt(25));
+        return new FaultMix(
+            sizes[random.nextInt(sizes.length)], 0, random.nextBoolean() ? "group" : "os", 0, 0, 0, drawRate(random, 0.05), 4 * latencyNs, latencyNs,
+            0, 0, 0, 0, 0, 0, 0, false, 0, 0, 1_000_000, 300, 600, 1, 0, 20_000, 0, 0, 0, 0, 0, false, 0, false, new Moments(0, 0, 0, 0, MS),
+            new Bounds(16 << 10, -1, 0, 0, 0), new Clocks(0, 0, 0), Features.NONE, new Cache(0, 0, 0),
+            Variant.ofBandwidth((64 + random.nextLong(192)) << 10));
+    }
+
     /** Returns a bit mask of a random minority, the largest that the cluster can lose and still have a quorum. */
     private static long drawMinority(final SplittableRandom random, final int members) {
         long mask = 0;

@@ -7,6 +7,7 @@ import io.cairn.engine.history.Verdict;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
@@ -16,16 +17,23 @@ final class KeyValueUnderTest implements MachineUnderTest {
 
     private final List<Operation> operations = new ArrayList<>();
     private final boolean isPermanentKeys;
+    private final Map<String, String> settings;
     private int undecided;
     private long countOffset;
 
     KeyValueUnderTest(final Variant variant) {
+        this(variant, Map.of());
+    }
+
+    /** @param settings override those of the simulator. */
+    KeyValueUnderTest(final Variant variant, final Map<String, String> settings) {
+        this.settings = settings;
         isPermanentKeys = variant.isPermanentKeys();
     }
 
     @Override
     public void configure(final int member, final EngineContext context) {
-        // The key-value machine is the engine's default, so there is nothing to configure.
+        settings.forEach(context::set);
     }
 
     @Override

@@ -25,6 +25,7 @@ final class SimulatedCluster {
     final FaultMix mix;
     final ClusterInvariants invariants;
     final FaultInjector injector;
+    final SimulatedNetwork network;
     final Partitions partitions;
     final MemberChanges changes;
     final OpenViewChecker views;
@@ -41,7 +42,6 @@ final class SimulatedCluster {
     private final List<StorageEngine> engines = new ArrayList<>();
     private final Supplier<List<StorageEngine>> serving = this::servingEngines;
     private final CommittedHistory committed = new CommittedHistory();
-    private final SimulatedNetwork network;
     private final LogTimeChecker logTime;
     private final long[] restartNs;
     private long joinedMask;

@@ -19,8 +19,11 @@ import java.util.function.LongSupplier;
 
 /**
  * The network between simulated members. Raft messages pass through the production codec. They may be lost, duplicated, delayed, reordered or
- * corrupted, and links may be cut in one direction. A message arrives only if its sender has the receiver's present address. Single-threaded; one
- * seed determines all faults.
+ * corrupted, and links may be cut in one direction. A message arrives only if its sender has the receiver's present address.
+ *
+ * <p>In a run with a {@linkplain Variant#bandwidth bandwidth}, messages cross a {@link SimulatedLink}, which keeps each stream in order. Gaps and
+ * stray duplicates remain, as when an Aeron session is replaced. In other runs any message may overtake any other. Single-threaded; one seed
+ * determines all faults.
  */
 final class SimulatedNetwork {
     private static final int QUEUE_MAX = 256;
@@ -36,6 +39,9 @@ final class SimulatedNetwork {
     private final long[] downLinks;
     /** How often each member has moved. It listens at the new address from its next start on. */
     private final int[] moveCounts;
+    /** The bytes per second of each member's links. A link has the lower value of its two ends. */
+    private final long[] bandwidths;
+    private final boolean isOrdered;
     private final ArrayDeque<UnsafeBuffer> freeBuffers = new ArrayDeque<>();
     private final Listener listener;
     private boolean isHealed;
@@ -47,14 +53,6 @@ final class SimulatedNetwork {
     interface Listener {
         /** Returns false to reject the send, as a back-pressured link would. */
         boolean onSent(Message message);
-    }
-
-    /** @param handshake set instead of {@code bytes} for a handshake message, whose codec is private to the transport's package. */
-    private record Packet(long atNs, long sequence, UnsafeBuffer bytes, int length, Hello handshake) implements Comparable<Packet> {
-        @Override
-        public int compareTo(final Packet other) {
-            return atNs != other.atNs ? Long.compare(atNs, other.atNs) : Long.compare(sequence, other.sequence);
-        }
     }
 
     SimulatedNetwork(
@@ -72,6 +70,14 @@ final class SimulatedNetwork {
         transports = new SimulatedTransport[members];
         downLinks = new long[members];
         moveCounts = new int[members];
+        bandwidths = new long[members];
+        java.util.Arrays.fill(bandwidths, mix.variant().bandwidth());
+        isOrdered = mix.variant().bandwidth() != 0;
+    }
+
+    /** Changes the bandwidth of a member's links, in a run that has one. */
+    void setBandwidth(final int id, final long bytesPerSecond) {
+        bandwidths[id] = bytesPerSecond;
     }
 
     /** Returns the address with which the member is started, and at which an operator adds it. */
@@ -145,8 +151,8 @@ final class SimulatedNetwork {
     }
 
     private void recycle(final Packet packet) {
-        if (packet.bytes != null && packet.bytes.capacity() == BUFFER_LENGTH) {
-            freeBuffers.add(packet.bytes);
+        if (packet.bytes() != null && packet.bytes().capacity() == BUFFER_LENGTH) {
+            freeBuffers.add(packet.bytes());
         }
     }
 
@@ -173,9 +179,26 @@ final class SimulatedNetwork {
         return new Packet(clock.getAsLong() + latencyNs, sequence++, bytes, length, handshake);
     }
 
+    private static boolean isFull(final SimulatedLink.Stream stream) {
+        return stream.inFlight.size() + stream.destination.size() >= QUEUE_MAX;
+    }
+
+    private void enqueue(final SimulatedLink.Stream stream, final Packet packet, final boolean isDuplicate) {
+        if (isOrdered && !isDuplicate) {
+            coverage.add(Coverage.Event.MESSAGE_WAITED_IN_ITS_STREAM, stream.partialBytes > 0 ? 1 : 0);
+            stream.inFlight.add(packet);
+        } else {
+            stream.destination.add(packet);
+        }
+    }
+
     private final class SimulatedTransport implements Transport {
         private final int self;
         private final PriorityQueue<Packet> inbox = new PriorityQueue<>();
+        /** Apart from the other messages, so that entries which the member cannot take yet do not hold those up. */
+        private final PriorityQueue<Packet> logInbox = new PriorityQueue<>();
+        /** The link from each member to this one. */
+        private final SimulatedLink[] links = new SimulatedLink[transports.length];
         private final Message message = new Message();
         private final RecordRun records = new RecordRun();
         private final SimulatedTransfers transfers;
@@ -190,20 +213,40 @@ final class SimulatedNetwork {
             this.self = self;
             endpoint = endpoint(self);
             transfers = new SimulatedTransfers(this);
+            java.util.Arrays.setAll(links, from -> new SimulatedLink(inbox, isOrdered ? logInbox : inbox, transfers.inbox));
+        }
+
+        private void carry() {
+            if (isOrdered) {
+                final long nowNs = clock.getAsLong();
+                for (int from = 0; from < links.length; from++) {
+                    links[from].carry(nowNs, Math.min(bandwidths[from], bandwidths[self]));
+                }
+            }
+        }
+
+        @Override
+        public long partialBytes(final int member) {
+            return logInbox.isEmpty() ? links[member].log.partialBytes : 0;
         }
 
         @Override
         public int poll(final Receiver receiver, final int limit) {
-            int count = 0;
+            carry();
             final int bound = 1 + random.nextInt(limit);
-            while (count < bound && !inbox.isEmpty() && inbox.peek().atNs <= clock.getAsLong()) {
-                final Packet packet = inbox.peek();
-                if (packet.handshake != null) {
-                    receiver.onHello(packet.handshake);
-                } else if (codec.decode(packet.bytes, 0, packet.length, message, records) && !receiver.onMessage(message, records)) {
+            return poll(inbox, receiver, bound) + poll(logInbox, receiver, bound);
+        }
+
+        private int poll(final PriorityQueue<Packet> arrived, final Receiver receiver, final int bound) {
+            int count = 0;
+            while (count < bound && !arrived.isEmpty() && arrived.peek().atNs() <= clock.getAsLong()) {
+                final Packet packet = arrived.peek();
+                if (packet.handshake() != null) {
+                    receiver.onHello(packet.handshake());
+                } else if (codec.decode(packet.bytes(), 0, packet.length(), message, records) && !receiver.onMessage(message, records)) {
                     break;
                 }
-                inbox.remove(packet);
+                arrived.remove(packet);
                 recycle(packet);
                 count++;
             }
@@ -223,24 +266,25 @@ final class SimulatedNetwork {
                 // The peer is down or unreachable. Sometimes report success anyway, because Aeron accepts messages for a while before it notices.
                 return random.nextBoolean();
             }
-            if (to.inbox.size() >= QUEUE_MAX) {
+            final SimulatedLink.Stream stream = Transport.usesLogStream(out, run) ? to.links[self].log : to.links[self].control;
+            if (isFull(stream)) {
                 return false;
             }
             if (!shouldInject(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
-                deliver(to, out, run);
+                enqueue(stream, encode(out, run), false);
                 if (shouldInject(mix.duplication(), Coverage.Event.MESSAGE_DUPLICATED)) {
-                    deliver(to, out, run);
+                    enqueue(stream, encode(out, run), true);
                 }
             }
             return true;
         }
 
-        private void deliver(final SimulatedTransport to, final Message out, final RecordRun run) {
+        private Packet encode(final Message out, final RecordRun run) {
             final int length = MessageCodec.PREFIX_LENGTH + run.length();
             final UnsafeBuffer bytes = takeBuffer(length);
             codec.encodePrefix(out, run, bytes, 0);
             bytes.putBytes(MessageCodec.PREFIX_LENGTH, run.buffer(), 0, run.length());
-            to.inbox.add(newPacket(bytes, length, null));
+            return newPacket(bytes, length, null);
         }
 
         @Override
@@ -251,8 +295,8 @@ final class SimulatedNetwork {
         @Override
         public boolean send(final Hello out) {
             final SimulatedTransport to = receiver(this, out.to);
-            if (to != null && to.inbox.size() < QUEUE_MAX && !shouldInject(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
-                to.inbox.add(newPacket(null, 0, out.copy()));
+            if (to != null && !isFull(to.links[self].control) && !shouldInject(mix.loss(), Coverage.Event.MESSAGE_LOST)) {
+                enqueue(to.links[self].control, newPacket(null, 0, out.copy()), false);
                 coverage.add(Coverage.Event.INTRODUCTION);
             }
             return true;
@@ -322,10 +366,11 @@ final class SimulatedNetwork {
 
         @Override
         public int poll(final Receiver receiver, final int limit) {
+            self.carry();
             int count = 0;
-            while (count < limit && !inbox.isEmpty() && inbox.peek().atNs <= clock.getAsLong()) {
+            while (count < limit && !inbox.isEmpty() && inbox.peek().atNs() <= clock.getAsLong()) {
                 final Packet packet = inbox.poll();
-                receiver.onTransfer(packet.bytes, 0, packet.length);
+                receiver.onTransfer(packet.bytes(), 0, packet.length());
                 recycle(packet);
                 count++;
             }
@@ -344,7 +389,7 @@ final class SimulatedNetwork {
                 return false;
             }
             final SimulatedTransport to = receiver(self, member);
-            if (to == null || to.transfers.inbox.size() >= QUEUE_MAX) {
+            if (to == null || isFull(to.links[self.self].transfer)) {
                 return false;
             }
             coverage.add(Coverage.Event.SNAPSHOT_MESSAGE);
@@ -353,7 +398,7 @@ final class SimulatedNetwork {
                     final UnsafeBuffer bytes = takeBuffer(prefixLength + dataLength);
                     bytes.putBytes(0, prefix, 0, prefixLength);
                     bytes.putBytes(prefixLength, data, dataOffset, dataLength);
-                    to.transfers.inbox.add(newPacket(bytes, prefixLength + dataLength, null));
+                    enqueue(to.links[self.self].transfer, newPacket(bytes, prefixLength + dataLength, null), copies > 1);
                 }
             }
             return true;

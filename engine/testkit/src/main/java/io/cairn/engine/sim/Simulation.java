@@ -68,6 +68,9 @@ final class Simulation implements FeatureScenario.Host {
                 runHistory(RESTORED_FAULTS_NS);
             }
             new FinalChecks(shared, cluster).closeAll();
+            if (cluster.mix.variant().isSlowPath() && machine.isKeyValue()) {
+                new SlowPathScenario(shared, Long.rotateLeft(seed, Integer.SIZE), this).check();
+            }
         } catch (final AssertionError | RuntimeException | SimulatedCrash ex) {
             final String last = String.join("\n  ", timeline.lastEvents());
             throw new AssertionError("seed " + seed + ", step " + stepCount() + ", at " + simulatedNs() / Timeline.MS + " ms: " + ex.getMessage() +

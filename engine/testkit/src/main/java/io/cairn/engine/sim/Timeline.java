@@ -29,6 +29,11 @@ final class Timeline {
         return ++steps;
     }
 
+    /** Advances virtual time without a step. */
+    void skip(final long durationNs) {
+        nowNs += durationNs;
+    }
+
     long nowNs() {
         return nowNs;
     }

@@ -18,6 +18,8 @@ import java.util.SplittableRandom;
  * @param volume each member's disk capacity in bytes, which a {@link VolumeFiller} fills; 0 for no limit. See {@link #hasVolume}.
  * @param isSnapshotDamage whether a bit flips in a single node's newest snapshot while it has a fallback.
  * @param isMoving whether removed members and restored clusters get new addresses.
+ * @param bandwidth the bytes per second of each link, whose streams then deliver in order; 0 for no limit and no order.
+ * @param isSlowPath whether a {@link SlowPathScenario} follows the run.
  * @param isWindows whether disks follow the file rules of Windows. It is never drawn at random; only a {@link Reduction} sets it.
  */
 record Variant(
@@ -33,7 +35,13 @@ record Variant(
     long volume,
     boolean isSnapshotDamage,
     boolean isMoving,
+    long bandwidth,
+    boolean isSlowPath,
     boolean isWindows) {
+
+    static Variant ofBandwidth(final long bytesPerSecond) {
+        return new Variant(false, false, false, 0, 0, false, false, false, false, 0, false, false, bytesPerSecond, false, false);
+    }
 
     static Variant draw(final SplittableRandom random) {
         final boolean isSingleNode = random.nextInt(5) == 0;
@@ -48,9 +56,11 @@ record Variant(
         final long volume = random.nextInt(isSingleNode ? 2 : 20) == 0 ? (1_536 + 4 * random.nextInt(128)) << 10 : 0;
         final boolean isSnapshotDamage = isSingleNode && random.nextInt(3) > 0;
         final boolean isMoving = random.nextInt(3) > 0 && !isSingleNode;
+        final long bandwidth = random.nextInt(3) > 0 && !isSingleNode ? 256L << 10 + random.nextInt(8) : 0;
+        final boolean isSlowPath = random.nextInt(12) == 0 && !isSingleNode && !isUpgrade;
         return new Variant(
             isSingleNode, isLargeState, isApplication, settings, passingErrorMeanNs, isLostPages, isSickDisk, isUpgrade, isPermanentKeys, volume,
-            isSnapshotDamage, isMoving, false);
+            isSnapshotDamage, isMoving, bandwidth, isSlowPath, false);
     }
 
     /**

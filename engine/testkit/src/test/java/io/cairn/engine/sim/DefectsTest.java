@@ -20,7 +20,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class DefectsTest {
     private static final Set<String> QUICK = Set.of(
         "commit-what-one-member-holds", "skip-the-consistency-check", "win-with-half-of-the-votes", "take-a-payload-that-changed-on-the-way",
-        "refuse-every-checkpoint", "starve-a-timer-while-commands-arrive", "lose-the-events-of-a-timer");
+        "refuse-every-checkpoint", "starve-a-timer-while-commands-arrive", "lose-the-events-of-a-timer", "let-heartbeats-wait-behind-entries",
+        "log-commands-without-a-bound", "keep-the-log-for-a-minute-after-a-transfer");
 
     private static final Set<String> OF_LEASE_CLIENTS = Set.of(
         "call-a-lease-valid-beyond-its-time-to-live", "count-a-lease-from-the-reply", "give-up-a-failed-unlock", "take-the-entry-of-another-waiter",
