@@ -90,7 +90,7 @@ final class CustomMachineFaultsTest {
         final UnsafeBuffer padding = new UnsafeBuffer(new byte[3 << 20]);
         final int[] lengths = {20_000, padding.capacity(), 0, 0, 0, 0, 0, 0};
         final Set<String> seen = new HashSet<>();
-        run(THREE_MEMBERS, () -> new UserMachineUnderTest<>(simulation(() -> new Bank() {
+        run(THREE_MEMBERS.and(mix -> mix.clients() >= 8), () -> new UserMachineUnderTest<>(simulation(() -> new Bank() {
             @Override
             public void apply(final LogEntry entry, final Reply reply) {
                 super.apply(entry, reply);
