@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 public record TransferSettings(int selfId, int chunkBytes, long windowBytes, long bytesPerSecond, long retryIntervalNs, long silenceTimeoutNs) {
     /** The default payload size of a chunk, in bytes. */
     public static final int CHUNK_BYTES = 16 << 10;
-    private static final long WINDOW_BYTES = 2 << 20;
+    private static final long WINDOW_BYTES = 4 << 20;
     private static final long RETRY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long SILENCE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
 

@@ -88,6 +88,10 @@ final class AdaptiveWindow {
             isQueueLong = true;
             confirmAfterNs = nowNs;
         } else if (nowNs - latestNs - confirmAfterNs >= 0) {
+            if (length <= lengthMin && latestNs > 2 * roundTrip.baseNs()) {
+                // Shrinking has not helped, so the route is longer or the queue belongs to other traffic.
+                roundTrip.resetBase();
+            }
             shrink(Math.max(FACTOR_MIN, DRAIN_FACTOR * roundTrip.baseNs() / latestNs), nowNs);
         }
     }

@@ -29,6 +29,12 @@ final class RoundTrip {
         minNs = Math.min(minNs, latestNs);
     }
 
+    /** Takes the latest measurement as the base. */
+    void resetBase() {
+        minNs = latestNs;
+        previousMinNs = latestNs;
+    }
+
     long latestNs() {
         return latestNs;
     }

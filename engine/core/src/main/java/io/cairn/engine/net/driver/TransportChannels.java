@@ -40,7 +40,7 @@ public final class TransportChannels {
     private static final int LOG_PORT = 2;
     private static final int SNAPSHOT_PORT = 3;
     /** A transfer moves at most half a term in each round trip, and takes six terms of shared memory at both ends. */
-    private static final int SNAPSHOT_TERM_LENGTH = 2 << 20;
+    private static final int SNAPSHOT_TERM_LENGTH = 4 << 20;
     private static final int PORT_MAX = 65_535;
     private static final int STREAM_BASE = 2_000;
     private static final int STREAMS = 10;

@@ -3,7 +3,6 @@ package io.cairn.engine.net.driver;
 import io.cairn.engine.net.driver.VirtualPath.Link;
 import io.cairn.engine.net.driver.VirtualPath.Result;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,13 +52,14 @@ final class InboundStreamTest {
         assertTrue(result.meanQueueMs() < 50, result::toString);
     }
 
-    @Test
-    void shouldCarryTheLongestEntryWithinTwoSecondsAfterCongestion() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"50, 1, 3000", "1, 50, 200"})
+    void shouldRecoverFromCongestionOrALongerRoute(final int roundTripMs, final int megabits, final int durationMs) throws IOException {
         try (VirtualPath path = new VirtualPath(directory)) {
             path.addStream(2 << 20, 1_216);
-            path.run(new Link(50, 1, 32 << 10, 0), 3_000);
+            path.run(new Link(roundTripMs, megabits, 32 << 10, 0), durationMs);
             final Result result = path.run(new Link(50, 400, 2 << 20, 0.01), 2_000);
-            assertTrue(2 * result.rate() > 1.5, result::toString);
+            assertTrue(2 * result.rate() > 1.5, "the longest entry must arrive within two seconds: " + result);
         }
     }
 }
