@@ -1,6 +1,7 @@
 package io.cairn.engine.raft;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayDeque;
@@ -122,6 +123,7 @@ final class SlowPathTest {
     }
 
     @Test
+    @Tag("full")
     void shouldReplaceALeaderWhoseMessageNeverEnds() {
         leader.propose(Integer.MAX_VALUE);
         assertElectionWithin((KeepAlive.MESSAGE_TIMEOUTS + 2) * TIMEOUT_MS);
