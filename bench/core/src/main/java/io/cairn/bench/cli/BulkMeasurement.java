@@ -161,7 +161,7 @@ final class BulkMeasurement {
             }
             Threads.sleep(POLL_NS);
         });
-        timed.add(leader, joining, processes.addresses().get(joining));
+        timed.add(leader, joining);
         timed.runUntil("member " + joining + " to install a snapshot", () -> {
             members.process(joining).requireAlive();
             if (processes.counter(leader, EngineCounter.TERM) > term) {

@@ -89,8 +89,7 @@ final class JoinMeasurement {
 
     private void measureJoin() {
         final int leader = members.leader();
-        final int joining = members.count();
-        final String address = rig.processes().startEmpty();
+        final int joining = members.startEmpty();
         load.start(cluster.data().chooser());
         progress.announce("warming up");
         members.transferCounters();
@@ -102,7 +101,7 @@ final class JoinMeasurement {
         final Result before = load.endPhase("before");
         progress.announce("member " + joining + " joins");
         final long addedNs = System.nanoTime();
-        members.add(leader, joining, address);
+        members.add(leader, joining);
         awaitStatus(leader, status -> status.configuration().membership().isVoter(joining), "member " + joining + " to be promoted");
         join.put("seconds", (System.nanoTime() - addedNs) / 1e9);
         final Result meanwhile = load.endPhase("while a member joins");

@@ -71,7 +71,8 @@ record JoinMembers(MemberProcesses processes, CairnClient client, Runnable runLo
     }
 
     /** Asks the leader to add a member, and waits for its answer. */
-    void add(final int leader, final int member, final String address) {
+    void add(final int leader, final int member) {
+        final String address = processes.addresses().get(member);
         final AdminRequest request = AdminRequest.change(List.of(new AdminRequest.Edit(MemberChange.ADD, member, address)), false);
         complete(leader, request, request);
     }

@@ -142,7 +142,7 @@ final class SlowPathSoakTest {
         });
         final int joining = loaded.startEmpty();
         print("member " + joining + " joins");
-        loaded.add(leader, joining, members.processes().addresses().get(joining));
+        loaded.add(leader, joining);
         loaded.runUntil("the promotion", () -> {
             Threads.await(500 * MS, loaded.runLoad(), () -> false);
             return loaded.status(leader).configuration().membership().isVoter(joining);
