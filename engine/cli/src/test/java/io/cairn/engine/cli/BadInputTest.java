@@ -70,9 +70,9 @@ final class BadInputTest {
     }
 
     @Test
-    void shouldWaitAQuarterOfTheTimeoutForAMemberThatIsAskedOnlyOnce() {
+    void shouldWaitForTheWholeTimeoutIfNoMemberAnswers() {
         final long startNs = System.nanoTime();
-        refused(1, "no member answers", "cluster", "snapshot", "--cluster", at(90), "--timeout", "16s");
+        refused(1, "no member answers", "cluster", "snapshot", "--cluster", at(90), "--timeout", "4s");
         assertTrue(System.nanoTime() - startNs > 3_500_000_000L, "it gave up early");
     }
 

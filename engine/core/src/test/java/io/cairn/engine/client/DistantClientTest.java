@@ -1,5 +1,7 @@
 package io.cairn.engine.client;
 
+import io.aeron.protocol.HeaderFlyweight;
+import io.aeron.protocol.SetupFlyweight;
 import io.cairn.engine.Backup;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.ChangeStream;
@@ -7,6 +9,8 @@ import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.fixture.DistantMember;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.lease.PrefixCache;
+import io.cairn.engine.net.tls.TestCa;
+import io.cairn.engine.net.tls.TlsSettings;
 import io.cairn.engine.status.EngineCounter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -16,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,14 +70,20 @@ final class DistantClientTest {
         }
     }
 
+    private long requestedConnections() {
+        return member.relay.heard().stream().map(heard -> new SetupFlyweight(ByteBuffer.wrap(heard.bytes())))
+            .filter(frame -> frame.headerType() == HeaderFlyweight.HDR_TYPE_SETUP).mapToInt(SetupFlyweight::sessionId).distinct().count();
+    }
+
     @Test
     void shouldResumeABackupThatIsCutOffOnItsBulkConnection() {
         launch(16);
-        fill(200);
+        fill(150);
         member.relay.roundTripMs(20);
-        final AtomicLong bulkChunks = new AtomicLong();
+        final AtomicLong chunks = new AtomicLong();
         final Backup backup = new Backup(dir.resolve("backup")).includeLog(true).progress((name, copied, all) -> {
-            if (member.members.remoteClients(0) > 1 && bulkChunks.incrementAndGet() == 8) {
+            if (chunks.incrementAndGet() == 20) {
+                assertTrue(requestedConnections() > 1);
                 member.cut(GAP);
             }
         });
@@ -80,10 +91,10 @@ final class DistantClientTest {
             // The store keeps the shared connection open.
             store.count();
             backup.take(client);
-            fill(100);
+            fill(30);
             backup.take(client);
         }
-        assertTrue(bulkChunks.get() >= 8);
+        assertTrue(chunks.get() >= 20);
         assertEquals(List.of(), backup.report().gaps());
     }
 
@@ -91,16 +102,30 @@ final class DistantClientTest {
     @ValueSource(ints = {16, 1})
     void shouldWatchOverABulkConnectionIfTheMemberHasRoom(final int clientsMax) {
         launch(clientsMax);
-        fill(120);
+        final TestCa ca = new TestCa("cluster");
+        final TlsSettings tls = ca.member().save(dir, "member", ca);
+        final TlsSettings own = ca.issue("CN=reader,OU=read").save(dir, "reader", ca);
+        member.members.cluster(cluster -> cluster.member(0, member.endpoint()).tls(tls.caFile(), tls.certificateFile(), tls.keyFile())).restart(0);
+        member.members.leader();
+        fill(60);
         member.relay.roundTripMs(20);
+        try (CairnClient client = CairnClient.connect(member.context().tls(own.caFile(), own.certificateFile(), own.keyFile()));
+            KeyValueStore store = client.keyValueStore()) {
+            assertEquals(60, store.count());
+            Members.await(() -> {
+                watch(client, 60);
+                final long refusals = member.members.counter(0, EngineCounter.CLIENT_CONNECTIONS_REFUSED);
+                return clientsMax > 1 ? member.members.remoteClients(0) > 1 : refusals > 0;
+            });
+            watch(client, 60);
+        }
+    }
+
+    private static void watch(final CairnClient client, final int rows) {
         final List<KeyValueChange> changes = new ArrayList<>();
         final KeyValueChanges handler = new KeyValueChanges(changes::add);
-        try (CairnClient client = CairnClient.connect(member.context()); ChangeStream watch = client.subscribe(1);
-            KeyValueStore store = client.keyValueStore()) {
-            assertEquals(120, store.count());
-            Members.await(() -> watch.poll(handler, 100) >= 0 && changes.size() >= 120);
-            Members.await(() ->
-                clientsMax > 1 ? member.members.remoteClients(0) == 2 : member.members.counter(0, EngineCounter.CLIENT_CONNECTIONS_REFUSED) > 0);
+        try (ChangeStream stream = client.subscribe(1)) {
+            Members.await(() -> stream.poll(handler, 100, Duration.ofMillis(100)) >= 0 && changes.size() >= rows);
         }
         IntStream.range(0, changes.size()).forEach(row -> assertArrayEquals(value(row), changes.get(row).value()));
     }

@@ -15,6 +15,7 @@ import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.MutableInteger;
 import org.agrona.collections.MutableReference;
@@ -192,6 +193,18 @@ final class MemberBackupTest {
         cluster.launch(0);
         cluster.put(1);
         assertRefused("the cluster was recovered", follower::poll);
+    }
+
+    @Test
+    void shouldIgnoreALateCopyOfAnEarlierRequestForTheLog() {
+        try (BackupSession session = BackupSession.open(EngineInternals.source(cluster.member(0)), 0, cluster::cycle)) {
+            final byte[] first = SnapshotFiles.encode(BackupSession.LOAD_LOG, 1, 1, "1");
+            session.query(first);
+            session.query(SnapshotFiles.encode(BackupSession.LOAD_LOG, 2, 3, "2"));
+            session.query(first);
+
+            assertEquals(2, session.query(SnapshotFiles.encode(BackupSession.READ_LOG, 0, 0, "2")).body().getLong(RecordDescriptor.INDEX_OFFSET));
+        }
     }
 
     @Test
