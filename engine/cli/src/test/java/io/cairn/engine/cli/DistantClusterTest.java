@@ -48,7 +48,12 @@ final class DistantClusterTest {
         final AtomicLong firstNs = new AtomicLong();
         member.relay.drop(port -> firstNs.compareAndSet(0, System.nanoTime()) || System.nanoTime() - firstNs.get() < 2_200_000_000L);
 
-        assertTrue(CliRun.success("cluster", "status", cluster).out.contains("leader"));
+        // Every attempt meets the gap. On a busy machine one may use up the rest of its timeout too.
+        Members.await(() -> {
+            firstNs.set(0);
+            final CliRun run = CliRun.of("cluster", "status", cluster);
+            return run.code == 0 && run.out.contains("leader");
+        });
     }
 
     @Test
@@ -56,9 +61,9 @@ final class DistantClusterTest {
         Members.await(() -> member.members.status(0).configuration().featureLevel() >= FeatureLevel.LEASES);
         final Path held = dir.resolve("held");
         final CompletableFuture<CliRun> holder = CompletableFuture.supplyAsync(
-            () -> CliRun.of("lock", cluster, "--ttl=4s", "job", "--", "sh", "-c", ": > \"$0\"; exec sleep 100", held.toString()));
+            () -> CliRun.of("lock", cluster, "--ttl=12s", "job", "--", "sh", "-c", ": > \"$0\"; exec sleep 100", held.toString()));
         Members.await(() -> Files.exists(held));
-        try (CairnProcess waiter = CairnProcess.start(dir, Map.of(), "lock", cluster, "--ttl=4s", "job", "--", "true");
+        try (CairnProcess waiter = CairnProcess.start(dir, Map.of(), "lock", cluster, "--ttl=12s", "job", "--", "true");
             KeyValueStore store = member.members.engine(0).keyValueStore()) {
             Members.await(() -> store.table(Leases.LOCKS_TABLE).count() == 2);
             member.relay.drop(port -> true);

@@ -167,6 +167,7 @@ final class ConsistentReads implements AutoCloseable {
         if (pinned == null) {
             return false;
         }
+        pinned.version().failFast();
         moveCount++;
         try {
             final long startNs = System.nanoTime();

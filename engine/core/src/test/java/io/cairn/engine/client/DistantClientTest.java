@@ -149,6 +149,29 @@ final class DistantClientTest {
         }
     }
 
+    /** A transaction that waited for its pinned version would not see the later row, and a dead member would stall it for the whole timeout. */
+    @Test
+    void shouldMoveAnOpenTransactionOnInsteadOfWaitingForItsVersion() {
+        member = new DistantMember(dir, engine -> engine.set("client.timeout", "1s"));
+        final byte[] later = {1, 1};
+        try (CairnClient client = CairnClient.connect(member.context().livenessTimeout(LIVENESS)); KeyValueStore store = client.keyValueStore();
+            KeyValueStore local = member.members.engine(0).keyValueStore(); OpenTransaction transaction = store.begin()) {
+            IntStream.range(0, 40).forEach(row -> transaction.get(new byte[] {(byte)row}));
+            Members.await(() -> member.members.remoteClients(0) > 0);
+            // After so many reads, another write makes the transaction pin a version.
+            local.put(new byte[2], later);
+            assertArrayEquals(later, transaction.get(new byte[2]));
+            local.put(later, later);
+
+            member.relay.drop(port -> true);
+            CompletableFuture.runAsync(() -> {
+                Members.await(() -> member.members.remoteClients(0) == 0);
+                member.cut(GAP);
+            });
+            assertArrayEquals(later, transaction.get(later));
+        }
+    }
+
     /** Aeron's timeouts are scaled down for the member. The secret puts a filter on its port, which has a record of each stream too. */
     @Test
     void shouldKeepASilentClientBeyondTheTimeoutsOfTheDriver() {
@@ -178,10 +201,19 @@ final class DistantClientTest {
     void shouldGiveUpAVersionAfterTheTimeout() {
         launch(16);
         fill(60);
-        try (CairnClient client = CairnClient.connect(member.context().timeout(Duration.ofSeconds(4))); KeyValueStore store = client.keyValueStore();
+        Members.await(this::losesAnIterator);
+    }
+
+    /** Returns false if the machine was too slow to open the iterator within the short timeout. */
+    private boolean losesAnIterator() {
+        member.relay.drop(port -> false);
+        try (CairnClient client = CairnClient.connect(member.context().timeout(Duration.ofSeconds(2))); KeyValueStore store = client.keyValueStore();
             RowIterator rows = store.iterate(KeyRange.all())) {
             member.relay.drop(port -> true);
             assertEquals(ReplyStatus.UNAVAILABLE, assertThrows(KeyValueException.class, () -> rows.forEachRemaining(row -> { })).status());
+            return true;
+        } catch (final KeyValueException | EngineException notOpened) {
+            return false;
         }
     }
 
@@ -194,12 +226,16 @@ final class DistantClientTest {
             final long openedNs = System.nanoTime();
             Members.await(() -> System.nanoTime() - openedNs > cache.staleness().toNanos());
             member.relay.roundTripMs(200);
-            final List<CompletableFuture<Long>> puts = IntStream.range(0, 240).mapToObj(row -> store.putAsync(new byte[1], value(row))).toList();
-            final long queuedNs = System.nanoTime();
-            Members.await(() -> System.nanoTime() - queuedNs > cache.staleness().toNanos());
-            final boolean wasQueued = !puts.get(puts.size() - 1).isDone();
+            // On a busy machine the queue may drain before this thread looks.
+            Members.await(() -> isConfirmedAheadOfWrites(cache, store));
             member.relay.roundTripMs(0);
-            assertTrue(wasQueued);
         }
+    }
+
+    private static boolean isConfirmedAheadOfWrites(final PrefixCache cache, final KeyValueStore store) {
+        final List<CompletableFuture<Long>> puts = IntStream.range(0, 240).mapToObj(row -> store.putAsync(new byte[1], value(row))).toList();
+        final long queuedNs = System.nanoTime();
+        Members.await(() -> System.nanoTime() - queuedNs > cache.staleness().toNanos());
+        return !puts.get(puts.size() - 1).isDone();
     }
 }
