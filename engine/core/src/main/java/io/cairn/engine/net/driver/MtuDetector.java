@@ -7,6 +7,9 @@ import java.util.concurrent.TimeUnit;
  * sends pairs of probes: one as long as its longest datagram, then a short one. {@link #PAIRS} replies to short probes with no reply to a long one
  * mean that the path MTU is too small. With 10 % random loss, a false alarm occurs once in 10<sup>11</sup> pairs.
  *
+ * <p>A full queue also drops long datagrams and admits short ones. Unlike a small MTU, it lets a retransmission through sooner or later. So one
+ * reported gap is watched, and the replies are discarded when the receiver gets past it.
+ *
  * <p>Owned by the driver's sender thread.
  */
 final class MtuDetector {
@@ -20,6 +23,11 @@ final class MtuDetector {
     private int shortReplies;
     private boolean hasProbed;
     private long probedNs;
+    private boolean hasGap;
+    private int gapSessionId;
+    private int gapStreamId;
+    private int gapTermId;
+    private int gapTermOffset;
 
     void onSent(final int length) {
         longestLength = Math.max(longestLength, length);
@@ -31,15 +39,44 @@ final class MtuDetector {
             return 0;
         }
         if (hasProbed && nowNs - probedNs > STALE_NS) {
-            shortReplies = 0;
+            discardEvidence();
         }
         hasProbed = true;
         probedNs = nowNs;
         return longestLength;
     }
 
+    /** Watches the gap that a NAK reports, unless an earlier one is still open. */
+    void onGap(final int sessionId, final int streamId, final int termId, final int termOffset) {
+        if (!hasGap) {
+            hasGap = true;
+            gapSessionId = sessionId;
+            gapStreamId = streamId;
+            gapTermId = termId;
+            gapTermOffset = termOffset;
+        }
+    }
+
+    /** Takes the position up to which the receiver has consumed a stream. */
+    void onStatus(final int sessionId, final int streamId, final int termId, final int termOffset) {
+        final boolean isWatched = hasGap && sessionId == gapSessionId && streamId == gapStreamId;
+        final boolean isPastGap = termId == gapTermId ? termOffset > gapTermOffset : termId - gapTermId > 0;
+        if (isWatched && isPastGap) {
+            discardEvidence();
+        }
+    }
+
     void onReply(final int probeLength) {
-        shortReplies = probeLength > ProbeDescriptor.LENGTH_MIN ? 0 : Math.min(PAIRS, shortReplies + 1);
+        if (probeLength > ProbeDescriptor.LENGTH_MIN) {
+            discardEvidence();
+        } else {
+            shortReplies = Math.min(PAIRS, shortReplies + 1);
+        }
+    }
+
+    private void discardEvidence() {
+        shortReplies = 0;
+        hasGap = false;
     }
 
     /** Returns the datagram length that the path drops, or 0 if there is no evidence of that. */

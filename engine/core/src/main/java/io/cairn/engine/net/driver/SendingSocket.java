@@ -1,6 +1,7 @@
 package io.cairn.engine.net.driver;
 
 import io.aeron.driver.Configuration;
+import io.aeron.driver.DriverConductorProxy;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.NetworkPublication;
 import io.aeron.driver.media.SendChannelEndpoint;
@@ -8,6 +9,7 @@ import io.aeron.driver.media.UdpChannel;
 import io.aeron.protocol.HeaderFlyweight;
 import io.aeron.protocol.NakFlyweight;
 import io.aeron.protocol.SetupFlyweight;
+import io.aeron.protocol.StatusMessageFlyweight;
 import io.cairn.engine.net.auth.AdmissionToken;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -128,10 +130,22 @@ final class SendingSocket extends SendChannelEndpoint {
     public void onNakMessage(final NakFlyweight nak, final UnsafeBuffer buffer, final int length, final InetSocketAddress source) {
         super.onNakMessage(nak, buffer, length, source);
         final int probeLength = detector.onNak(clock.nanoTime());
+        detector.onGap(nak.sessionId(), nak.streamId(), nak.termId(), nak.termOffset());
         if (probeLength > 0) {
             sendProbe(probeLength);
             sendProbe(ProbeDescriptor.LENGTH_MIN);
         }
+    }
+
+    @Override
+    public void onStatusMessage(
+        final StatusMessageFlyweight status,
+        final UnsafeBuffer buffer,
+        final int length,
+        final InetSocketAddress source,
+        final DriverConductorProxy conductor) {
+        detector.onStatus(status.sessionId(), status.streamId(), status.consumptionTermId(), status.consumptionTermOffset());
+        super.onStatusMessage(status, buffer, length, source, conductor);
     }
 
     private void sendProbe(final int length) {

@@ -50,6 +50,34 @@ final class MtuDetectorTest {
     }
 
     @Test
+    void shouldNotReportAFullQueueThatLetsRetransmissionsThrough() {
+        detector.onSent(LONG);
+        for (int i = 0; i < 4; i++) {
+            final int termId = Integer.MAX_VALUE + i;
+            detector.onGap(1, 2, termId, LONG);
+            nak(MtuDetector.PAIRS - 1, length -> length < LONG);
+            assertEquals(0, detector.droppedLength());
+            if (i % 2 == 0) {
+                detector.onStatus(1, 2, termId + 1, 0);
+            } else {
+                detector.onStatus(1, 2, termId, 2 * LONG);
+            }
+        }
+    }
+
+    @Test
+    void shouldReportAStalledStreamWhileOthersAdvance() {
+        detector.onSent(LONG);
+        detector.onGap(1, 2, 7, LONG);
+        nak(MtuDetector.PAIRS, length -> length < LONG);
+        detector.onGap(1, 3, 7, 0);
+        detector.onStatus(1, 3, 8, 0);
+        detector.onStatus(4, 2, 8, 0);
+        detector.onStatus(1, 2, 7, LONG);
+        assertEquals(LONG, detector.droppedLength());
+    }
+
+    @Test
     void shouldForgetOldEvidenceAndProbeAtMostOncePerInterval() {
         detector.onSent(LONG);
         nak(MtuDetector.PAIRS, length -> length < LONG);
