@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.versions.Version;
 import io.cairn.wal.io.StorageException;
@@ -42,10 +43,11 @@ public final class BackupSession implements Version {
     static final byte HISTORY = 12;
 
     /**
-     * The timeout for confirming that the member is up to date. It is short because other readers are blocked meanwhile; the client tries the next
-     * member and returns to this one later.
+     * The bounds of the timeout for confirming that the member is up to date. It is short because other readers are blocked meanwhile; the client
+     * tries the next member and returns to this one later.
      */
-    private static final long CONFIRM_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long CONFIRM_MIN_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long CONFIRM_MAX_NS = TimeUnit.SECONDS.toNanos(2);
     private static final int NUMBERED_BATCH_BYTES = 4 << 20;
 
     private final NodeSource node;
@@ -71,7 +73,13 @@ public final class BackupSession implements Version {
      * @throws EngineException if the member cannot confirm in time that it has every acknowledged write.
      */
     public static BackupSession open(final NodeSource node, final long leastIndex, final Runnable pause) {
-        return new BackupSession(node, node.awaitCurrent(leastIndex == STALE_ALLOWED, CONFIRM_NS, pause), leastIndex != STALE_ALLOWED, pause);
+        return new BackupSession(node, node.awaitCurrent(leastIndex == STALE_ALLOWED, confirmNs(node), pause), leastIndex != STALE_ALLOWED, pause);
+    }
+
+    /** A confirmation takes up to two round trips, which the minimum election timeout covers. */
+    private static long confirmNs(final NodeSource node) {
+        final long electionNs = node.settings().configuration().durationNs(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MIN);
+        return Math.max(CONFIRM_MIN_NS, Math.min(CONFIRM_MAX_NS, electionNs));
     }
 
     /** Returns the log index that the backup must include at least. */
@@ -129,7 +137,7 @@ public final class BackupSession implements Version {
         // The reader may have buffered entries that were not committed then, and have been replaced since.
         log.close();
         try {
-            return SnapshotFiles.longAnswer(node.awaitCurrent(false, CONFIRM_NS, pause));
+            return SnapshotFiles.longAnswer(node.awaitCurrent(false, confirmNs(node), pause));
         } catch (final EngineException ex) {
             return SnapshotFiles.failed(ex.getMessage());
         }

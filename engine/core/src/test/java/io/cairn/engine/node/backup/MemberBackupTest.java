@@ -19,6 +19,7 @@ import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.MutableInteger;
 import org.agrona.collections.MutableReference;
+import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,6 +33,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 import static io.cairn.engine.node.backup.BackupRig.assertRefused;
@@ -85,6 +87,26 @@ final class MemberBackupTest {
             next.change(MemberChange.ADD, 1);
             next.awaitEqualStates();
             assertEquals(middle.value(), next.member(1).digest(false).value());
+        }
+    }
+
+    @Test
+    void shouldWaitLongerForAConfirmationIfTheElectionTimeoutIsLonger() {
+        final int follower = (cluster.leader() + 1) % 3;
+        cluster.stop(follower);
+        cluster.set("cluster.election.timeout.min", "2s").set("cluster.election.timeout.max", "4s");
+        final NodeSource source = EngineInternals.source(cluster.launch(follower));
+        cluster.awaitEqualStates();
+        final long acknowledged = cluster.member(cluster.leader()).appliedIndex();
+        final NanoClock clock = source.settings().nanoClock();
+        final long heardAtNs = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(700);
+        final Runnable pause = () -> {
+            cluster.mute(follower, clock.nanoTime() < heardAtNs);
+            cluster.cycle();
+        };
+        try (BackupSession session = BackupSession.open(source, 0, pause)) {
+            assertTrue(clock.nanoTime() >= heardAtNs);
+            assertTrue(session.index() >= acknowledged);
         }
     }
 
