@@ -114,6 +114,13 @@ final class SlowPathTest {
         run(LARGE / 2);
         isBlocked = true;
         assertElectionWithin(STALL_MS + 2 * TIMEOUT_MS);
+        run(3 * TIMEOUT_MS);
+        final Member successor = cluster.leader();
+        assertNotEquals(leader.id, successor.id);
+        final long index = successor.propose(1);
+        run(STALL_MS);
+        assertEquals(successor, cluster.leader());
+        assertEquals(index, successor.core.commitIndex());
     }
 
     @Test
