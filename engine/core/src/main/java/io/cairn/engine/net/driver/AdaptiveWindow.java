@@ -58,7 +58,7 @@ final class AdaptiveWindow {
         return (int)length;
     }
 
-    /** @param skippedBytes the length of the gap that this datagram has revealed, or 0. */
+    /** @param skippedBytes the loss that this datagram has revealed, or 0. */
     void onDatagram(final int bytes, final int skippedBytes, final long nowNs) {
         if (nowNs - periodNs > roundTrip.baseNs() + QUEUE_MAX_NS) {
             periodNs = nowNs;

@@ -25,6 +25,8 @@ final class InboundStream implements CongestionControl {
     private static final long INTERVAL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long MEASURE_INTERVAL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(4);
     private static final long MEASURE_INTERVAL_MAX_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** How long a path counts as reordering after it last did so. */
+    private static final long REORDERING_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final RoundTrip roundTrip = new RoundTrip();
     private final AdaptiveWindow window;
@@ -35,6 +37,7 @@ final class InboundStream implements CongestionControl {
     /** Null once it has run. */
     private Consumer<InboundStream> onStarted;
     private long measuredNs;
+    private long reorderedNs;
     private long unmeasuredBytes;
     private volatile int windowLength;
     private volatile int missingBytes;
@@ -58,15 +61,30 @@ final class InboundStream implements CongestionControl {
         windowLength = initialLength;
         advertisedLength = initialLength;
         advertisedNs = nowNs;
+        reorderedNs = nowNs - REORDERING_NS;
         measuredNs = nowNs - MEASURE_INTERVAL_MAX_NS;
     }
 
     void onDatagram(final DataHeaderFlyweight frames, final int length, final long nowNs) {
         final int bytes = DataHeaderFlyweight.isHeartbeat(frames, length) ? 0 : length;
-        final int skippedBytes = gaps.onReceived(frames.termId(), frames.termOffset(), bytes + paddingBytes(frames, bytes));
-        window.onDatagram(bytes, skippedBytes, nowNs);
+        final long missingNs = bytes == 0 ? -1 : gaps.missingNs(frames.termId(), frames.termOffset(), nowNs);
+        final int skippedBytes = gaps.onReceived(frames.termId(), frames.termOffset(), bytes + paddingBytes(frames, bytes), nowNs);
+        window.onDatagram(bytes, lostBytes(bytes, skippedBytes, missingNs, nowNs), nowNs);
         unmeasuredBytes += missingBytes > 0 ? length : bytes;
         publish();
+    }
+
+    /** A gap counts as loss at once. On a path that reorders, it counts when it is filled, and only if that may be a retransmission. */
+    private int lostBytes(final int bytes, final int skippedBytes, final long missingNs, final long nowNs) {
+        final boolean fillsGap = missingNs >= 0;
+        if (fillsGap && roundTrip.isTooSoonForAnswer(missingNs)) {
+            reorderedNs = nowNs;
+            return 0;
+        }
+        if (nowNs - reorderedNs >= REORDERING_NS) {
+            return skippedBytes;
+        }
+        return fillsGap ? bytes : 0;
     }
 
     /** Returns the length of the padding that follows the datagram in its term. Only the header of a padding frame is sent, and it comes last. */

@@ -35,6 +35,11 @@ final class RoundTrip {
         previousMinNs = latestNs;
     }
 
+    /** Returns true if a request cannot have been answered in so short a time. */
+    boolean isTooSoonForAnswer(final long durationNs) {
+        return isMeasured && durationNs < baseNs() * 3 / 4;
+    }
+
     long latestNs() {
         return latestNs;
     }

@@ -29,6 +29,7 @@ final class StreamGaps {
     private static final class Gap {
         private long start;
         private long end;
+        private long revealedNs;
         private long requestedEnd;
         private long requestedNs;
         private int requestCount;
@@ -40,6 +41,7 @@ final class StreamGaps {
     private final int mtuLength;
     private int count;
     private int firstTermId;
+    private long receivedNs;
     private long highPosition = NONE;
     private long unknownPosition = NONE;
 
@@ -57,8 +59,20 @@ final class StreamGaps {
         return (int)Math.min(termLength, bytes);
     }
 
+    /** Returns for how long the data at this position has been missing, or -1 if it is in no gap. */
+    long missingNs(final int termId, final int termOffset, final long nowNs) {
+        final long position = (long)(termId - firstTermId) * termLength + termOffset;
+        for (int i = count - 1; i >= 0 && gaps[i].end > position; i--) {
+            if (gaps[i].start <= position) {
+                return nowNs - gaps[i].revealedNs;
+            }
+        }
+        return -1;
+    }
+
     /** Records the arrival of a range, which is empty for a heartbeat. Returns the length of the gap that it reveals, or 0. */
-    int onReceived(final int termId, final int termOffset, final int length) {
+    int onReceived(final int termId, final int termOffset, final int length, final long nowNs) {
+        receivedNs = nowNs;
         final long start = locate(termId, termOffset);
         final int skipped = (int)Math.max(0, start - highPosition);
         if (start < highPosition && length > 0) {
@@ -144,6 +158,7 @@ final class StreamGaps {
                 gap.end = start;
             } else if (count < COUNT_MAX) {
                 final Gap rest = insert(i + 1, end, gap.end);
+                rest.revealedNs = gap.revealedNs;
                 rest.requestedEnd = gap.requestedEnd;
                 rest.requestedNs = gap.requestedNs;
                 rest.requestCount = gap.requestCount;
@@ -158,6 +173,7 @@ final class StreamGaps {
         gaps[index] = gap;
         gap.start = start;
         gap.end = end;
+        gap.revealedNs = receivedNs;
         gap.requestCount = 0;
         return gap;
     }

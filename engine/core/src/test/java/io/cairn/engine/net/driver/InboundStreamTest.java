@@ -53,6 +53,21 @@ final class InboundStreamTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"100, 2048, 4", "20, 16, 1"})
+    void shouldTellReorderingFromLoss(final int megabits, final int queueKib, final double rateMin) throws IOException {
+        assumeFalse(SocketBuffers.granted().isLimited(), "the socket buffers limit the window");
+        try (VirtualPath path = new VirtualPath(directory)) {
+            final Link link = new Link(20, megabits, queueKib << 10, 0);
+            path.addStream(2 << 20, 1_216);
+            path.reorder(0.2);
+            path.run(link, 1_000);
+            final Result result = path.run(link, 1_000);
+            assertTrue(result.rate() > rateMin, result::toString);
+            assertTrue(result.overflow() < 0.1, result::toString);
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource({"50, 1, 3000", "1, 50, 200"})
     void shouldRecoverFromCongestionOrALongerRoute(final int roundTripMs, final int megabits, final int durationMs) throws IOException {
         try (VirtualPath path = new VirtualPath(directory)) {

@@ -24,7 +24,7 @@ final class StreamGapsTest {
 
     private void receive(final int... offsets) {
         for (final int offset : offsets) {
-            gaps.onReceived(7, offset, MTU);
+            gaps.onReceived(7, offset, MTU, 0);
         }
     }
 
@@ -59,11 +59,11 @@ final class StreamGapsTest {
 
     @Test
     void shouldRequestEachTermOfAGapWhenTheTermIdWraps() {
-        gaps.onReceived(Integer.MAX_VALUE, TERM - 1_100, MTU);
-        assertEquals(1_100, gaps.onReceived(Integer.MIN_VALUE, 1_000, 0));
+        gaps.onReceived(Integer.MAX_VALUE, TERM - 1_100, MTU, 0);
+        assertEquals(1_100, gaps.onReceived(Integer.MIN_VALUE, 1_000, 0, 0));
         assertEquals(Integer.MAX_VALUE + ":" + (TERM - 100) + "+100", naksAt(0));
         assertEquals("", naksAt(1));
-        gaps.onReceived(Integer.MAX_VALUE, TERM - 100, 100);
+        gaps.onReceived(Integer.MAX_VALUE, TERM - 100, 100, 0);
         assertEquals(Integer.MIN_VALUE + ":0+1000", naksAt(2));
     }
 
@@ -80,9 +80,9 @@ final class StreamGapsTest {
     void shouldRequestAeronsGapWhateverArrivedBefore() {
         final Random random = new Random(1);
         for (int round = 0; round < 200; round++) {
-            gaps.onReceived(random.nextInt(), random.nextInt(), random.nextInt());
+            gaps.onReceived(random.nextInt(), random.nextInt(), random.nextInt(), 0);
             for (int i = 0; i < 4 * StreamGaps.COUNT_MAX; i++) {
-                gaps.onReceived(7, round % 2 == 0 ? 2 * MTU * i : random.nextInt(TERM), random.nextInt(MTU));
+                gaps.onReceived(7, round % 2 == 0 ? 2 * MTU * i : random.nextInt(TERM), random.nextInt(MTU), 0);
             }
             final int offset = random.nextInt(TERM - MTU);
             gaps.onFirstGap(7, offset, MTU);

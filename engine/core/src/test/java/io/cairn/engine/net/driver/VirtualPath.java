@@ -58,6 +58,7 @@ final class VirtualPath implements AutoCloseable {
     private final MediaDriver driver;
     private final Aeron aeron;
     private Link link;
+    private double reordering;
     private long nowNs = TimeUnit.SECONDS.toNanos(1);
     private long freeNs;
     private long sentBytes;
@@ -86,6 +87,11 @@ final class VirtualPath implements AutoCloseable {
         flow.publication = aeron.addExclusivePublication(
             "aeron:udp?endpoint=127.0.0.1:" + flow.relay.socket().getLocalPort() + "|term-length=" + termLength + "|mtu=" + mtuLength, flows.size());
         flow.receiver = new InetSocketAddress("127.0.0.1", Endpoints.port(flow.subscription.resolvedEndpoint()));
+    }
+
+    /** From now on, this share of the datagrams overtakes the one before it. */
+    void reorder(final double share) {
+        reordering = share;
     }
 
     Result run(final Link over, final int durationMs) throws IOException {
@@ -134,7 +140,11 @@ final class VirtualPath implements AutoCloseable {
                 overflowCount++;
             } else {
                 freeNs += bytes.limit() * 8_000L / link.megabits;
+                final Datagram overtaken = reordering > 0 && random.nextDouble() < reordering ? forward.pollLast() : null;
                 forward.add(new Datagram(freeNs + delayNs, bytes, flow.relay, flow.receiver));
+                if (overtaken != null) {
+                    forward.add(overtaken);
+                }
             }
         }
     }
