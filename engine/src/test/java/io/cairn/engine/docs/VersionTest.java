@@ -41,13 +41,13 @@ final class VersionTest {
     @Test
     void shouldListAReleaseInTheUpgradeTable() throws IOException {
         final String row = "| " + VERSION + " | " + FeatureLevel.CURRENT + " |";
-        assertTrue(VERSION.endsWith("-SNAPSHOT") || Page.of("docs/operations.md").text().contains(row), "the upgrade table lacks " + row);
+        assertTrue(VERSION.endsWith("-SNAPSHOT") || Page.of("docs/upgrading.md").text().contains(row), "the upgrade table lacks " + row);
     }
 
     /** Maven would keep the artifact that it already has under a number that is used again. */
     @Test
     void shouldNotGoBackBehindARelease() throws IOException {
-        final Version newest = RELEASE_ROW.matcher(Page.of("docs/operations.md").text()).results()
+        final Version newest = RELEASE_ROW.matcher(Page.of("docs/upgrading.md").text()).results()
             .map(row -> Version.parse(row.group(1))).max(Comparator.naturalOrder()).orElseThrow();
 
         assertTrue(Version.parse(VERSION).compareTo(newest) >= 0, VERSION + " is older than the release " + newest + "; run .ci/set-version");
