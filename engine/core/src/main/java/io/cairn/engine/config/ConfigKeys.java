@@ -167,8 +167,8 @@ public final class ConfigKeys {
 
     /** The number of snapshots to retain. */
     public static final ConfigKey SNAPSHOT_RETAIN = register(ConfigKey.integer("snapshot.retain", "2").between("2", "1000")
-        .doc("Number of snapshots to keep, with the older files that they need. The fallback is kept in addition. A node that is short of disk "
-            + "space keeps only the newest and the fallback.")
+        .doc("Number of snapshots to keep, with the older files that they need. 2 keeps only the newest, unless snapshot.fallback is on. "
+            + "The fallback is kept in addition. A node that is short of disk space keeps only the newest and the fallback.")
         .cost("Each takes up to the size of the state on disk, and delays the removal of old files."));
 
     /** Whether snapshots may be incremental. */
