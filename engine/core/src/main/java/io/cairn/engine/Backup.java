@@ -12,23 +12,23 @@ import io.cairn.engine.node.backup.BackupLock;
 import io.cairn.engine.node.backup.BackupName;
 import io.cairn.engine.node.backup.BackupOptions;
 import io.cairn.engine.node.backup.BackupPoint;
-import io.cairn.engine.node.backup.BackupPruner;
-import io.cairn.engine.node.backup.BackupSession;
-import io.cairn.engine.node.backup.BackupSource;
-import io.cairn.engine.node.backup.BackupVerifier;
-import io.cairn.engine.node.backup.BackupWriter;
-import io.cairn.engine.node.backup.CommittedLog;
 import io.cairn.engine.node.backup.CopyPermissions;
-import io.cairn.engine.node.backup.DirectorySource;
-import io.cairn.engine.node.backup.LogFollower;
 import io.cairn.engine.node.backup.LogSource;
-import io.cairn.engine.node.backup.MemberSnapshots;
-import io.cairn.engine.node.backup.NodeSource;
-import io.cairn.engine.node.backup.ReadPoint;
-import io.cairn.engine.node.backup.RestoreWriter;
 import io.cairn.engine.node.backup.Retention;
-import io.cairn.engine.node.backup.SegmentLogSource;
 import io.cairn.engine.node.backup.SourceId;
+import io.cairn.engine.node.backup.restore.ReadPoint;
+import io.cairn.engine.node.backup.restore.RestoreWriter;
+import io.cairn.engine.node.backup.retention.BackupPruner;
+import io.cairn.engine.node.backup.retention.BackupVerifier;
+import io.cairn.engine.node.backup.source.BackupSession;
+import io.cairn.engine.node.backup.source.BackupSource;
+import io.cairn.engine.node.backup.source.DirectorySource;
+import io.cairn.engine.node.backup.source.MemberSnapshots;
+import io.cairn.engine.node.backup.source.NodeSource;
+import io.cairn.engine.node.backup.source.SegmentLogSource;
+import io.cairn.engine.node.backup.write.BackupWriter;
+import io.cairn.engine.node.backup.write.CommittedLog;
+import io.cairn.engine.node.backup.write.LogFollower;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.ClockFile;
@@ -205,10 +205,10 @@ public final class Backup {
      */
     public SnapshotCopy.Result take(final Path source) {
         final Path absolute = source.toAbsolutePath().normalize();
-        if (DirectorySource.isDataDirectory(storageIo, source)) {
+        if (BackupDirectory.isDataDirectory(storageIo, source)) {
             return take(source, source.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
         }
-        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && DirectorySource.isDataDirectory(storageIo, absolute.getParent())) {
+        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && BackupDirectory.isDataDirectory(storageIo, absolute.getParent())) {
             return take(absolute.getParent(), source);
         }
         checkDistinct(source);
@@ -352,7 +352,7 @@ public final class Backup {
      * @param snapshots the node's {@code snapshot.dir}, or null for the default.
      */
     public BackupFollower follow(final Path dataDirectory, final Path snapshots) {
-        if (!DirectorySource.isDataDirectory(storageIo, dataDirectory)) {
+        if (!BackupDirectory.isDataDirectory(storageIo, dataDirectory)) {
             throw new EngineException(dataDirectory + ": there is no log to follow here; name a data directory");
         }
         final Path from = snapshots == null ? dataDirectory.resolve(NodeStorage.SNAPSHOT_DIRECTORY) : snapshots;
@@ -384,7 +384,7 @@ public final class Backup {
 
     private void checkDistinct(final Path snapshots) {
         if (directory.toAbsolutePath().normalize().equals(snapshots.toAbsolutePath().normalize())) {
-            throw BackupWriter.ownSnapshotsError(directory);
+            throw BackupDirectory.ownSnapshotsError(directory);
         }
     }
 

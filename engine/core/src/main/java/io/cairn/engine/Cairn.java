@@ -17,7 +17,7 @@ import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.node.LibraryVersions;
-import io.cairn.engine.node.backup.ReadPoint;
+import io.cairn.engine.node.backup.restore.ReadPoint;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.engine.storage.NodeSettings;

@@ -3,12 +3,13 @@ package io.cairn.engine;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.node.backup.BackupOptions;
-import io.cairn.engine.node.backup.BackupSource;
-import io.cairn.engine.node.backup.CheckpointWriter;
-import io.cairn.engine.node.backup.DirectorySource;
 import io.cairn.engine.node.backup.LogSource;
-import io.cairn.engine.node.backup.NodeSource;
 import io.cairn.engine.node.backup.Retention;
+import io.cairn.engine.node.backup.source.BackupSource;
+import io.cairn.engine.node.backup.source.DirectorySource;
+import io.cairn.engine.node.backup.source.NodeSource;
+import io.cairn.engine.node.backup.write.CheckpointWriter;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.CopyThrottle;
@@ -69,7 +70,7 @@ public final class Checkpoint {
         JvmFlags.check();
         final NodeSettings settings = source.conclude();
         final Path dir = settings.dataDirectory();
-        if (!DirectorySource.isDataDirectory(settings.storageIo(), dir)) {
+        if (!BackupDirectory.isDataDirectory(settings.storageIo(), dir)) {
             throw new EngineException(dir + ": there is no store here; name a data directory (to make one from a backup, restore it)");
         }
         try (DirectorySource files = new DirectorySource(settings.storageIo(), dir, settings.configuration().directory(ConfigKeys.WAL_DIR, null))) {

@@ -6,7 +6,7 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.embedded.ClientLink;
 import io.cairn.engine.embedded.LocalReads;
-import io.cairn.engine.node.backup.BackupSession;
+import io.cairn.engine.node.backup.source.BackupSession;
 import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;

@@ -2,10 +2,10 @@ package io.cairn.engine;
 
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.net.driver.HostAddresses;
-import io.cairn.engine.node.backup.CommittedLog;
 import io.cairn.engine.node.backup.CopyPermissions;
-import io.cairn.engine.node.backup.LogFollower;
-import io.cairn.engine.node.backup.NodeSource;
+import io.cairn.engine.node.backup.source.NodeSource;
+import io.cairn.engine.node.backup.write.CommittedLog;
+import io.cairn.engine.node.backup.write.LogFollower;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.rpc.client.RemoteSettings;

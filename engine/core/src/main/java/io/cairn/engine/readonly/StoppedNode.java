@@ -6,7 +6,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.node.backup.BackupCatalog;
-import io.cairn.engine.node.backup.ReadPoint;
+import io.cairn.engine.node.backup.restore.ReadPoint;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.engine.storage.BackupDirectory;

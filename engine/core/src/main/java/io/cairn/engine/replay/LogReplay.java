@@ -4,7 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.node.backup.BackupLock;
-import io.cairn.engine.node.backup.BackupLog;
+import io.cairn.engine.node.backup.restore.BackupLog;
 import io.cairn.engine.pipeline.applier.EntryApplication;
 import io.cairn.engine.pipeline.ring.RingMemory;
 import io.cairn.engine.storage.BackupDirectory;

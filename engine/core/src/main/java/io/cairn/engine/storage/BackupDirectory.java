@@ -7,6 +7,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /** Tells a backup from a data directory, so that no node creates a store in a backup or applies its retention to one. */
 public final class BackupDirectory {
@@ -68,5 +69,23 @@ public final class BackupDirectory {
     public static EngineException writeError(final Path dir) {
         return new EngineException(dir + ": this is a backup or a snapshot directory, not a store; read it with Cairn.openReadOnly, " +
             "'cairn kv scan' or 'cairn export', or make a store from it with 'cairn restore'");
+    }
+
+    /** Returns true if a node or a restore has used the directory as a data directory. */
+    public static boolean isDataDirectory(final StorageIo io, final Path dir) {
+        return Stream.of(MachineIdentity.FILE_NAME, NodeStorage.WAL_DIRECTORY, RestoreMarker.FILE_NAME)
+            .anyMatch(name -> io.exists(dir.resolve(name)));
+    }
+
+    public static void checkOutsideOfNode(final StorageIo io, final Path dir) {
+        final Path absolute = dir.toAbsolutePath().normalize();
+        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && isDataDirectory(io, absolute.getParent())) {
+            throw ownSnapshotsError(dir);
+        }
+    }
+
+    /** Returns the error for an attempt to back up into a node's own snapshot directory. */
+    public static EngineException ownSnapshotsError(final Path dir) {
+        return new EngineException(dir + ": here a node keeps its own snapshots; name a directory outside of it");
     }
 }

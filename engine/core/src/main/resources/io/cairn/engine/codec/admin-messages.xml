@@ -91,7 +91,7 @@
     <field name="leastIndex" id="2" type="int64" description="What a new one must include"/>
     <field name="isLast" id="3" type="uint8" description="1: the version is not needed any more"/>
     <field name="kind" id="5" type="uint8" description="Of a new one: 0 the state, 1 the snapshots"/>
-    <data name="query" id="4" type="bytesEncoding" description="Of the state machine, or of engine.node.backup.SnapshotFiles; empty to keep the version"/>
+    <data name="query" id="4" type="bytesEncoding" description="Of the state machine, or of SnapshotFiles; empty to keep the version"/>
   </sbe:message>
 
   <sbe:message name="VersionReply" id="6" description="engine.rpc.protocol.VersionReply">

@@ -8,7 +8,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
-import io.cairn.engine.node.backup.ReadPoint;
+import io.cairn.engine.node.backup.restore.ReadPoint;
 import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.versions.Version;

@@ -7,7 +7,7 @@ import io.cairn.engine.cli.options.ConnectionOptions;
 import io.cairn.engine.cli.options.DurationNs;
 import io.cairn.engine.cli.options.RestorePoint;
 import io.cairn.engine.client.ReadFrom;
-import io.cairn.engine.node.backup.ReadPoint;
+import io.cairn.engine.node.backup.restore.ReadPoint;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

@@ -7,7 +7,7 @@ import org.agrona.CloseHelper;
  * Reads a range of consecutive entries from a backup's log files, and verifies each. Files that a running backup merges meanwhile are found again.
  * Not thread-safe.
  */
-final class ArchiveCursor implements AutoCloseable {
+public final class ArchiveCursor implements AutoCloseable {
     private final LogArchive archive;
     private final long toIndex;
     /** The entry before the first that {@link #reader} is to deliver. */
@@ -15,7 +15,7 @@ final class ArchiveCursor implements AutoCloseable {
     /** Null between two files. */
     private LogFile.Reader reader;
 
-    ArchiveCursor(final LogArchive archive, final LogPoint from, final long toIndex) {
+    public ArchiveCursor(final LogArchive archive, final LogPoint from, final long toIndex) {
         this.archive = archive;
         this.toIndex = toIndex;
         start = from;
@@ -26,7 +26,7 @@ final class ArchiveCursor implements AutoCloseable {
      *
      * @throws EngineException if an entry is damaged or missing.
      */
-    boolean next() {
+    public boolean next() {
         if (reader != null && reader.isAtEnd()) {
             close();
         }
@@ -44,12 +44,12 @@ final class ArchiveCursor implements AutoCloseable {
         return true;
     }
 
-    EntryCursor entry() {
+    public EntryCursor entry() {
         return reader.entry();
     }
 
     /** Returns the current entry, or the one before the range. */
-    LogPoint point() {
+    public LogPoint point() {
         return reader == null ? start : reader.entry().point();
     }
 

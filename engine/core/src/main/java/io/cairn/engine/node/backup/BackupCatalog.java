@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * A read-only view of a backup directory: what its {@link CatalogFile} promises, and which of those restore points its files can deliver. Listing,
- * restore, retention and the checks of health all ask it. It judges a file by its presence and its header; {@link BackupVerifier} reads every byte.
+ * restore, retention and the checks of health all ask it. It judges a file by its presence and its header; {@code BackupVerifier} reads every byte.
  * Not thread-safe.
  */
 public final class BackupCatalog {
@@ -51,7 +51,7 @@ public final class BackupCatalog {
     }
 
     /** The promises are read before the files, because a writer records a file only once it is there. */
-    BackupCatalog(final StorageIo io, final Path dir, final LogArchive log) {
+    public BackupCatalog(final StorageIo io, final Path dir, final LogArchive log) {
         this.io = io;
         this.dir = dir;
         this.log = log;
@@ -99,16 +99,16 @@ public final class BackupCatalog {
         return info() != null;
     }
 
-    boolean hasStoredInfo() {
+    public boolean hasStoredInfo() {
         return storedInfo != null;
     }
 
-    SnapshotArchive archive() {
+    public SnapshotArchive archive() {
         return archive;
     }
 
     /** Returns what the backup has promised, whether or not its files are still there. */
-    CatalogFile promised() {
+    public CatalogFile promised() {
         if (promised == null) {
             promised = DerivedCatalog.of(this, storedCatalog);
         }
@@ -116,7 +116,7 @@ public final class BackupCatalog {
     }
 
     /** Returns the part of earlier promises that the files can keep, together with the entries that have been added. */
-    CatalogFile deliverable(final CatalogFile earlier) {
+    public CatalogFile deliverable(final CatalogFile earlier) {
         final List<BackupPoint> points = earlier.points().stream().filter(point -> covers(point.index()))
             .map(point -> point.withSnapshot(snapshots.floorEntry(point.index()).getValue().name())).toList();
         return new CatalogFile(floorIndex(), earlier.committedIndex(), earlier.hasSeenFork(), earlier.sourceId(), earlier.prunedMs(),
@@ -155,22 +155,22 @@ public final class BackupCatalog {
         return problems;
     }
 
-    Optional<String> catalogDamage() {
+    public Optional<String> catalogDamage() {
         return Optional.of(dir.resolve(CatalogFile.FILE_NAME) + ": the catalogue is damaged, so it cannot show whether backups were lost")
             .filter(text -> isCatalogDamaged);
     }
 
-    String lossText(final BackupWriter.Gap lost) {
+    public String lossText(final LogGap lost) {
         return dir + ": entries " + lost.firstIndex() + " to " + lost.lastIndex() + " are no longer restore points, because files were deleted or " +
             "damaged";
     }
 
-    LogArchive log() {
+    public LogArchive log() {
         return log;
     }
 
     /** Returns the snapshots that have every file of their chain, keyed by their last log index. */
-    NavigableMap<Long, SnapshotManifest> snapshots() {
+    public NavigableMap<Long, SnapshotManifest> snapshots() {
         return snapshots;
     }
 
@@ -178,7 +178,7 @@ public final class BackupCatalog {
      * Returns the record of the last completed backup. Without a readable {@code backup.info} it is derived from the other files, and is null if
      * they name no history either.
      */
-    BackupInfo info() {
+    public BackupInfo info() {
         if (storedInfo != null) {
             return storedInfo;
         }
@@ -204,7 +204,7 @@ public final class BackupCatalog {
     }
 
     /** Returns the last log entry that can be restored from this backup. */
-    LogPoint end() {
+    public LogPoint end() {
         return log.lastContiguous(LogPoint.of(snapshot(null)), Long.MAX_VALUE);
     }
 
@@ -224,12 +224,12 @@ public final class BackupCatalog {
     }
 
     /** Returns the index of the oldest snapshot of the present history that is offered. Older ones are only kept as bases or as the fallback. */
-    long floorIndex() {
+    public long floorIndex() {
         final Long index = storedCatalog == null ? null : snapshots.floorKey(storedCatalog.floorIndex());
         return index == null ? 0 : index;
     }
 
-    List<Span> spansFrom(final long floorIndex) {
+    public List<Span> spansFrom(final long floorIndex) {
         final List<Span> found = new ArrayList<>();
         final BackupInfo info = info();
         for (final SnapshotManifest manifest : snapshots.values()) {
@@ -293,7 +293,7 @@ public final class BackupCatalog {
     }
 
     /** Returns the reason that the newest restorable state may be older than the last backup, or null if the backup is complete. */
-    String incompleteReason() {
+    public String incompleteReason() {
         if (storedInfo != null) {
             return storedInfo.index() == 0 ? "no backup into this directory has finished" : !end().isBefore(
                 storedInfo.index(), storedInfo.term()) ? null :

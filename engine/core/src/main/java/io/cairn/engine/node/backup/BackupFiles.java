@@ -10,7 +10,7 @@ import java.nio.file.Path;
  * A backup directory as its writer sees it. The two threads of a following backup share one instance. Its monitor guards the log directory,
  * {@code backup.info}, the catalogue, and everything that its methods return.
  */
-final class BackupFiles {
+public final class BackupFiles {
     private final StorageIo io;
     private final Path dir;
     private final LogArchive log;
@@ -18,7 +18,7 @@ final class BackupFiles {
     /** The catalogue that was written last, or null. */
     private CatalogFile recorded;
 
-    BackupFiles(final StorageIo io, final Path dir, final ReadPace pace) {
+    public BackupFiles(final StorageIo io, final Path dir, final ReadPace pace) {
         this.io = io;
         this.dir = dir;
         log = new LogArchive(io, dir, pace);
@@ -26,21 +26,21 @@ final class BackupFiles {
     }
 
     /** Reads the directory again. A catalogue that has been lost since this object wrote it is put back first. */
-    BackupCatalog catalog() {
+    public BackupCatalog catalog() {
         if (recorded != null && BackupCatalog.isBackup(io, dir) && CatalogFile.read(io, dir) == null) {
             record(recorded);
         }
         return new BackupCatalog(io, dir, log);
     }
 
-    void record(final CatalogFile catalog) {
+    public void record(final CatalogFile catalog) {
         catalog.write(io, dir);
         recorded = catalog;
         watch.onReplaced(dir.resolve(CatalogFile.FILE_NAME));
     }
 
     /** Records a fork and returns its refusal. The same source would otherwise be accepted later, once it has compacted the evidence. */
-    LogFollower.EndedException onFork(final long sourceId, final LogFollower.EndedException refusal) {
+    public RuntimeException onFork(final long sourceId, final RuntimeException refusal) {
         try {
             final CatalogFile promised = catalog().promised();
             final boolean isClone = sourceId != SourceId.UNKNOWN && sourceId != promised.sourceId();
@@ -51,11 +51,11 @@ final class BackupFiles {
         return refusal;
     }
 
-    LogArchive log() {
+    public LogArchive log() {
         return log;
     }
 
-    FileWatch watch() {
+    public FileWatch watch() {
         return watch;
     }
 }

@@ -17,14 +17,14 @@ import java.util.regex.Pattern;
  * @param currentAtMs the backup holds every write acknowledged before this wall-clock time; 0 if unknown.
  * @param clockOffsetMs log time minus wall-clock time.
  */
-record BackupInfo(long historyId, long inheritedIndex, long index, long term, long currentAtMs, long clockOffsetMs) {
+public record BackupInfo(long historyId, long inheritedIndex, long index, long term, long currentAtMs, long clockOffsetMs) {
     static final String FILE_NAME = BackupDirectory.INFO_FILE_NAME;
 
     private static final Pattern TEXT =
         Pattern.compile("history=(\\p{XDigit}+) inherited=(\\d+) index=(\\d+) term=(\\d+) current=(\\d+) clock=(-?\\d+)");
 
     /** Reads {@code backup.info}, or returns null if the file is missing or damaged. */
-    static BackupInfo read(final StorageIo io, final Path dir) {
+    public static BackupInfo read(final StorageIo io, final Path dir) {
         final Matcher fields = TEXT.matcher(Objects.requireNonNullElse(line(io, dir).read(), ""));
         return !fields.matches() ? null : new BackupInfo(
             Long.parseUnsignedLong(fields.group(1), 16), Long.parseLong(fields.group(2)), Long.parseLong(fields.group(3)),
@@ -32,7 +32,7 @@ record BackupInfo(long historyId, long inheritedIndex, long index, long term, lo
     }
 
     /** Replaces {@code backup.info} atomically. The new file is durable when this method returns. */
-    void write(final StorageIo io, final Path dir) {
+    public void write(final StorageIo io, final Path dir) {
         line(io, dir).write("history=" + Long.toHexString(historyId) + " inherited=" + inheritedIndex + " index=" + index + " term=" + term +
             " current=" + currentAtMs + " clock=" + clockOffsetMs);
     }

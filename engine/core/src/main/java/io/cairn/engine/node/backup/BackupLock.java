@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.ForeignFiles;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.DirectoryLock;
@@ -37,7 +38,7 @@ public final class BackupLock implements AutoCloseable {
     public static BackupLock forWriter(final BackupOptions options, final CopyPermissions permissions) {
         final StorageIo io = options.io();
         final Path dir = options.directory();
-        BackupWriter.checkOutsideOfNode(io, dir);
+        BackupDirectory.checkOutsideOfNode(io, dir);
         if (io instanceof MappedStorageIo && new SnapshotVerifier(io).names(dir).isEmpty()) {
             ForeignFiles.checkNewLine(dir.resolve(BackupInfo.FILE_NAME));
         }
@@ -62,7 +63,7 @@ public final class BackupLock implements AutoCloseable {
     }
 
     /** Creates the readers' lock file, which they cannot do themselves because they write nothing. */
-    static void admitReaders(final StorageIo io, final Path dir) {
+    public static void admitReaders(final StorageIo io, final Path dir) {
         if (!io.exists(dir.resolve(READERS).resolve(MappedStorageIo.LOCK_FILE_NAME))) {
             io.createDirectories(dir.resolve(READERS));
             CloseHelper.close(tryExcludeReaders(io, dir));
@@ -70,7 +71,7 @@ public final class BackupLock implements AutoCloseable {
     }
 
     /** Keeps readers out until the result is closed. Returns null if there are some. */
-    static DirectoryLock tryExcludeReaders(final StorageIo io, final Path dir) {
+    public static DirectoryLock tryExcludeReaders(final StorageIo io, final Path dir) {
         try {
             return io.exists(dir.resolve(READERS)) ? io.lock(dir.resolve(READERS)) : () -> { };
         } catch (final StorageException failure) {

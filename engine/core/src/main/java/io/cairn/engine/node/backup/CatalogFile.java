@@ -25,11 +25,11 @@ import java.util.stream.Stream;
  * @param points the backups, oldest first.
  * @param spans the entries that a restore can stop at, oldest first. What lies between two spans is a gap.
  */
-record CatalogFile(
+public record CatalogFile(
     long floorIndex, long committedIndex, boolean hasSeenFork, long sourceId, long prunedMs, List<BackupPoint> points,
     List<BackupCatalog.Span> spans) {
-    static final String FILE_NAME = ".catalog";
-    static final long ALL_COMMITTED = -1;
+    public static final String FILE_NAME = ".catalog";
+    public static final long ALL_COMMITTED = -1;
     static final CatalogFile EMPTY = new CatalogFile(0, ALL_COMMITTED, false, SourceId.UNKNOWN, 0, List.of(), List.of());
 
     private static final int LENGTH_MAX = 256 << 20;
@@ -87,27 +87,27 @@ record CatalogFile(
         return spans.isEmpty() ? -1 : spans.get(spans.size() - 1).lastIndex();
     }
 
-    CatalogFile withCommittedIndex(final long index) {
+    public CatalogFile withCommittedIndex(final long index) {
         return new CatalogFile(floorIndex, index, hasSeenFork, sourceId, prunedMs, points, spans);
     }
 
-    CatalogFile withPrunedMs(final long timeMs) {
+    public CatalogFile withPrunedMs(final long timeMs) {
         return new CatalogFile(floorIndex, committedIndex, hasSeenFork, sourceId, timeMs, points, spans);
     }
 
-    CatalogFile withFork(final boolean isSeen, final long acceptedSourceId) {
+    public CatalogFile withFork(final boolean isSeen, final long acceptedSourceId) {
         return new CatalogFile(floorIndex, committedIndex, isSeen, acceptedSourceId, prunedMs, points, spans);
     }
 
     /** Adds the newest backup. It takes the place of one with the same last entry, so that repeating a backup does not push older ones out. */
-    CatalogFile withPoint(final BackupPoint newest) {
+    public CatalogFile withPoint(final BackupPoint newest) {
         final Stream<BackupPoint> older = points.stream().filter(point -> point.index() < newest.index());
         return new CatalogFile(floorIndex, committedIndex, hasSeenFork, sourceId, Math.min(prunedMs, newest.takenMs()),
             Stream.concat(older, Stream.of(newest)).toList(), spans);
     }
 
     /** Returns the promised entries that lie in none of the given spans. */
-    List<BackupWriter.Gap> missingFrom(final List<BackupCatalog.Span> actual) {
-        return spans.stream().flatMap(span -> BackupWriter.Gap.between(actual, span.firstIndex(), span.lastIndex()).stream()).toList();
+    public List<LogGap> missingFrom(final List<BackupCatalog.Span> actual) {
+        return spans.stream().flatMap(span -> LogGap.between(actual, span.firstIndex(), span.lastIndex()).stream()).toList();
     }
 }

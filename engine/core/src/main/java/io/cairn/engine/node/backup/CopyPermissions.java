@@ -30,10 +30,6 @@ public record CopyPermissions(int mode, Object group) {
     /** For a source whose permissions are not known. */
     public static final CopyPermissions OWNER_ONLY = new CopyPermissions(OWNER, null);
 
-    static CopyPermissions of(final BackupSource source) {
-        return of(source.io(), source.home(), source.snapshots());
-    }
-
     /** Returns what a store or a backup allows, judged by its directories, their parents, and one of the files that Cairn has created there. */
     public static CopyPermissions of(final StorageIo io, final Path home, final Path snapshots) {
         if (!(io instanceof MappedStorageIo)) {
@@ -63,7 +59,7 @@ public record CopyPermissions(int mode, Object group) {
     }
 
     /** Removes the other permissions from a directory. The root of a volume may belong to somebody else, which gives a warning. */
-    void restrict(final StorageIo io, final Path dir, final Consumer<String> onWarning) {
+    public void restrict(final StorageIo io, final Path dir, final Consumer<String> onWarning) {
         if (!(io instanceof MappedStorageIo) || !dir.getFileSystem().supportedFileAttributeViews().contains("unix")) {
             return;
         }

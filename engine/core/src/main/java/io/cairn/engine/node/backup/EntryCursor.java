@@ -13,7 +13,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * Iterates over batches of backup log entries, checking that each entry is intact and continues the previous one. An entry consists of the first 40
  * bytes of a log record ({@link RecordDescriptor}) with the chain checksum unmasked, followed by the payload without padding. Not thread-safe.
  */
-final class EntryCursor {
+public final class EntryCursor {
     private static final int HEADER_LENGTH = RecordDescriptor.CHAIN_OFFSET + Integer.BYTES;
 
     private final UnsafeBuffer batch = new UnsafeBuffer(0, 0);
@@ -25,7 +25,7 @@ final class EntryCursor {
     private long timestampMs;
     private int chain;
 
-    EntryCursor(final LogPoint previous) {
+    public EntryCursor(final LogPoint previous) {
         index = previous.index();
         term = previous.term();
         timestampMs = previous.timestampMs();
@@ -33,7 +33,7 @@ final class EntryCursor {
     }
 
     /** Encodes the reader's current entry at offset {@code at}, and returns the offset after it. */
-    static int encode(final LogReader reader, final MutableDirectBuffer buffer, final int at) {
+    public static int encode(final LogReader reader, final MutableDirectBuffer buffer, final int at) {
         final DirectBuffer payload = reader.payload();
         final int length = payload.capacity();
         buffer.putBytes(at + HEADER_LENGTH, payload, 0, length);
@@ -49,7 +49,7 @@ final class EntryCursor {
     }
 
     /** Returns true if a batch has the entry with which {@code cluster recover} begins a new history. */
-    static boolean beginsHistory(final DirectBuffer entries) {
+    public static boolean beginsHistory(final DirectBuffer entries) {
         for (int at = 0; at >= 0 && at + HEADER_LENGTH <= entries.capacity(); ) {
             if (entries.getShort(at + RecordDescriptor.TYPE_OFFSET) == RecordDescriptor.CONFIGURATION &&
                 (entries.getShort(at + RecordDescriptor.FLAGS_OFFSET) & ConfigurationCodec.FLAG_NEW_HISTORY) != 0) {
@@ -61,14 +61,14 @@ final class EntryCursor {
     }
 
     /** Moves to the start of a new batch, which must continue the last entry read. */
-    EntryCursor wrap(final DirectBuffer buffer) {
+    public EntryCursor wrap(final DirectBuffer buffer) {
         batch.wrap(buffer);
         end = 0;
         return this;
     }
 
     /** Advances to the next entry. Returns false at the end of the batch, or if that entry is damaged or does not continue the previous one. */
-    boolean next() {
+    public boolean next() {
         final int available = batch.capacity() - end - HEADER_LENGTH;
         if (available < 0) {
             return false;
@@ -97,11 +97,11 @@ final class EntryCursor {
         return end;
     }
 
-    long index() {
+    public long index() {
         return index;
     }
 
-    long timestampMs() {
+    public long timestampMs() {
         return timestampMs;
     }
 
@@ -110,20 +110,20 @@ final class EntryCursor {
         return batch.capacity() - offset;
     }
 
-    int payloadLength() {
+    public int payloadLength() {
         return end - offset - HEADER_LENGTH;
     }
 
-    int type() {
+    public int type() {
         return batch.getShort(offset + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
     }
 
-    int flags() {
+    public int flags() {
         return batch.getShort(offset + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
     }
 
     /** Returns the current entry's payload, which is valid until the cursor moves. */
-    DirectBuffer payload() {
+    public DirectBuffer payload() {
         payload.wrap(batch, offset + HEADER_LENGTH, payloadLength());
         return payload;
     }
@@ -134,12 +134,12 @@ final class EntryCursor {
         return at + end - offset;
     }
 
-    LogPoint point() {
+    public LogPoint point() {
         return new LogPoint(index, term, timestampMs, chain);
     }
 
     /** Appends the current entry to a log, and returns the result of {@link WriteAheadLog#append}. */
-    long appendTo(final WriteAheadLog log) {
+    public long appendTo(final WriteAheadLog log) {
         return log.append(
             type(), flags(), index, term, timestampMs, batch.getInt(offset + RecordDescriptor.PAYLOAD_CRC_OFFSET), batch, offset + HEADER_LENGTH,
             payloadLength());

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** The files that the restore points of a following backup consist of, as they were when the follower last wrote or verified them. */
-final class FileWatch {
+public final class FileWatch {
     private final StorageIo io;
     private final Path dir;
     private final Map<Path, FileStamp> stamps = new TreeMap<>();
@@ -21,7 +21,7 @@ final class FileWatch {
     }
 
     /** Watches the files of this catalogue and no others. A file that was watched before keeps its stamp, so that no change is overlooked. */
-    void watch(final BackupCatalog catalog) {
+    public void watch(final BackupCatalog catalog) {
         final Set<Path> paths = new HashSet<>();
         Optional.of(dir.resolve(CatalogFile.FILE_NAME)).filter(io::exists).ifPresent(paths::add);
         catalog.snapshots().values().stream().flatMap(top -> catalog.archive().chain(top.name()).stream()).distinct().flatMap(catalog::filesOf)
@@ -31,7 +31,7 @@ final class FileWatch {
         paths.forEach(this::add);
     }
 
-    void add(final Path file) {
+    public void add(final Path file) {
         stamps.computeIfAbsent(file, path -> FileStamp.of(io, path));
     }
 
@@ -41,14 +41,14 @@ final class FileWatch {
     }
 
     /** Stops watching a file, or all files in a directory. */
-    void remove(final Path path) {
+    public void remove(final Path path) {
         if (stamps.remove(path) == null) {
             stamps.keySet().removeIf(file -> file.startsWith(path));
         }
     }
 
     /** Describes the first file that is missing or has changed, or returns null. */
-    String findChange() {
+    public String findChange() {
         for (final Map.Entry<Path, FileStamp> watched : stamps.entrySet()) {
             final FileStamp now = FileStamp.of(io, watched.getKey());
             if (now == FileStamp.MISSING || !now.equals(watched.getValue())) {

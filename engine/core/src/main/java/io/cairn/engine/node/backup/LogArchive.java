@@ -34,13 +34,13 @@ import java.util.regex.Pattern;
 /**
  * The log files of a backup, named {@code SEQUENCE-FIRST-LAST.log}. A file continues a snapshot or another file only if the chain checksums match. If
  * two files continue the same entry, the newer one wins. Their entries differ only if the older was read from a member's directory and never
- * committed; see {@link Continuity}.
+ * committed; see {@code Continuity}.
  *
  * <p>Crash safety: each file is written under a temporary name, fsynced, read back, and then renamed. A merged file is durable before the
  * files that it replaces are deleted, so a reader that finds a file gone lists the directory again. Not thread-safe.
  */
-final class LogArchive {
-    static final String DIRECTORY = "log";
+public final class LogArchive {
+    public static final String DIRECTORY = "log";
 
     private static final String TEMPORARY_NAME = "next.tmp";
     private static final String DAMAGED = ".damaged";
@@ -70,7 +70,7 @@ final class LogArchive {
     }
 
     /** Reads the header of each log file, without modifying the directory. */
-    void load() {
+    public void load() {
         for (int attempt = 1; ; attempt++) {
             files.clear();
             damaged.clear();
@@ -113,17 +113,17 @@ final class LogArchive {
     }
 
     /** Returns the usable files, in the order of their last entries. */
-    List<LogFile> files() {
+    public List<LogFile> files() {
         return files.values().stream().flatMap(List::stream).toList();
     }
 
     /** Returns the size of the files that have entries after {@code index}. */
-    long bytesAfter(final long index) {
+    public long bytesAfter(final long index) {
         return files().stream().filter(file -> file.last().index() > index).mapToLong(file -> FileStamp.of(io, file.path()).length()).sum();
     }
 
     /** Returns the entry with this index in the newest file that has it intact, or null. */
-    LogPoint pointAt(final long index) {
+    public LogPoint pointAt(final long index) {
         return read(() -> files().stream().filter(file -> file.previous().index() <= index && index <= file.last().index())
             .sorted(Comparator.comparing(LogFile::path).reversed()).map(file -> pointIn(file, index)).filter(Objects::nonNull).findFirst()
             .orElse(null));
@@ -151,7 +151,7 @@ final class LogArchive {
     }
 
     /** Verifies every file that has entries after {@code afterIndex}, and stops using the damaged ones. Returns all files known to be damaged. */
-    List<Path> verify(final long afterIndex) {
+    public List<Path> verify(final long afterIndex) {
         final Map<LogFile, Boolean> results = new HashMap<>();
         return read(() -> {
             for (final LogFile file : files.tailMap(afterIndex, false).values().stream().flatMap(List::stream).toList()) {
@@ -168,14 +168,14 @@ final class LogArchive {
         return file.last().equals(file.scan(io, Long.MAX_VALUE, pace, entry -> true));
     }
 
-    void quarantine(final Path path) {
+    public void quarantine(final Path path) {
         io.rename(path, path.resolveSibling(path.getFileName() + DAMAGED));
         io.forceDirectory(dir);
         damaged.remove(path);
     }
 
     /** Returns the sequence of files that continues the log after {@code from}, until it reaches {@code toIndex} or a gap. */
-    List<LogFile> filesAfter(final LogPoint from, final long toIndex) {
+    public List<LogFile> filesAfter(final LogPoint from, final long toIndex) {
         return read(() -> {
             final List<LogFile> found = new ArrayList<>();
             for (LogPoint at = from; at.index() < toIndex; ) {
@@ -198,7 +198,7 @@ final class LogArchive {
     }
 
     /** Returns the entry before the run of consecutive entries that leads to {@code index}, judging by the files' headers alone. */
-    long startOfRun(final long index) {
+    public long startOfRun(final long index) {
         long start = index;
         for (final List<LogFile> same : files.descendingMap().values()) {
             for (final LogFile file : same) {
@@ -225,14 +225,14 @@ final class LogArchive {
     }
 
     /** Returns the last entry up to {@code toIndex} that can be reached from {@code from} without a gap. Throws if it meets damage. */
-    LogPoint lastContiguous(final LogPoint from, final long toIndex) {
+    public LogPoint lastContiguous(final LogPoint from, final long toIndex) {
         return reach(from, toIndex, file -> {
             throw damageError(file);
         });
     }
 
     /** Like {@link #lastContiguous}, but ends before a file in which it meets damage. */
-    LogPoint reach(final LogPoint from, final long toIndex) {
+    public LogPoint reach(final LogPoint from, final long toIndex) {
         return reach(from, toIndex, file -> file.previous().index() > from.index() ? file.previous() : from);
     }
 
@@ -268,7 +268,7 @@ final class LogArchive {
     }
 
     /** Replaces consecutive files with one that has the same entries, and returns it. */
-    LogFile merge(final List<LogFile> parts) {
+    public LogFile merge(final List<LogFile> parts) {
         final LogPoint from = parts.get(0).previous();
         final long toIndex = parts.get(parts.size() - 1).last().index();
         final ExpandableArrayBuffer batch = new ExpandableArrayBuffer();
@@ -296,7 +296,7 @@ final class LogArchive {
      *
      * @return the new file, or null if the source has no entry that continues {@code from}.
      */
-    LogFile copy(final LogSource source, final LogPoint from, final long toIndex, final SnapshotCopy.Progress progress) {
+    public LogFile copy(final LogSource source, final LogPoint from, final long toIndex, final SnapshotCopy.Progress progress) {
         final EntryCursor cursor = new EntryCursor(from);
         DirectBuffer batch = source.read(from.index() + 1, toIndex);
         int length = cursor.wrap(batch).skipValid();
@@ -335,7 +335,7 @@ final class LogArchive {
     }
 
     /** Reports progress, extrapolating the total size from the entries copied so far. */
-    static void reportProgress(final SnapshotCopy.Progress progress, final long bytes, final long entries, final long allEntries) {
+    public static void reportProgress(final SnapshotCopy.Progress progress, final long bytes, final long entries, final long allEntries) {
         progress.onCopied(DIRECTORY, bytes, Math.round((double)bytes * allEntries / entries));
     }
 
@@ -353,20 +353,20 @@ final class LogArchive {
     }
 
     /** Fsyncs the log directory, which also makes the renames of an earlier, killed run durable. */
-    void sync() {
+    public void sync() {
         if (io.exists(dir)) {
             io.forceDirectory(dir);
         }
     }
 
     /** Returns the files, damaged ones too, whose entries all lie after {@code afterIndex} and at or before {@code toIndex}. */
-    List<Path> filesWithin(final long afterIndex, final long toIndex) {
+    public List<Path> filesWithin(final long afterIndex, final long toIndex) {
         return io.list(dir).stream().map(NAME::matcher).filter(Matcher::matches)
             .filter(parts -> Long.parseLong(parts.group(2)) > afterIndex && Long.parseLong(parts.group(3)) <= toIndex)
             .map(parts -> dir.resolve(parts.group())).toList();
     }
 
-    long writtenBytes() {
+    public long writtenBytes() {
         return writtenBytes;
     }
 }

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  *
  * @param previous the entry that precedes the file's first entry.
  */
-record LogFile(Path path, LogPoint previous, LogPoint last) {
+public record LogFile(Path path, LogPoint previous, LogPoint last) {
     static final int HEADER_LENGTH = 80;
 
     private static final long MAGIC = 0x474C_424E_5249_4143L;

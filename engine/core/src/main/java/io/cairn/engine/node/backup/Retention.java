@@ -12,12 +12,12 @@ import java.util.stream.IntStream;
  */
 public record Retention(int count, long ageMs) {
     public static final Retention ALL = new Retention(0, 0);
-    static final long UNCONFIRMED_STEP_MIN_MS = TimeUnit.HOURS.toMillis(1);
+    public static final long UNCONFIRMED_STEP_MIN_MS = TimeUnit.HOURS.toMillis(1);
     /** So that a damaged backup has another to fall back to, even after a long pause or a jump of the clock. */
     private static final int COUNT_MIN = 2;
 
     /** Returns true if a follower must add a backup however little is written, because old entries expire only together with a backup. */
-    boolean isBackupDue(final BackupPoint last, final long nowMs) {
+    public boolean isBackupDue(final BackupPoint last, final long nowMs) {
         return ageMs > 0 && Math.abs(nowMs - last.takenMs()) >= Math.min(ageMs, TimeUnit.DAYS.toMillis(1));
     }
 
@@ -29,7 +29,7 @@ public record Retention(int count, long ageMs) {
      * @param earlierRunMs the time of a separate run before this one, or 0.
      * @param countsNext true to count such a step as one usual interval, so that a full volume gets room for the next backup.
      */
-    static long confirmedTimeMs(final List<BackupPoint> points, final long earlierRunMs, final long nowMs, final boolean countsNext) {
+    public static long confirmedTimeMs(final List<BackupPoint> points, final long earlierRunMs, final long nowMs, final boolean countsNext) {
         final int newest = points.size() - 1;
         final long usualMs = IntStream.range(0, newest).mapToLong(i -> Math.max(0, points.get(i + 1).takenMs() - points.get(i).takenMs()))
             .sorted().skip((newest - 1) / 2).findFirst().orElse(0);
@@ -49,7 +49,7 @@ public record Retention(int count, long ageMs) {
      * @param points oldest first.
      * @param countsNext true to count a backup that is about to be taken.
      */
-    int firstKept(final List<BackupPoint> points, final long nowMs, final boolean countsNext) {
+    public int firstKept(final List<BackupPoint> points, final long nowMs, final boolean countsNext) {
         final int keptByAge = ageMs == 0 ? points.size() : firstKeptByAge(points, nowMs);
         int missing = Math.max(count, COUNT_MIN) - (countsNext ? 1 : 0);
         for (int i = points.size() - 1; i > 0 && !equals(ALL); i--) {

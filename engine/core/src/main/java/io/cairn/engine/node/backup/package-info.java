@@ -1,8 +1,6 @@
 /**
- * The implementation of {@code io.cairn.engine.Backup}. {@link io.cairn.engine.node.backup.BackupWriter} copies a source into a backup directory,
- * {@link io.cairn.engine.node.backup.BackupCatalog} determines what can be restored from it, and {@link io.cairn.engine.node.backup.RestoreWriter}
- * creates a data directory from it. {@link io.cairn.engine.node.backup.LogFollower} keeps a backup current, and
- * {@link io.cairn.engine.node.backup.CheckpointWriter} creates a data directory from a node. docs/formats/backup.md describes the files. This package
- * starts no threads.
+ * The files of a backup directory, which docs/formats/backup.md describes. {@link io.cairn.engine.node.backup.BackupCatalog} determines what can be
+ * restored from them. The subpackages implement {@code io.cairn.engine.Backup} on top of this one: {@code write} uses {@code source},
+ * {@code retention} and {@code restore}. None of them starts threads.
  */
 package io.cairn.engine.node.backup;

@@ -4,6 +4,9 @@ import io.cairn.engine.Backup;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.node.backup.BackupRig.Source;
+import io.cairn.engine.node.backup.source.BackupSession;
+import io.cairn.engine.node.backup.write.CommittedLog;
+import io.cairn.engine.node.backup.write.LogFollower;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.directory.DirectoryTree;
@@ -114,7 +117,7 @@ final class LogFollowerTest {
         final MutableInteger polls = new MutableInteger();
         log = new CommittedLog() {
             @Override
-            long confirm(final LogPoint position) {
+            public long confirm(final LogPoint position) {
                 assertTrue(polls.incrementAndGet() < 10, "it never ends");
                 rig.put(20, 4_000);
                 return node.confirm(position);
@@ -209,7 +212,7 @@ final class LogFollowerTest {
         };
         addSnapshot();
         final List<Backup.Range> ranges = rig.backup().ranges();
-        assertEquals(List.of(new BackupWriter.Gap(before + 1, ranges.get(1).firstIndex() - 1)), follower.progress().gaps());
+        assertEquals(List.of(new LogGap(before + 1, ranges.get(1).firstIndex() - 1)), follower.progress().gaps());
         assertEquals(rig.digests.lastKey(), follower.progress().index());
         assertEquals(rig.digests.lastKey(), rig.verified(rig.backup()::restore));
         assertRefused("in a gap", () -> rig.assertRestores(before + 1));

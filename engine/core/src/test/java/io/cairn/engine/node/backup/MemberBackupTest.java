@@ -9,6 +9,11 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.node.backup.source.BackupSession;
+import io.cairn.engine.node.backup.source.NodeSource;
+import io.cairn.engine.node.backup.source.SnapshotFiles;
+import io.cairn.engine.node.backup.write.CommittedLog;
+import io.cairn.engine.node.backup.write.LogFollower;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.engine.versions.Version;
@@ -194,7 +199,7 @@ final class MemberBackupTest {
             CommittedLog.ofCluster(least -> BackupSession.open(EngineInternals.source(cluster.member(0)), least, cluster::cycle));
         final CommittedLog withoutHistory = new CommittedLog() {
             @Override
-            long confirm(final LogPoint position) {
+            public long confirm(final LogPoint position) {
                 return member.confirm(position);
             }
 

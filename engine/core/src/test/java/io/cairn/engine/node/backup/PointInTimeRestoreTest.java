@@ -3,6 +3,8 @@ package io.cairn.engine.node.backup;
 import io.cairn.engine.Backup;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.node.backup.BackupRig.Source;
+import io.cairn.engine.node.backup.source.DirectorySource;
+import io.cairn.engine.node.backup.write.BackupWriter;
 import io.cairn.snapshot.CopyThrottle;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.AfterEach;

@@ -1,5 +1,6 @@
 package io.cairn.engine.node.backup;
 
+import io.cairn.engine.node.backup.source.SnapshotFiles;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.MappedStorageIo;

@@ -1,4 +1,4 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.source;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.versions.Version;
@@ -81,12 +81,12 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     }
 
     /** Returns a committed index that covers every write acknowledged so far, or an empty value if the member cannot confirm one now. */
-    OptionalLong confirm() {
+    public OptionalLong confirm() {
         return queryLong(BackupSession.CONFIRM);
     }
 
     /** Returns the id of the member's history, or 0 if it runs an older release. */
-    long historyId() {
+    public long historyId() {
         return queryLong(BackupSession.HISTORY).orElse(0);
     }
 
@@ -95,7 +95,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         return answer.status() == SnapshotFiles.OK ? OptionalLong.of(answer.body().getLong(0, ByteOrder.LITTLE_ENDIAN)) : OptionalLong.empty();
     }
 
-    /** Reads a batch of entries from the member's log, with the contract of {@link LogSource#read}. */
+    /** Reads a batch of entries from the member's log, with the contract of {@code LogSource.read}. */
     public DirectBuffer readLog(final long fromIndex, final long toIndex) {
         final int count = (int)Math.min(Integer.MAX_VALUE, toIndex - fromIndex + 1);
         final Path number = ROOT.resolve(Long.toString(++batchNumber));

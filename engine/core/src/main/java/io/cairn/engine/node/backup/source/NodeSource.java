@@ -1,6 +1,8 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.source;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.node.backup.LogSource;
+import io.cairn.engine.node.backup.SourceId;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.storage.ClockFile;
@@ -103,7 +105,7 @@ public record NodeSource(NodeSettings settings, Pipeline pipeline) {
             settings.dataDirectory(), SourceId.ofDirectory(settings.storageIo(), settings.dataDirectory()));
     }
 
-    long historyId() {
+    public long historyId() {
         return pipeline.positions().historyId();
     }
 
@@ -117,7 +119,7 @@ public record NodeSource(NodeSettings settings, Pipeline pipeline) {
     }
 
     /** Throws if the engine is closed or has failed. Another process may be writing to its directory by now. */
-    void checkRunning() {
+    public void checkRunning() {
         pipeline.checkRunning();
     }
 

@@ -1,7 +1,12 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.restore;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.node.backup.ArchiveCursor;
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupOptions;
+import io.cairn.engine.node.backup.CopyPermissions;
+import io.cairn.engine.node.backup.LogPoint;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;

@@ -1,6 +1,22 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.write;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupFiles;
+import io.cairn.engine.node.backup.BackupInfo;
+import io.cairn.engine.node.backup.BackupLock;
+import io.cairn.engine.node.backup.BackupOptions;
+import io.cairn.engine.node.backup.BackupPoint;
+import io.cairn.engine.node.backup.CatalogFile;
+import io.cairn.engine.node.backup.LogArchive;
+import io.cairn.engine.node.backup.LogGap;
+import io.cairn.engine.node.backup.LogPoint;
+import io.cairn.engine.node.backup.Retention;
+import io.cairn.engine.node.backup.retention.BackupPruner;
+import io.cairn.engine.node.backup.source.BackupSource;
+import io.cairn.engine.node.backup.source.SegmentLogSource;
+import io.cairn.engine.node.backup.source.UnreadableTailException;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.ReadPace;
@@ -15,7 +31,6 @@ import org.agrona.concurrent.EpochClock;
 
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -80,12 +95,12 @@ public final class BackupWriter implements SnapshotCopy.Target {
 
     /** Runs the backup, and returns once all copied files are durable. */
     public Outcome run() {
-        checkOutsideOfNode(io, dir);
+        BackupDirectory.checkOutsideOfNode(io, dir);
         if (!hasOnlyLog()) {
             // A source without a snapshot is refused before the directory is created.
             copyFrom(source.io(), source.snapshots()).find(null);
         }
-        final BackupLock lock = follower == null ? BackupLock.forWriter(options, CopyPermissions.of(source)) : null;
+        final BackupLock lock = follower == null ? BackupLock.forWriter(options, source.permissions()) : null;
         try (lock) {
             final Outcome outcome = copyMakingRoom();
             try {
@@ -180,13 +195,6 @@ public final class BackupWriter implements SnapshotCopy.Target {
         return tail == null ? snapshot : tail.end();
     }
 
-    static void checkOutsideOfNode(final StorageIo io, final Path dir) {
-        final Path absolute = dir.toAbsolutePath().normalize();
-        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && DirectorySource.isDataDirectory(io, absolute.getParent())) {
-            throw ownSnapshotsError(dir);
-        }
-    }
-
     private long historyId(final SnapshotManifest newest) {
         return source.directory() == null ? History.of(newest) : source.directory().historyId(newest);
     }
@@ -205,11 +213,6 @@ public final class BackupWriter implements SnapshotCopy.Target {
             }
             return copy.run(source.directory().fallbackAfter(ex));
         }
-    }
-
-    /** Returns the error for an attempt to back up into a node's own snapshot directory. */
-    public static EngineException ownSnapshotsError(final Path dir) {
-        return new EngineException(dir + ": here a node keeps its own snapshots; name a directory outside of it");
     }
 
     static EngineException outdatedSnapshotError(final SnapshotManifest newest, final BackupSource source) {
@@ -387,7 +390,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
             final BackupInfo info =
                 new BackupInfo(previousInfo.historyId(), previousInfo.inheritedIndex(), end.index(), end.term(), currentAtMs, offsetMs);
             info.write(io, dir);
-            final List<Gap> gaps = reportLosses(after, end);
+            final List<LogGap> gaps = reportLosses(after, end);
             if (follower != null) {
                 follower.onFinished(after, catalog, info, gaps, options.retention());
             }
@@ -412,37 +415,18 @@ public final class BackupWriter implements SnapshotCopy.Target {
     }
 
     /** Warns of the restore points that could not be mended. Returns the gaps since the previous run, or all gaps if something was lost. */
-    private List<Gap> reportLosses(final BackupCatalog after, final LogPoint end) {
+    private List<LogGap> reportLosses(final BackupCatalog after, final LogPoint end) {
         final long certainIndex = promised.committedIndex() == CatalogFile.ALL_COMMITTED ? Long.MAX_VALUE : end.index();
-        final List<Gap> lost = promised.missingFrom(after.spans()).stream().filter(gap -> gap.firstIndex() <= certainIndex).toList();
+        final List<LogGap> lost = promised.missingFrom(after.spans()).stream().filter(gap -> gap.firstIndex() <= certainIndex).toList();
         lost.forEach(gap -> warnings.add(after.lossText(gap) + "; the new backup is intact"));
         if (!options.includesLog() || previousInfo.index() == 0) {
             return List.of();
         }
         final long firstIndex = lost.isEmpty() ? previousInfo.index() + 1 : Math.min(lost.get(0).firstIndex(), previousInfo.index() + 1);
-        return Gap.between(after.spans(), wasDamaged ? Math.min(firstIndex, after.spans().get(0).firstIndex()) : firstIndex, end.index());
-    }
-
-    /** An inclusive range of entries that the backup lacks, so that a restore cannot stop at any of them. */
-    public record Gap(long firstIndex, long lastIndex) {
-        /** Returns the entries of an inclusive range that lie in none of the spans, which are sorted. */
-        static List<Gap> between(final List<BackupCatalog.Span> spans, final long firstIndex, final long lastIndex) {
-            final List<Gap> gaps = new ArrayList<>();
-            long next = firstIndex;
-            for (final BackupCatalog.Span span : spans) {
-                if (next < span.firstIndex() && next <= lastIndex) {
-                    gaps.add(new Gap(next, Math.min(lastIndex, span.firstIndex() - 1)));
-                }
-                next = Math.max(next, span.lastIndex() + 1);
-            }
-            if (next <= lastIndex) {
-                gaps.add(new Gap(next, lastIndex));
-            }
-            return gaps;
-        }
+        return LogGap.between(after.spans(), wasDamaged ? Math.min(firstIndex, after.spans().get(0).firstIndex()) : firstIndex, end.index());
     }
 
     /** The result of a backup run; {@code Backup.Report} documents the fields. */
-    public record Outcome(SnapshotCopy.Result copy, long index, long timestampMs, boolean isCurrent, List<Gap> gaps, List<String> warnings) {
+    public record Outcome(SnapshotCopy.Result copy, long index, long timestampMs, boolean isCurrent, List<LogGap> gaps, List<String> warnings) {
     }
 }

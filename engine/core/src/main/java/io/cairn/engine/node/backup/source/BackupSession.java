@@ -1,4 +1,4 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.source;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
@@ -31,12 +31,12 @@ public final class BackupSession implements Version {
      * is empty, or a decimal number that grows with each batch. A numbered batch is longer, and is loaded only once: the query may be repeated after
      * a lost connection, and its first copy may arrive late.
      */
-    static final byte LOAD_LOG = 7;
+    public static final byte LOAD_LOG = 7;
     /**
      * Query that returns bytes of the loaded batch from offset {@code position}. Batches are read in pieces because one entry may exceed the message
      * size. A piece has {@code length} bytes, or as many as possible if that is 0 or the member is of an older release.
      */
-    static final byte READ_LOG = 8;
+    public static final byte READ_LOG = 8;
     /** Query that confirms again that the member is up to date, and returns a committed index that covers every acknowledged write, as an i64. */
     static final byte CONFIRM = 9;
     /** Query that returns the id of the member's history as an i64. Operations 10 and 11 are those of {@link SnapshotFiles}. */

@@ -1,6 +1,10 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.retention;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupFiles;
+import io.cairn.engine.node.backup.BackupLock;
+import io.cairn.engine.node.backup.BackupOptions;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotFinding;
@@ -45,7 +49,7 @@ public final class BackupVerifier {
     }
 
     /** Each step is an atomic rename, and the catalogue stays as it is, so a crash hides no loss. */
-    void repair(final BackupFiles files, final Consumer<String> onRepaired, final Consumer<Object> onSetAside) {
+    public void repair(final BackupFiles files, final Consumer<String> onRepaired, final Consumer<Object> onSetAside) {
         final StorageIo io = options.io();
         final Path dir = options.directory();
         final BackupCatalog catalog = options.catalog();

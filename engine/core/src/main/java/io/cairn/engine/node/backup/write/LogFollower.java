@@ -1,6 +1,18 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.write;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupFiles;
+import io.cairn.engine.node.backup.BackupInfo;
+import io.cairn.engine.node.backup.BackupPoint;
+import io.cairn.engine.node.backup.CatalogFile;
+import io.cairn.engine.node.backup.EntryCursor;
+import io.cairn.engine.node.backup.LogArchive;
+import io.cairn.engine.node.backup.LogFile;
+import io.cairn.engine.node.backup.LogGap;
+import io.cairn.engine.node.backup.LogPoint;
+import io.cairn.engine.node.backup.LogSource;
+import io.cairn.engine.node.backup.Retention;
 import io.cairn.engine.storage.History;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.wal.io.StorageIo;
@@ -43,7 +55,7 @@ public final class LogFollower {
     private final long fileBytesMax;
     /** The consecutive files that end at {@link #position} and may be merged, oldest first. */
     private final List<Written> recent = new ArrayList<>();
-    private final NavigableMap<Long, BackupWriter.Gap> gaps = new TreeMap<>();
+    private final NavigableMap<Long, LogGap> gaps = new TreeMap<>();
     private final BackupFiles files;
     private final LogArchive archive;
     /** The last entry that was copied durably, or null until the backup is resumed or its first snapshot is prepared. */
@@ -347,7 +359,7 @@ public final class LogFollower {
 
     /** Called by the writer once its snapshot is durable, and recorded in {@code catalog} and {@code written}. */
     void onFinished(
-        final BackupCatalog after, final CatalogFile catalog, final BackupInfo written, final List<BackupWriter.Gap> newGaps,
+        final BackupCatalog after, final CatalogFile catalog, final BackupInfo written, final List<LogGap> newGaps,
         final Retention retention) {
         info = written;
         recent.clear();
@@ -370,7 +382,7 @@ public final class LogFollower {
      * @param currentAtMs the backup has every write acknowledged before this wall-clock time.
      * @param gaps those that have arisen since the follower began, oldest first.
      */
-    public record Progress(long index, long currentAtMs, List<BackupWriter.Gap> gaps) {
+    public record Progress(long index, long currentAtMs, List<LogGap> gaps) {
     }
 
     private record Written(LogFile file, long bytes) {

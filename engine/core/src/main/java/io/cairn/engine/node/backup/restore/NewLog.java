@@ -1,8 +1,11 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.restore;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.node.backup.EntryCursor;
+import io.cairn.engine.node.backup.LogArchive;
+import io.cairn.engine.node.backup.LogPoint;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
@@ -19,7 +22,7 @@ import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
 /** Writes the log of a {@link NewDataDirectory}: the entries after its snapshot, which the node applies when it starts. Not thread-safe. */
-final class NewLog implements AutoCloseable {
+public final class NewLog implements AutoCloseable {
     private static final int APPEND_ATTEMPTS_MAX = 1_000_000;
     private static final long FSYNC_BYTES = 8 << 20;
     /** The highest {@code wal.record.max}. */
@@ -36,7 +39,7 @@ final class NewLog implements AutoCloseable {
     private ClusterConfiguration configuration;
 
     /** @param logId the id of the source's log, which its snapshots carry too. */
-    NewLog(final NodeSettings settings, final Path dir, final long logId, final SnapshotCopy.Progress progress) {
+    public NewLog(final NodeSettings settings, final Path dir, final long logId, final SnapshotCopy.Progress progress) {
         this.dir = dir;
         this.progress = progress;
         final WalContext context = NodeStorage.walContext(settings);
@@ -48,7 +51,7 @@ final class NewLog implements AutoCloseable {
     }
 
     /** Starts the log after a snapshot, if there is one. It is durable once the entry at {@code lastIndex} has been appended. */
-    void begin(final LogPoint start, final long lastIndex) {
+    public void begin(final LogPoint start, final long lastIndex) {
         this.start = start;
         endIndex = lastIndex;
         if (start.index() > 0) {
@@ -56,7 +59,7 @@ final class NewLog implements AutoCloseable {
         }
     }
 
-    void append(final EntryCursor entry) {
+    public void append(final EntryCursor entry) {
         append(entry.index(), entry.payloadLength(), () -> entry.appendTo(log));
         if (entry.type() == RecordDescriptor.CONFIGURATION) {
             configuration = ConfigurationCodec.decode(entry.payload(), 0, entry.payloadLength());
@@ -74,12 +77,12 @@ final class NewLog implements AutoCloseable {
     }
 
     /** Returns the newest configuration entry that was appended, or null. */
-    ClusterConfiguration configuration() {
+    public ClusterConfiguration configuration() {
         return configuration;
     }
 
     /** Appends a configuration that replaces the members and the history id of earlier ones, so that a single node can open the log. */
-    void appendSingleNode(final LogPoint last, final long historyId) {
+    public void appendSingleNode(final LogPoint last, final long historyId) {
         final UnsafeBuffer payload = new UnsafeBuffer(ConfigurationCodec.encode(
             ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(FeatureLevel.CURRENT).withSingleHistoryId(historyId)));
         final int length = payload.capacity();

@@ -1,5 +1,6 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.restore;
 
+import io.cairn.engine.node.backup.BackupCatalog;
 import org.agrona.concurrent.EpochClock;
 
 import java.time.Instant;

@@ -1,4 +1,4 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.restore;
 
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** The owner of an empty target, which accepts any copy and warns of each source file that had to be read with the help of its parity. */
-record RepairWarnings(Consumer<String> onWarning) implements SnapshotCopy.Target {
+public record RepairWarnings(Consumer<String> onWarning) implements SnapshotCopy.Target {
     @Override
     public void prepare(final List<SnapshotManifest> incoming) {
         // An empty directory has no history that the copy must continue.

@@ -1,7 +1,16 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.write;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.node.backup.BackupOptions;
+import io.cairn.engine.node.backup.EntryCursor;
+import io.cairn.engine.node.backup.LogPoint;
+import io.cairn.engine.node.backup.restore.NewDataDirectory;
+import io.cairn.engine.node.backup.restore.NewLog;
+import io.cairn.engine.node.backup.restore.RepairWarnings;
+import io.cairn.engine.node.backup.source.BackupSource;
+import io.cairn.engine.node.backup.source.SegmentLogSource;
+import io.cairn.engine.node.backup.source.UnreadableTailException;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
@@ -53,7 +62,7 @@ public final class CheckpointWriter {
                 throw new EngineException(target.dir() + ": a node keeps its own files in " + own + "; name a directory outside of it");
             }
         }
-        return target.create(historyId, dir -> CopyPermissions.of(source).restrict(io, dir, options.onWarning()),
+        return target.create(historyId, dir -> source.permissions().restrict(io, dir, options.onWarning()),
             this::writeWithRetries, () -> source.clockOffsetMsOr(0));
     }
 

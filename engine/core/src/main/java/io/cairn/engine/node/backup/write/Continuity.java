@@ -1,6 +1,15 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.write;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupInfo;
+import io.cairn.engine.node.backup.BackupOptions;
+import io.cairn.engine.node.backup.CatalogFile;
+import io.cairn.engine.node.backup.EntryCursor;
+import io.cairn.engine.node.backup.LogFile;
+import io.cairn.engine.node.backup.LogPoint;
+import io.cairn.engine.node.backup.LogSource;
+import io.cairn.engine.node.backup.SourceId;
 import io.cairn.engine.storage.History;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;

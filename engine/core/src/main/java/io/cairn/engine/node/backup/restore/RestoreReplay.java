@@ -1,8 +1,12 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.restore;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.node.backup.ArchiveCursor;
+import io.cairn.engine.node.backup.EntryCursor;
+import io.cairn.engine.node.backup.LogArchive;
+import io.cairn.engine.node.backup.LogPoint;
 import io.cairn.engine.pipeline.applier.EntryApplication;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;

@@ -1,6 +1,15 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.retention;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupFiles;
+import io.cairn.engine.node.backup.BackupInfo;
+import io.cairn.engine.node.backup.BackupLock;
+import io.cairn.engine.node.backup.BackupOptions;
+import io.cairn.engine.node.backup.BackupPoint;
+import io.cairn.engine.node.backup.CatalogFile;
+import io.cairn.engine.node.backup.LogPoint;
+import io.cairn.engine.node.backup.Retention;
 import io.cairn.engine.storage.History;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
@@ -42,7 +51,7 @@ public final class BackupPruner {
         this(options, new BackupFiles(options.io(), options.directory(), options.throttle()));
     }
 
-    BackupPruner(final BackupOptions options, final BackupFiles files) {
+    public BackupPruner(final BackupOptions options, final BackupFiles files) {
         this.options = options;
         this.files = files;
         io = options.io();
@@ -101,7 +110,7 @@ public final class BackupPruner {
     }
 
     /** Like {@link #verifyAndPrune}, for a caller that has just verified the newest backup. */
-    List<BackupPoint> prune(final boolean makesRoom) {
+    public List<BackupPoint> prune(final boolean makesRoom) {
         try (GradualRemoval removal = new GradualRemoval(io, dir)) {
             final Plan plan;
             final List<String> failures;
@@ -226,7 +235,7 @@ public final class BackupPruner {
     }
 
     /** Returns true if a failure was caused by the backup's volume being full. */
-    static boolean isVolumeFull(final Throwable failure, final Path dir) {
+    public static boolean isVolumeFull(final Throwable failure, final Path dir) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).anyMatch(cause -> cause instanceof StorageException storage &&
             storage.kind() == StorageException.Kind.NO_SPACE && storage.path() != null &&
             storage.path().toAbsolutePath().startsWith(dir.toAbsolutePath()));
@@ -236,7 +245,7 @@ public final class BackupPruner {
     }
 
     /** Thrown if the older backups are needed, because the newest is damaged. */
-    static final class DamagedException extends EngineException {
+    public static final class DamagedException extends EngineException {
         private static final long serialVersionUID = 1L;
 
         DamagedException(final String message) {
@@ -245,7 +254,7 @@ public final class BackupPruner {
     }
 
     /** Thrown if a reader keeps pruning from deleting anything. */
-    static final class InUseException extends EngineException {
+    public static final class InUseException extends EngineException {
         private static final long serialVersionUID = 1L;
 
         InUseException(final String message) {
@@ -254,7 +263,7 @@ public final class BackupPruner {
     }
 
     /** Thrown after pruning has deleted everything else, if some files could not be deleted. */
-    static final class UndeletedException extends EngineException {
+    public static final class UndeletedException extends EngineException {
         private static final long serialVersionUID = 1L;
 
         UndeletedException(final String message) {

@@ -1,5 +1,8 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.source;
 
+import io.cairn.engine.node.backup.EntryCursor;
+import io.cairn.engine.node.backup.LogPoint;
+import io.cairn.engine.node.backup.LogSource;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.WalException;
@@ -82,7 +85,7 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
      * @param isSalvaging true to end before damage that a writable open would refuse, with a warning.
      * @throws UnreadableTailException if the entries after the snapshot cannot be read.
      */
-    Tail tail(final LogPoint snapshot, final ReadPace pace, final boolean isSalvaging) {
+    public Tail tail(final LogPoint snapshot, final ReadPace pace, final boolean isSalvaging) {
         endReader = null;
         LogPoint end = snapshot;
         long lastWriteIndex = snapshot.index();
@@ -111,7 +114,7 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
     }
 
     /** Returns the last index of a log that has only grown since {@link #tail}, reading just the new records, or −1 if it must be scanned again. */
-    long appendedIndex() {
+    public long appendedIndex() {
         try (LogReader scan = endReader) {
             endReader = null;
             if (scan == null || !scan.skipAppended()) {
@@ -142,6 +145,6 @@ public final class SegmentLogSource implements LogSource, AutoCloseable {
      * @param isComplete false if acknowledged entries may have followed; a warning then says so.
      * @param warnings those of a writable open, or of the salvage.
      */
-    record Tail(LogPoint end, long lastWriteIndex, boolean isComplete, List<String> warnings) {
+    public record Tail(LogPoint end, long lastWriteIndex, boolean isComplete, List<String> warnings) {
     }
 }

@@ -1,4 +1,4 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.source;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.raft.ClusterConfiguration;

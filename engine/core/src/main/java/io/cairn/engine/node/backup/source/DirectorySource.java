@@ -1,6 +1,10 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.source;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.node.backup.EntryCursor;
+import io.cairn.engine.node.backup.LogPoint;
+import io.cairn.engine.node.backup.LogSource;
+import io.cairn.engine.node.backup.SourceId;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
@@ -10,7 +14,6 @@ import io.cairn.engine.storage.DivergedMarker;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.LogLocation;
 import io.cairn.engine.storage.MachineIdentity;
-import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.storage.StoreDirectories;
 import io.cairn.snapshot.SnapshotArchive;
@@ -24,7 +27,6 @@ import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Reads the data directory of a running or stopped node as a backup source, without taking its lock. Not thread-safe. */
 public final class DirectorySource implements AutoCloseable {
@@ -37,7 +39,7 @@ public final class DirectorySource implements AutoCloseable {
     private SnapshotArchive archive;
     private SnapshotContext snapshotContext;
 
-    DirectorySource(final StorageIo io, final Path dir) {
+    public DirectorySource(final StorageIo io, final Path dir) {
         this(io, dir, null);
     }
 
@@ -54,12 +56,6 @@ public final class DirectorySource implements AutoCloseable {
         isLogNamed = wal != null && WriteAheadLog.isFormatted(io, wal);
         logDirectory = isLogNamed ? wal : LogLocation.find(io, dir);
         log = new SegmentLogSource(io, logDirectory);
-    }
-
-    /** Returns true if a node or a restore has used the directory as a data directory. */
-    public static boolean isDataDirectory(final StorageIo io, final Path dir) {
-        return Stream.of(MachineIdentity.FILE_NAME, NodeStorage.WAL_DIRECTORY, RestoreMarker.FILE_NAME)
-            .anyMatch(name -> io.exists(dir.resolve(name)));
     }
 
     /**
@@ -89,7 +85,7 @@ public final class DirectorySource implements AutoCloseable {
      *
      * @throws RuntimeException the failure, unless the newest snapshot is damaged and an older one is intact.
      */
-    String fallbackAfter(final RuntimeException failure) {
+    public String fallbackAfter(final RuntimeException failure) {
         if (failure instanceof StorageException storage && storage.kind() == StorageException.Kind.NO_SPACE) {
             throw failure;
         }
@@ -103,21 +99,21 @@ public final class DirectorySource implements AutoCloseable {
     }
 
     /** Returns one line for each damaged snapshot that was passed over, as a writable open reports it. */
-    List<String> warnings() {
+    public List<String> warnings() {
         return archive.findings().stream().map(String::valueOf).toList();
     }
 
-    boolean isMember() {
+    public boolean isMember() {
         return io.exists(dir.resolve(BootstrapFile.FILE_NAME));
     }
 
     /** Returns true if the store has no snapshot yet, so that its log holds the whole state. */
-    boolean hasOnlyLog() {
+    public boolean hasOnlyLog() {
         return new SnapshotVerifier(io).names(snapshotContext.dir()).isEmpty() && log.read(1, 1).capacity() > 0;
     }
 
     /** Writes this store's {@link EmptySnapshot}. */
-    void writeEmptySnapshot(final StorageIo targetIo, final Path target) {
+    public void writeEmptySnapshot(final StorageIo targetIo, final Path target) {
         final EntryCursor first = new EntryCursor(LogPoint.ORIGIN);
         final String machineName = MachineIdentity.nameOf(io, dir);
         if (machineName == null || !first.wrap(log.read(1, 1)).next()) {
@@ -130,15 +126,15 @@ public final class DirectorySource implements AutoCloseable {
         EmptySnapshot.write(context, isMember() ? single.withClusterId(historyId) : single.withSingleHistoryId(historyId), first.timestampMs());
     }
 
-    Path logDirectory() {
+    public Path logDirectory() {
         return logDirectory;
     }
 
-    SegmentLogSource log() {
+    public SegmentLogSource log() {
         return log;
     }
 
-    long historyId(final SnapshotManifest newest) {
+    public long historyId(final SnapshotManifest newest) {
         return History.ofDirectory(io, dir, newest);
     }
 

@@ -1,5 +1,7 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.source;
 
+import io.cairn.engine.node.backup.CopyPermissions;
+import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.wal.io.StorageIo;
@@ -15,7 +17,7 @@ import java.nio.file.Path;
  * @param clockOffsetMs log time minus wall-clock time, or {@link ClockFile#UNKNOWN}.
  * @param holds tells a source in this process which files are open.
  * @param home the directory whose permissions a new copy must not exceed, or null if it is on another machine.
- * @param id its {@link SourceId}.
+ * @param id its {@code SourceId}.
  */
 public record BackupSource(
     StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long indexMin, long currentAtMs, long clockOffsetMs,
@@ -35,17 +37,21 @@ public record BackupSource(
     }
 
     /** Returns {@code leastMs} if it exceeds the offset by more than the measurement error, and otherwise the offset. */
-    static long raised(final long offsetMs, final long leastMs) {
+    public static long raised(final long offsetMs, final long leastMs) {
         return leastMs >= offsetMs + OFFSET_MIN_MS ? leastMs : offsetMs;
     }
 
     /** Returns true for a data directory of which only the snapshots are left. */
-    boolean hasLostItsLog() {
+    public boolean hasLostItsLog() {
         return log == LogSource.NONE && home != null && !home.equals(snapshots);
     }
 
     /** Returns the clock offset to record in the backup, or {@code previousMs} if the source's offset is unknown. */
-    long clockOffsetMsOr(final long previousMs) {
+    public long clockOffsetMsOr(final long previousMs) {
         return clockOffsetMs == ClockFile.UNKNOWN ? previousMs : Math.abs(clockOffsetMs) < OFFSET_MIN_MS ? 0 : clockOffsetMs;
+    }
+
+    public CopyPermissions permissions() {
+        return CopyPermissions.of(io, home, snapshots);
     }
 }

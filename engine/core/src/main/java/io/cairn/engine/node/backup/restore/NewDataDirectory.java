@@ -1,4 +1,4 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.restore;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.storage.ClockFile;
@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  *
  * @param verb names the operation in errors.
  */
-record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal, String verb) {
+public record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal, String verb) {
     /**
      * Creates the directory.
      *
@@ -38,7 +38,7 @@ record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal, String
      * @param content writes the snapshots and the log, durably.
      * @param clockOffsetMs supplies log time minus wall-clock time, after the content is written.
      */
-    <T> T create(final long historyId, final Consumer<Path> restriction, final Supplier<T> content, final LongSupplier clockOffsetMs) {
+    public <T> T create(final long historyId, final Consumer<Path> restriction, final Supplier<T> content, final LongSupplier clockOffsetMs) {
         final List<Path> elsewhere = Stream.of(snapshots, wal).filter(location -> !isDefaultLocation(location) && !location.equals(dir)).toList();
         io.createDirectories(dir);
         // Checked before the lock too, so that a mistaken name leaves no lock file in another program's directory.
@@ -89,7 +89,7 @@ record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal, String
     }
 
     /** Deletes the snapshots, the log and the state machine's name that an unfinished attempt has written. */
-    void clear() {
+    public void clear() {
         clear(snapshots);
         clear(wal);
         if (io.exists(dir.resolve(MachineIdentity.FILE_NAME))) {

@@ -1,4 +1,4 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.source;
 
 import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotCopy;
@@ -31,28 +31,28 @@ import java.util.regex.Pattern;
  */
 public final class SnapshotFiles implements Version {
     /** Query that lists the names in a directory, separated by newlines. */
-    static final byte LIST = 1;
+    public static final byte LIST = 1;
     /** Query that checks whether a path exists. */
-    static final byte EXISTS = 2;
+    public static final byte EXISTS = 2;
     /** Query that opens a file and returns its size as an i64. */
-    static final byte OPEN = 3;
+    public static final byte OPEN = 3;
     /** Query that reads bytes from an opened file. */
-    static final byte READ = 4;
+    public static final byte READ = 4;
     /** Query that starts a snapshot, or polls the one in progress. */
-    static final byte TAKE = 5;
+    public static final byte TAKE = 5;
     /** Query that closes an opened file. Operations 6 to 9 and 12 are those of {@link BackupSession}. */
     static final byte CLOSE = 10;
     /** Query that returns the free space of the directory's volume as an i64. */
     static final byte SPACE = 11;
 
     /** Response status: the query succeeded. */
-    static final int OK = 0;
+    public static final int OK = 0;
     /** Response status: the snapshot is still being taken, so the client should repeat the query. */
-    static final int PENDING = 1;
+    public static final int PENDING = 1;
     /** Response status: the file does not exist. */
-    static final int NOT_FOUND = -1;
+    public static final int NOT_FOUND = -1;
     /** Response status: the query failed, and the body contains the error message. */
-    static final int FAILED = -2;
+    public static final int FAILED = -2;
 
     static final int HEADER_LENGTH = 1 + Long.BYTES + Integer.BYTES;
     static final int LENGTH_MAX = 512 << 10;
@@ -171,14 +171,14 @@ public final class SnapshotFiles implements Version {
         open.clear();
     }
 
-    static byte[] encode(final byte operation, final long position, final int length, final String path) {
+    public static byte[] encode(final byte operation, final long position, final int length, final String path) {
         final byte[] name = path.getBytes(StandardCharsets.UTF_8);
         return ByteBuffer.allocate(HEADER_LENGTH + name.length).order(ByteOrder.LITTLE_ENDIAN)
             .put(operation).putLong(position).putInt(length).put(name).array();
     }
 
     /** Decodes the body of a response as UTF-8 text. */
-    static String text(final DirectBuffer body) {
+    public static String text(final DirectBuffer body) {
         return body.getStringWithoutLengthUtf8(0, body.capacity());
     }
 

@@ -1,5 +1,11 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.write;
 
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.BackupFiles;
+import io.cairn.engine.node.backup.BackupOptions;
+import io.cairn.engine.node.backup.CatalogFile;
+import io.cairn.engine.node.backup.retention.BackupPruner;
+import io.cairn.engine.node.backup.retention.BackupVerifier;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.EpochClock;

@@ -1,5 +1,13 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.write;
 
+import io.cairn.engine.node.backup.LogPoint;
+import io.cairn.engine.node.backup.LogSource;
+import io.cairn.engine.node.backup.SourceId;
+import io.cairn.engine.node.backup.source.DirectorySource;
+import io.cairn.engine.node.backup.source.MemberSnapshots;
+import io.cairn.engine.node.backup.source.NodeSource;
+import io.cairn.engine.node.backup.source.SegmentLogSource;
+import io.cairn.engine.node.backup.source.UnreadableTailException;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.versions.Version;
@@ -23,7 +31,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
      * Returns an index that is committed and covers every write acknowledged before this call, or −1 if the log is known not to continue
      * {@code position}. Only entries up to that index may be read.
      */
-    abstract long confirm(LogPoint position);
+    public abstract long confirm(LogPoint position);
 
     /** Returns the id of the history that the last {@link #confirm} or read has met, or 0 if the source does not tell. */
     long historyId() {
@@ -48,7 +56,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
         final SegmentLogSource log = node.openLog();
         return new CommittedLog() {
             @Override
-            long confirm(final LogPoint position) {
+            public long confirm(final LogPoint position) {
                 // The reader may have buffered entries that were not committed then, and have been replaced since.
                 log.close();
                 node.checkRunning();
@@ -89,7 +97,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
             private long historyId;
 
             @Override
-            long confirm(final LogPoint position) {
+            public long confirm(final LogPoint position) {
                 final OptionalLong index = member == null ? OptionalLong.empty() : member.confirm();
                 if (index.isPresent()) {
                     return index.getAsLong();
@@ -147,7 +155,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
             private String doubt;
 
             @Override
-            long confirm(final LogPoint position) {
+            public long confirm(final LogPoint position) {
                 checkSingleNode(io, dir);
                 final DirectorySource present = new DirectorySource(io, dir, wal);
                 if (files != null && files.logDirectory().equals(present.logDirectory())) {

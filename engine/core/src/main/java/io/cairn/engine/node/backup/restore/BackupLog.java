@@ -1,6 +1,10 @@
-package io.cairn.engine.node.backup;
+package io.cairn.engine.node.backup.restore;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.node.backup.ArchiveCursor;
+import io.cairn.engine.node.backup.BackupCatalog;
+import io.cairn.engine.node.backup.LogPoint;
+import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotManifest;
@@ -30,7 +34,7 @@ public final class BackupLog implements EntryReader {
     /** @param toIndex the last entry to read, or {@link Long#MAX_VALUE} for the end of the backup. */
     public BackupLog(final StorageIo io, final Path dir, final long toIndex) {
         final Path absolute = dir.toAbsolutePath().normalize();
-        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && DirectorySource.isDataDirectory(io, absolute.getParent())) {
+        if (absolute.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) && BackupDirectory.isDataDirectory(io, absolute.getParent())) {
             throw new EngineException(dir + ": these are a node's snapshots, without its newest writes; name " + absolute.getParent());
         }
         this.dir = dir;
