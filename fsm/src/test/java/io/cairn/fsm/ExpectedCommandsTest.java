@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * A machine that is told of commands ahead answers and becomes the same as one that is not, whatever it is told.
+ * Announcing commands in advance is only a hint: it changes neither replies nor state, even if the announcements are wrong.
  */
 class ExpectedCommandsTest {
     private static final int PAGE_SIZE = 512;
@@ -32,7 +32,7 @@ class ExpectedCommandsTest {
                 ballast(told);
                 ballast(untold);
                 for (int i = 0; i < OPERATIONS; i++) {
-                    // Some are never applied, and some are applied between being told of one and preparing for it.
+                    // Some announced commands are never applied, and other commands run between an announcement and its preparation.
                     expectOne(told, generator);
                     final int length = generator.nextCommand();
                     told.machine().expect(generator.buffer(), 0, length);
@@ -51,7 +51,7 @@ class ExpectedCommandsTest {
         }
     }
 
-    /** A state that is never too small for looking ahead, whatever the commands remove: out of their reach, one page for each value. */
+    /** Adds values of one page each that no command touches, so that the state stays large enough for the machine to look ahead. */
     private static void ballast(final MachineFixture fixture) {
         final BTree tree = fixture.tables().create("$ballast");
         final UnsafeBuffer value = MachineFixture.buffer(PAGE_SIZE * 3 / 4);

@@ -39,7 +39,7 @@ final class InheritedFallback {
             return false;
         }
         if (isShortOfSpace) {
-            newestChain().filter(manifest -> !scrub.isVerified(manifest)).forEach(manifest -> scrub.mendNow(manifest.name(), Long.MAX_VALUE));
+            newestChain().filter(manifest -> !scrub.isVerified(manifest)).forEach(manifest -> scrub.repairNow(manifest.name(), Long.MAX_VALUE));
         }
         final boolean isProtected = newestChain().allMatch(scrub::isProtected);
         final boolean needsSpace = isShortOfSpace && newestChain().allMatch(scrub::isVerified);

@@ -29,7 +29,7 @@ public final class SnapshotArchive {
         this.context = context;
         final SnapshotInventory inventory = new SnapshotInventory(context.storageIo(), context);
         catalog = inventory.catalog;
-        final CatalogReader reader = new CatalogReader(context, catalog);
+        final SnapshotCatalogReader reader = new SnapshotCatalogReader(context, catalog);
         reader.readAll();
         choice = new SnapshotChoice(context, inventory, reader);
     }

@@ -19,7 +19,7 @@ final class SnapshotChoice {
     private final SnapshotInventory inventory;
 
     /** Starts by rejecting the snapshots that the reader of the catalog found unusable, and takes over its findings. */
-    SnapshotChoice(final SnapshotContext context, final SnapshotInventory inventory, final CatalogReader catalogReader) {
+    SnapshotChoice(final SnapshotContext context, final SnapshotInventory inventory, final SnapshotCatalogReader catalogReader) {
         this.context = context;
         this.inventory = inventory;
         findings = new ArrayList<>(catalogReader.findings());

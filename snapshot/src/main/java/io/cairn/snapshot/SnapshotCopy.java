@@ -280,7 +280,7 @@ public final class SnapshotCopy {
     }
 
     /**
-     * Verifies and mends a snapshot in the target. On failure the store checks it again, and quarantines it with its dependants if it is damaged.
+     * Verifies and repairs a snapshot in the target. On failure the store checks it again, and quarantines it with its dependants if it is damaged.
      */
     private boolean verify(final SnapshotManifest manifest, final SnapshotStore store, final Set<String> intact) {
         final MutableLong readBytes = new MutableLong();
@@ -288,7 +288,7 @@ public final class SnapshotCopy {
             progress.onVerified(manifest.name(), Math.min(readBytes.addAndGet(bytes), manifest.lengthBytes()), manifest.lengthBytes());
             throttle.onRead(bytes);
         };
-        if (!intact.contains(manifest.name()) && !mend(io, target, manifest, pace, owner::onRepaired).isEmpty()) {
+        if (!intact.contains(manifest.name()) && !repair(io, target, manifest, pace, owner::onRepaired).isEmpty()) {
             throttle.checkInterrupt();
             final List<SnapshotFinding> findings = store.verify(manifest);
             if (!findings.isEmpty()) {
@@ -307,18 +307,30 @@ public final class SnapshotCopy {
      * @return the damage beyond the parity.
      * @hidden
      */
-    public static List<SnapshotFinding> mend(
+    public static List<SnapshotFinding> repair(
         final StorageIo io, final Path dir, final SnapshotManifest manifest, final ReadPace pace, final Consumer<String> onRepaired) {
         final SnapshotContext context = new SnapshotContext().dir(dir).storageIo(io).forceBytes(SYNC_BYTES);
-        try (SnapshotMending mending = new SnapshotMending(context, manifest, new TargetMending(context, pace, onRepaired))) {
-            while (mending.doWork() == null) {
+        try (SnapshotRepair repair = new SnapshotRepair(context, manifest, new TargetRepair(context, pace, onRepaired))) {
+            while (repair.doWork() == null) {
                 continue;
             }
-            return mending.findings();
+            return repair.findings();
         }
     }
 
-    private record TargetMending(SnapshotContext context, ReadPace pace, Consumer<String> onRepaired) implements SnapshotMending.Owner {
+    /**
+     * The former name of {@code repair}.
+     *
+     * @deprecated use {@code repair}.
+     * @hidden
+     */
+    @Deprecated
+    public static List<SnapshotFinding> mend(
+        final StorageIo io, final Path dir, final SnapshotManifest manifest, final ReadPace pace, final Consumer<String> onRepaired) {
+        return repair(io, dir, manifest, pace, onRepaired);
+    }
+
+    private record TargetRepair(SnapshotContext context, ReadPace pace, Consumer<String> onRepaired) implements SnapshotRepair.Owner {
         @Override
         public void onRead(final long bytes) {
             pace.onRead(bytes);

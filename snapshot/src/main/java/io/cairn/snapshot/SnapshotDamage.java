@@ -107,7 +107,7 @@ public final class SnapshotDamage {
         maintenance.scrub.requestAll();
     }
 
-    /** Returns true while snapshots are being verified or mended. */
+    /** Returns true while snapshots are being verified or repaired. */
     public boolean isScrubbing() {
         return maintenance.scrub.isBusy();
     }
@@ -132,7 +132,7 @@ public final class SnapshotDamage {
         maintenance.scrub.takeRepairs();
         long leftBytes = CLOSING_BYTES_MAX;
         for (final String name : context.repairs.pending().stream().map(Repair::snapshot).distinct().toList()) {
-            leftBytes -= maintenance.scrub.mendNow(name, leftBytes);
+            leftBytes -= maintenance.scrub.repairNow(name, leftBytes);
         }
     }
 

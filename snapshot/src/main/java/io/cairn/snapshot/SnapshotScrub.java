@@ -17,11 +17,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Decides which of a store's snapshots is {@linkplain SnapshotMending checked and mended} next: those that a read had to repair, those that had no
+ * Decides which of a store's snapshots is {@linkplain SnapshotRepair checked and repaired} next: those that a read had to repair, those that had no
  * parity when the store was opened, and all on request. Work that cannot be finished is tried again after a growing pause. Nothing is stored about
  * it, so after a crash a read or the next pass finds the damage again. Runs on the store's thread.
  */
-final class SnapshotScrub implements SnapshotMending.Owner {
+final class SnapshotScrub implements SnapshotRepair.Owner {
     /** Nobody waits for this work, so it gets only a share of the rate of snapshots. */
     private static final int RATE_DIVISOR = 2;
     private static final long RETRY_MIN_NS = TimeUnit.SECONDS.toNanos(1);
@@ -43,7 +43,7 @@ final class SnapshotScrub implements SnapshotMending.Owner {
     /** The snapshots whose required check has not ended with intact parity, and those of them that are not verified either. */
     private final Set<String> unprotected = new HashSet<>();
     private final Set<String> unverified = new HashSet<>();
-    private SnapshotMending mending;
+    private SnapshotRepair current;
     private long bytesRead;
     private long nowNs;
     private long postponedNs;
@@ -89,15 +89,15 @@ final class SnapshotScrub implements SnapshotMending.Owner {
     }
 
     boolean isBusy() {
-        return mending != null || !queue.isEmpty();
+        return current != null || !queue.isEmpty();
     }
 
-    boolean isMending() {
-        return mending != null;
+    boolean isRepairing() {
+        return current != null;
     }
 
     long temporaryBytes() {
-        return mending == null ? 0 : mending.temporaryBytes();
+        return current == null ? 0 : current.temporaryBytes();
     }
 
     /** Reports the repairs that reads have made, and puts their snapshots first. */
@@ -122,7 +122,7 @@ final class SnapshotScrub implements SnapshotMending.Owner {
             return 0;
         }
         final long before = bytesRead;
-        if (mending == null) {
+        if (current == null) {
             begin(queue.remove());
         } else {
             step();
@@ -131,22 +131,22 @@ final class SnapshotScrub implements SnapshotMending.Owner {
         return 1;
     }
 
-    /** Checks and mends a snapshot without a pause, unless that has just failed. Stops after {@code bytesMax}, and returns the bytes read. */
-    long mendNow(final String name, final long bytesMax) {
+    /** Checks and repairs a snapshot without a pause, unless that has just failed. Stops after {@code bytesMax}, and returns the bytes read. */
+    long repairNow(final String name, final long bytesMax) {
         final long before = bytesRead;
-        if (!isMending(name) && !postponed.contains(name)) {
+        if (!isRepairing(name) && !postponed.contains(name)) {
             interrupt();
             queue.remove(name);
             begin(name);
         }
-        while (isMending(name) && bytesRead - before < bytesMax) {
+        while (isRepairing(name) && bytesRead - before < bytesMax) {
             step();
         }
         return bytesRead - before;
     }
 
-    boolean isMending(final String name) {
-        return mending != null && mending.manifest.name().equals(name);
+    boolean isRepairing(final String name) {
+        return current != null && current.manifest.name().equals(name);
     }
 
     private void begin(final String name) {
@@ -154,18 +154,18 @@ final class SnapshotScrub implements SnapshotMending.Owner {
         if (manifest == null) {
             context.repairs.forget(name);
         } else {
-            mending = new SnapshotMending(context, manifest, this);
+            current = new SnapshotRepair(context, manifest, this);
         }
     }
 
     private void step() {
-        final String name = mending.manifest.name();
-        if (inventory.catalog.get(name) != mending.manifest) {
+        final String name = current.manifest.name();
+        if (inventory.catalog.get(name) != current.manifest) {
             interrupt();
             return;
         }
         try {
-            final SnapshotMending.Outcome outcome = mending.doWork();
+            final SnapshotRepair.Outcome outcome = current.doWork();
             if (outcome != null) {
                 onOutcome(name, outcome);
                 end();
@@ -177,18 +177,18 @@ final class SnapshotScrub implements SnapshotMending.Owner {
         }
     }
 
-    private void onOutcome(final String name, final SnapshotMending.Outcome outcome) {
-        if (outcome == SnapshotMending.Outcome.LOST) {
+    private void onOutcome(final String name, final SnapshotRepair.Outcome outcome) {
+        if (outcome == SnapshotRepair.Outcome.LOST) {
             if (onDeadDataDamaged != null && isOnlyDeadDataDamaged()) {
                 unverified.remove(name);
-                onDeadDataDamaged.accept(mending.findings().get(0));
+                onDeadDataDamaged.accept(current.findings().get(0));
             } else {
-                onLoss.accept(new DamagedChainException(mending.findings(), null));
+                onLoss.accept(new DamagedChainException(current.findings(), null));
             }
             return;
         }
         unverified.remove(name);
-        if (outcome == SnapshotMending.Outcome.READABLE) {
+        if (outcome == SnapshotRepair.Outcome.READABLE) {
             onNotice.accept("the snapshot " + name + " can be read, but its parity or a repaired file could not be written; free disk space");
             postpone(name);
         } else {
@@ -205,8 +205,8 @@ final class SnapshotScrub implements SnapshotMending.Owner {
      */
     private boolean isOnlyDeadDataDamaged() {
         final SnapshotManifest newest = inventory.catalog.newest();
-        final int depth = newest == null ? -1 : inventory.catalog.chain(newest).indexOf(mending.manifest);
-        if (depth <= 0 || inventory.hasFallback() || mending.findings().get(0).file().equals(SnapshotManifest.FILE_NAME)) {
+        final int depth = newest == null ? -1 : inventory.catalog.chain(newest).indexOf(current.manifest);
+        if (depth <= 0 || inventory.hasFallback() || current.findings().get(0).file().equals(SnapshotManifest.FILE_NAME)) {
             return false;
         }
         try (SnapshotChain chain = SnapshotReader.open(context, inventory.catalog.chain(newest))) {
@@ -224,15 +224,15 @@ final class SnapshotScrub implements SnapshotMending.Owner {
 
     /** Closes the files of the work in progress and frees its disk space. It starts over later. */
     void interrupt() {
-        if (mending != null) {
-            queue.addFirst(mending.manifest.name());
+        if (current != null) {
+            queue.addFirst(current.manifest.name());
             end();
         }
     }
 
     private void end() {
-        mending.close();
-        mending = null;
+        current.close();
+        current = null;
         inventory.leftovers.requestScan();
     }
 

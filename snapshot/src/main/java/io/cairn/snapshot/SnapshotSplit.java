@@ -34,7 +34,7 @@ final class SnapshotSplit {
         source = new SnapshotContext().dir(sourceDir).storageIo(sourceIo);
         target = new SnapshotContext().dir(targetDir).storageIo(io).spaceReserveBytes(0);
         final SnapshotCatalog catalog = new SnapshotCatalog();
-        new CatalogReader(source, catalog).readAll();
+        new SnapshotCatalogReader(source, catalog).readAll();
         top = catalog.get(name);
         chain = top == null ? null : catalog.chain(top);
     }
@@ -61,7 +61,7 @@ final class SnapshotSplit {
     /** Returns the disk space of the snapshots in the target directory. */
     long targetBytes() {
         final SnapshotCatalog catalog = new SnapshotCatalog();
-        new CatalogReader(target, catalog).readAll();
+        new SnapshotCatalogReader(target, catalog).readAll();
         return diskBytes(catalog.withParts());
     }
 

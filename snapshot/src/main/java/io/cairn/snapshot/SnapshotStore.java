@@ -24,7 +24,7 @@ public final class SnapshotStore implements AutoCloseable {
     private final SnapshotContext context;
     private final SnapshotInventory inventory;
     private final SnapshotUpkeep maintenance;
-    private final CatalogReader catalogReader;
+    private final SnapshotCatalogReader catalogReader;
     private final CachedArenas cached;
     private final SnapshotDamage damage;
     private final StoreWrites writes;
@@ -52,7 +52,7 @@ public final class SnapshotStore implements AutoCloseable {
         writes = new StoreWrites(context, inventory, maintenance, cached);
         installs = new StoreInstalls(context, inventory, maintenance);
         restores = new StoreRestores(context, inventory, maintenance, cached);
-        catalogReader = new CatalogReader(context, inventory.catalog);
+        catalogReader = new SnapshotCatalogReader(context, inventory.catalog);
         io.createDirectories(context.dir());
         final List<String> names = io.list(context.dir());
         for (final String name : names) {
@@ -293,7 +293,7 @@ public final class SnapshotStore implements AutoCloseable {
     public int doWork(final long nowNs) {
         final SnapshotWriter writer = writes.writer();
         final int cacheWork = cached.doWork(nowNs, writer != null && !writer.waitsForRate(nowNs));
-        if (writer == null && installs.installer() == null && !maintenance.isRewriting() && !maintenance.scrub.isMending()) {
+        if (writer == null && installs.installer() == null && !maintenance.isRewriting() && !maintenance.scrub.isRepairing()) {
             inventory.leftovers.doWork(nowNs);
         }
         return writer == null ? cacheWork + maintenance.doWork(nowNs) : 0;

@@ -563,7 +563,7 @@ public final class SnapshotUpkeep {
     }
 
     private void remove(final String name) {
-        if (scrub.isMending(name)) {
+        if (scrub.isRepairing(name)) {
             scrub.interrupt();
         }
         final String error = inventory.directory.remove(name);

@@ -296,7 +296,7 @@ public final class SnapshotVerifier {
                 }
             }
         }
-        CatalogReader.markParts(io, dir, catalog);
+        SnapshotCatalogReader.markParts(io, dir, catalog);
         return catalog;
     }
 

@@ -9,22 +9,22 @@ import java.util.Optional;
 
 /** Restores snapshots into new arenas, and quarantines those that turn out to be damaged. Runs on the store's thread. */
 record StoreRestores(SnapshotContext context, SnapshotInventory inventory, SnapshotUpkeep maintenance, CachedArenas cached) {
-    RestoreReport restoreNewest(final ArenaFactory factory, final CatalogReader catalogReader) {
+    RestoreReport restoreNewest(final ArenaFactory factory, final SnapshotCatalogReader catalogReader) {
         final SnapshotChoice choice = new SnapshotChoice(context, inventory, catalogReader);
         final LoadedSnapshot loaded = choice.restore(this::checkedNewest, factory);
         inventory.setStateBase(loaded == null ? null : loaded.manifest());
         if (loaded != null) {
             cached.onRestored(loaded);
             inventory.quarantineUnlessLast();
-            mendMachineFiles(loaded.manifest());
+            repairMachineFiles(loaded.manifest());
         }
         return new RestoreReport(Optional.ofNullable(loaded), List.copyOf(choice.skipped), List.copyOf(choice.findings));
     }
 
     /** A state machine may open or link its files by their paths, so those must be intact on disk before it starts. */
-    private void mendMachineFiles(final SnapshotManifest manifest) {
+    private void repairMachineFiles(final SnapshotManifest manifest) {
         if (MachineFiles.of(manifest.layout()).stream().anyMatch(file -> context.repairs.isPending(manifest.name(), file.name()))) {
-            maintenance.scrub.mendNow(manifest.name(), Long.MAX_VALUE);
+            maintenance.scrub.repairNow(manifest.name(), Long.MAX_VALUE);
         }
     }
 
@@ -52,7 +52,7 @@ record StoreRestores(SnapshotContext context, SnapshotInventory inventory, Snaps
                 throw new SnapshotException("the snapshot " + manifest.name() + " is damaged and was set aside: " + found.get(0));
             }
             cached.onRestored(loaded);
-            mendMachineFiles(manifest);
+            repairMachineFiles(manifest);
             return loaded;
         }
     }

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /**
  * A backup that keeps running; see {@link Backup#follow(CairnClient)}. One thread appends the committed entries twice a second. Another adds a
  * snapshot once the log since the last is as large as the state and at least 16 MiB, or after a gap. It also checks every 5 s that no file was
- * deleted or changed, and mends the backup if one was. Failures are retried, and {@link #status} reports them. Thread-safe.
+ * deleted or changed, and repairs the backup if one was. Failures are retried, and {@link #status} reports them. Thread-safe.
  */
 public final class BackupFollower implements AutoCloseable {
     static final long SNAPSHOT_BYTES_MIN = 16 << 20;
@@ -248,9 +248,9 @@ public final class BackupFollower implements AutoCloseable {
      * @param isRunning false once it is closed, or has ended because its source was closed or has another history.
      * @param index the last entry that a restore reaches.
      * @param lag the backup has every write that was acknowledged longer ago than this.
-     * @param gaps the entries that the source compacted before they could be copied or mended, since following began.
+     * @param gaps the entries that the source compacted before they could be copied or repaired, since following began.
      * @param warnings one line for each piece of damage found since then.
-     * @param problem the damage that is being mended, or the failure that is being retried or that ended it; empty if there is none.
+     * @param problem the damage that is being repaired, or the failure that is being retried or that ended it; empty if there is none.
      */
     public record Status(boolean isRunning, long index, Duration lag, List<Backup.Gap> gaps, List<String> warnings, String problem) {
     }

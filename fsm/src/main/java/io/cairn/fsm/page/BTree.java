@@ -35,7 +35,7 @@ public final class BTree {
     OptimisticTree optimistic;
     private final PageArena arena;
     private final PageEditor editor;
-    private final Catalog catalog;
+    private final TableCatalog catalog;
     private final int tableId;
     private final TreeRoot root = new TreeRoot();
     private final TreePath path;
@@ -54,7 +54,7 @@ public final class BTree {
     private long lastPutVersion = -1;
     private int lastPutIndex;
 
-    BTree(final PageArena arena, final Catalog catalog, final int tableId, final int rootPageId) {
+    BTree(final PageArena arena, final TableCatalog catalog, final int tableId, final int rootPageId) {
         this.arena = arena;
         this.catalog = catalog;
         this.tableId = tableId;

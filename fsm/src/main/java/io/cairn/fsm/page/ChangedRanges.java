@@ -48,13 +48,13 @@ public final class ChangedRanges {
      */
     public boolean start(final Pin pin, final int tableId, final long base) {
         catalogRoot.set(pin.root().catalogRoot(), pin);
-        final UnsafeBuffer id = new UnsafeBuffer(new byte[Catalog.KEY_LENGTH]);
+        final UnsafeBuffer id = new UnsafeBuffer(new byte[TableCatalog.KEY_LENGTH]);
         id.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
         final ValueView view = new ValueView();
-        if (tableId <= 0 || !catalog.find(id, 0, Catalog.KEY_LENGTH, view)) {
+        if (tableId <= 0 || !catalog.find(id, 0, TableCatalog.KEY_LENGTH, view)) {
             return false;
         }
-        startPageId = view.piece().getInt(Catalog.ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN);
+        startPageId = view.piece().getInt(TableCatalog.ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN);
         // An empty table has no page whose epoch shows when it was emptied, so report its entire key space as changed.
         isFullRangePending = startPageId == NULL_PAGE;
         baseEpoch = base;

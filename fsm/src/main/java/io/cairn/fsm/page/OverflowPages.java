@@ -94,7 +94,7 @@ final class OverflowPages {
     /**
      * Retires a value's chain of {@code pages} pages. That reads nothing if this arena has written the chain, because it has kept the links.
      *
-     * @param mayDefer true to leave the pages of a restored chain that are on disk to {@link DroppedChains}, if it takes them.
+     * @param mayDefer true to leave the pages of a restored chain that are on disk to {@link DroppedOverflowChains}, if it takes them.
      */
     static void retireValue(final PageArena arena, final int firstPageId, final int pages, final boolean mayDefer) {
         final boolean hasLinks = !arena.isRestored(firstPageId);

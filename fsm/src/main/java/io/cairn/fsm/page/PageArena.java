@@ -32,7 +32,7 @@ public final class PageArena implements AutoCloseable {
     private static final int RECLAIM_STEPS = 4;
     private static final int IDLE_DROP_STEPS = 16;
     private static final int IDLE_RECLAIM_STEPS = 256;
-    /** At most this many pages, and this share of the arena, wait in {@link DroppedChains}. */
+    /** At most this many pages, and this share of the arena, wait in {@link DroppedOverflowChains}. */
     private static final int CHAIN_PAGES_MAX = 1 << 16;
     private static final int CHAIN_SHARE_DIVISOR = 64;
     private static final int[] NO_PAGES = {};
@@ -53,7 +53,7 @@ public final class PageArena implements AutoCloseable {
     /** The version stamps for optimistic reads, or null if no other thread reads live pages. */
     private PageVersions versions;
     /** Null until a thread has called {@link #readDroppedChains}, which creates it. */
-    private volatile DroppedChains chains;
+    private volatile DroppedOverflowChains chains;
     private long restoredEpoch;
     private long epoch = 1;
     private int backedPages;
@@ -453,7 +453,7 @@ public final class PageArena implements AutoCloseable {
     public int readDroppedChains() {
         try {
             if (chains == null) {
-                chains = new DroppedChains(Math.min(CHAIN_PAGES_MAX, pagesMax / CHAIN_SHARE_DIVISOR));
+                chains = new DroppedOverflowChains(Math.min(CHAIN_PAGES_MAX, pagesMax / CHAIN_SHARE_DIVISOR));
             }
             return chains.readNext(memory);
         } catch (final OutOfMemoryError ex) {

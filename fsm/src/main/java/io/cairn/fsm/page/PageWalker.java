@@ -112,7 +112,7 @@ public final class PageWalker {
             return enter(value, isCatalogPage[depth]);
         }
         if (isCatalogPage[depth]) {
-            final int rootId = UnsafeApi.getInt(SlottedPage.valueAddress(parent, slot) + Catalog.ROOT_OFFSET);
+            final int rootId = UnsafeApi.getInt(SlottedPage.valueAddress(parent, slot) + TableCatalog.ROOT_OFFSET);
             return rootId != NULL_PAGE && enter(rootId, false);
         }
         enterChain(LeafValues.ownedPage(parent, index));

@@ -13,8 +13,8 @@ public final class ReadTables {
     private final TreeRoot catalogRoot = new TreeRoot();
     private final TreeReader reader;
     private final BTreeCursor cursor;
-    private final UnsafeBuffer key = new UnsafeBuffer(new byte[Catalog.KEY_LENGTH]);
-    private final UnsafeBuffer value = new UnsafeBuffer(new byte[Catalog.NAME_OFFSET]);
+    private final UnsafeBuffer key = new UnsafeBuffer(new byte[TableCatalog.KEY_LENGTH]);
+    private final UnsafeBuffer value = new UnsafeBuffer(new byte[TableCatalog.NAME_OFFSET]);
     private Pin pin;
 
     ReadTables(final PageArena arena) {
@@ -62,10 +62,10 @@ public final class ReadTables {
      */
     public boolean table(final int tableId, final ReadTree tree) {
         key.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
-        if (tableId <= 0 || reader.get(key, 0, Catalog.KEY_LENGTH, value, 0, value.capacity()) < 0) {
+        if (tableId <= 0 || reader.get(key, 0, TableCatalog.KEY_LENGTH, value, 0, value.capacity()) < 0) {
             return false;
         }
-        tree.set(value.getInt(Catalog.ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN), pin);
+        tree.set(value.getInt(TableCatalog.ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN), pin);
         return true;
     }
 
@@ -76,11 +76,11 @@ public final class ReadTables {
             final int tableId = currentTableId();
             if (tableId > 0) {
                 cursor.copyValue(value, 0, value.capacity());
-                tree.set(value.getInt(Catalog.ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN), pin);
+                tree.set(value.getInt(TableCatalog.ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN), pin);
                 consumer.onTable(tableId, currentName(), tree.size());
                 // A lookup by name moves the cursor.
                 key.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
-                cursor.seek(key, 0, Catalog.KEY_LENGTH);
+                cursor.seek(key, 0, TableCatalog.KEY_LENGTH);
             }
         }
     }
@@ -88,8 +88,8 @@ public final class ReadTables {
     /** Returns the id that the next new table would get as of this root. All of this root's tables have lower ids. */
     public int nextTableId() {
         key.putInt(0, 0, ByteOrder.BIG_ENDIAN);
-        final boolean isNone = reader.get(key, 0, Catalog.KEY_LENGTH, value, 0, value.capacity()) < 0;
-        return isNone ? 1 : value.getInt(Catalog.NEXT_ID_OFFSET, ByteOrder.LITTLE_ENDIAN);
+        final boolean isNone = reader.get(key, 0, TableCatalog.KEY_LENGTH, value, 0, value.capacity()) < 0;
+        return isNone ? 1 : value.getInt(TableCatalog.NEXT_ID_OFFSET, ByteOrder.LITTLE_ENDIAN);
     }
 
     private int currentTableId() {
@@ -99,6 +99,6 @@ public final class ReadTables {
     private String currentName() {
         final UnsafeBuffer whole = new UnsafeBuffer(new byte[cursor.valueLength()]);
         cursor.copyValue(whole, 0, whole.capacity());
-        return Catalog.name(whole);
+        return TableCatalog.name(whole);
     }
 }

@@ -12,7 +12,7 @@ import io.cairn.fsm.trace.WriteListener;
  */
 public final class Tables {
     private final PageArena arena;
-    private final Catalog catalog;
+    private final TableCatalog catalog;
 
     /** Creates a state without tables in an empty arena. */
     public Tables(final PageArena arena) {
@@ -21,7 +21,7 @@ public final class Tables {
 
     private Tables(final PageArena arena, final int catalogRoot) {
         this.arena = arena;
-        catalog = new Catalog(arena, catalogRoot);
+        catalog = new TableCatalog(arena, catalogRoot);
     }
 
     /**

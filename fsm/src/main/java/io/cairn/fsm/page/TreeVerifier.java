@@ -75,15 +75,15 @@ public final class TreeVerifier {
                 final long leaf = path.pages[path.leafDepth];
                 final long slot = SlottedPage.slot(leaf, i);
                 final int pageId = PageDescriptor.pageId(leaf);
-                require(SlottedPage.keyLength(leaf, i) == Catalog.KEY_LENGTH && SlottedPage.value(slot) >= Catalog.NAME_OFFSET, pageId,
+                require(SlottedPage.keyLength(leaf, i) == TableCatalog.KEY_LENGTH && SlottedPage.value(slot) >= TableCatalog.NAME_OFFSET, pageId,
                     "an entry of the catalog has the wrong length");
                 SlottedPage.copyKey(leaf, i, key);
                 final int tableId = Integer.reverseBytes(UnsafeApi.getInt(key.bytes, Bytes.ARRAY_BASE));
                 final long value = SlottedPage.valueAddress(leaf, slot);
-                final int rootId = UnsafeApi.getInt(value + Catalog.ROOT_OFFSET);
+                final int rootId = UnsafeApi.getInt(value + TableCatalog.ROOT_OFFSET);
                 if (nextTableId < 0) {
                     require(tableId == 0 && rootId == NULL_PAGE, pageId, "the catalog does not begin with its entry of id 0");
-                    nextTableId = UnsafeApi.getInt(value + Catalog.NEXT_ID_OFFSET);
+                    nextTableId = UnsafeApi.getInt(value + TableCatalog.NEXT_ID_OFFSET);
                     require(nextTableId > 0, pageId, "the catalog's next table id is " + nextTableId);
                 } else {
                     require(tableId > 0 && tableId < nextTableId, pageId, "table id " + tableId + " is not below " + nextTableId);

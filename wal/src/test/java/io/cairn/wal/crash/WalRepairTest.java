@@ -109,7 +109,7 @@ final class WalRepairTest {
     }
 
     /** Opens a damaged copy as a member, and expects all of it back. */
-    private void mend(final String where, final SimulatedStorageIo damaged, final boolean mayLoseEnd) {
+    private void repairAndCheck(final String where, final SimulatedStorageIo damaged, final boolean mayLoseEnd) {
         final long forced = model.forcedIndex();
         final WriteAheadLog log = checker.open(damaged);
         assertEquals(3, log.stableStore().term(), where);
@@ -129,10 +129,10 @@ final class WalRepairTest {
         // A byte that nobody reads is none that anybody repairs.
         final boolean isHarmless = log.recovery().findings().isEmpty() && !isFoundByReading;
         log.close();
-        mended(where, damaged, last, isEndLost, chain, isHarmless);
+        checkRepaired(where, damaged, last, isEndLost, chain, isHarmless);
     }
 
-    private void mended(
+    private void checkRepaired(
         final String where,
         final SimulatedStorageIo damaged,
         final long last,
@@ -221,7 +221,7 @@ final class WalRepairTest {
     @ParameterizedTest
     @EnumSource(Left.class)
     @Tag("full")
-    void shouldStartOverAFlipOfAnyByteAndMendItFromAPeerWhenOpenedAsAMember(final Left left) {
+    void shouldStartOverAFlipOfAnyByteAndRepairItFromAPeerWhenOpenedAsAMember(final Left left) {
         begin(left);
         final SplittableRandom random = new SplittableRandom(Long.getLong("cairn.damage.seed", 1));
         final int step = 7;
@@ -230,7 +230,7 @@ final class WalRepairTest {
             for (int at = random.nextInt(step); at < size; at += disk.byteAt(file, at) != 0 ? 1 + random.nextInt(step) : 97) {
                 final byte was = disk.byteAt(file, at);
                 disk.damage(file, at, (byte)(was ^ 1 << random.nextInt(8)));
-                mend("byte " + at + " of " + file.getFileName(), disk.afterProcessCrash(), false);
+                repairAndCheck("byte " + at + " of " + file.getFileName(), disk.afterProcessCrash(), false);
                 disk.damage(file, at, was);
             }
         }
@@ -239,7 +239,7 @@ final class WalRepairTest {
 
     @ParameterizedTest
     @EnumSource(Left.class)
-    void shouldStartOverSectorsThatCannotBeReadAndMendThemFromAPeer(final Left left) {
+    void shouldStartOverSectorsThatCannotBeReadAndRepairThemFromAPeer(final Left left) {
         begin(left);
         for (final Path file : segments()) {
             for (int at = 0; at < disk.sizeOf(file); at += SegmentDescriptor.PAGE_LENGTH) {
@@ -248,7 +248,7 @@ final class WalRepairTest {
                     damaged.damageUnreadable(file, at, length);
                     // With its marks and a neighbour of theirs the last segment loses what says where the log ends.
                     final boolean mayLoseEnd = length > 1 && at <= SegmentDescriptor.MARKS_OFFSET;
-                    mend(length + " bytes that cannot be read at " + at + " of " + file.getFileName(), damaged, mayLoseEnd);
+                    repairAndCheck(length + " bytes that cannot be read at " + at + " of " + file.getFileName(), damaged, mayLoseEnd);
                 }
             }
         }
@@ -271,7 +271,7 @@ final class WalRepairTest {
             for (int at = 0; at < SegmentDescriptor.SECTOR_LENGTH; at++) {
                 damaged.damage(file, at, record.getByte(at));
             }
-            mend("a header that says " + length + " bytes", damaged, false);
+            repairAndCheck("a header that says " + length + " bytes", damaged, false);
         }
         end();
     }
@@ -341,7 +341,7 @@ final class WalRepairTest {
 
     @ParameterizedTest
     @EnumSource(Left.class)
-    void shouldMendAFileThatIsLostCutEmptyOrZeroWhenOpenedAsAMember(final Left left) {
+    void shouldRepairAFileThatIsLostCutEmptyOrZeroWhenOpenedAsAMember(final Left left) {
         begin(left);
         final List<Path> files = segments();
         for (final Path file : files) {
@@ -359,7 +359,7 @@ final class WalRepairTest {
                     damaged.damageSize(file, length);
                 }
                 if (length != -2 || !file.equals(files.get(0))) {
-                    mend(file.getFileName() + " cut to " + length, damaged, isTail);
+                    repairAndCheck(file.getFileName() + " cut to " + length, damaged, isTail);
                 }
             }
         }
@@ -369,7 +369,7 @@ final class WalRepairTest {
     @ParameterizedTest
     @EnumSource(Left.class)
     @Tag("full")
-    void shouldMendSeveralRecordsAtOnceWhereverTheyStand(final Left left) {
+    void shouldRepairSeveralRecordsAtOnceWhereverTheyStand(final Left left) {
         begin(left);
         final List<RecordSummary> records = records();
         final SplittableRandom random = new SplittableRandom(11);
@@ -385,7 +385,7 @@ final class WalRepairTest {
                     where.append(", entry ").append(record.index()).append(" byte ").append(offset - record.offset());
                 }
             }
-            mend(where.toString(), damaged, false);
+            repairAndCheck(where.toString(), damaged, false);
         }
         end();
     }
@@ -454,7 +454,7 @@ final class WalRepairTest {
             hasCrashed = true;
         }
         for (long seed = 0; hasCrashed && seed < 4; seed++) {
-            mend("entry " + victim.index() + ", " + count + " damaged, crash at " + operation + ", seed " + seed,
+            repairAndCheck("entry " + victim.index() + ", " + count + " damaged, crash at " + operation + ", seed " + seed,
                 damaged.afterPowerLoss(seed), false);
         }
         return hasCrashed;
@@ -511,7 +511,7 @@ final class WalRepairTest {
     }
 
     @Test
-    void shouldFindInARunWhatRottedUnderTheRunningLogAndReadOnWhenItIsMended() {
+    void shouldFindInARunWhatRottedUnderTheRunningLogAndReadOnWhenItIsRepaired() {
         begin(Left.KILLED);
         final WriteAheadLog log = checker.open(disk.afterProcessCrash());
         final LogCursor cursor = log.newCursor();

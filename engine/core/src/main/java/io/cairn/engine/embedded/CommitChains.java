@@ -36,7 +36,7 @@ final class CommitChains {
 
     private static final class Chain {
         private final Deque<Commit> inFlight = new ArrayDeque<>(1);
-        private final ChainPace pace = new ChainPace();
+        private final CommitChainPace pace = new CommitChainPace();
         private long changedAt;
     }
 

@@ -222,7 +222,7 @@ final class DamageRepairTest {
     }
 
     /** All come up, agree, take more, and what stood damaged is whole again. */
-    private void mend(final int damaged) throws IOException {
+    private void repair(final int damaged) throws IOException {
         launchAll();
         awaitEqualDigests();
         put(20);
@@ -244,7 +244,7 @@ final class DamageRepairTest {
                 for (final RecordSummary record : records) {
                     if (record.type() == type && (part < 48 || record.payloadLength() > 0)) {
                         flip(record.file(), record.offset() + part);
-                        mend(1);
+                        repair(1);
                         break;
                     }
                 }
@@ -260,20 +260,20 @@ final class DamageRepairTest {
         for (int i = 3; i < records.size(); i += 7) {
             flip(records.get(i).file(), records.get(i).offset() + i % 80);
         }
-        mend(2);
+        repair(2);
         final List<Path> segments = segments(2);
         final Path middle = segments.get(segments.size() / 2);
         flip(middle, 40);
-        mend(2);
+        repair(2);
         flip(middle, Files.size(middle) - 4096 + 40);
-        mend(2);
+        repair(2);
         Files.write(middle, new byte[(int)Files.size(middle)]);
-        mend(2);
+        repair(2);
         Files.delete(middle);
-        mend(2);
+        repair(2);
         final Path stable = log(2).resolve("stable");
         flip(stable, 30);
-        mend(2);
+        repair(2);
     }
 
     @Test

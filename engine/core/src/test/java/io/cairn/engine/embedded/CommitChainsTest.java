@@ -84,7 +84,7 @@ final class CommitChainsTest {
     @Test
     void shouldPauseOnlyForSomeTimeAfterAGapInTheIndexes() {
         final long roundNs = 9_000_000;
-        final ChainPace pace = new ChainPace();
+        final CommitChainPace pace = new CommitChainPace();
         final List<Integer> pausedAfter = new ArrayList<>();
         for (int round = 1; round <= 100; round++) {
             pace.onAnswer(round < 20 ? round : round + 1, (round - 1) * roundNs, round * roundNs, true);

@@ -119,7 +119,7 @@ final class StateMachineTest {
             assertThrows(EngineException.class, engine::readView);
             assertTrue(engine.takeSnapshot().isCompletedExceptionally());
         }
-        // The command is committed: the same machine stops at it again, a mended one applies it.
+        // The command is committed: the same machine stops at it again, a repaired one applies it.
         final EngineException refusal = assertThrows(
             EngineException.class, () -> StorageEngine.launch(context(new WordCountMachine().poisonedBy("arsenic")).set("threading.mode", mode)));
         assertTrue(refusal.getMessage().contains("the word 'arsenic' is poison"), refusal.getMessage());

@@ -207,7 +207,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("commit-a-transaction-over-a-phantom", EMBEDDED + "ReadSet.java",
                 "scans.forEach(scan -> batch.ifCount(", "scans.forEach(scan -> new WriteBatch().ifCount(", 60, mix -> mix.variant().isSingleNode())
                 .startingAt(2),
-            new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "CatalogReader.java",
+            new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "SnapshotCatalogReader.java",
                 "        final Findings found = new Findings(name, repairs);",
                 "final Findings found = new Findings(name); final Path own = dir.resolve(name); " +
                     "try { SnapshotVerifier.readManifest(io, own, new Findings(name)); } catch (final io.cairn.wal.io.StorageException e) { " +

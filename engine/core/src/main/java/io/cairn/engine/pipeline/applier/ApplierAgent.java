@@ -503,7 +503,7 @@ public final class ApplierAgent implements Agent {
         state.index = index;
         state.indexMax = index;
         if (isMark) {
-            captures.onMarkApplied();
+            captures.onDigestMarkApplied();
         }
         state.logBytes += BitUtil.align(RecordDescriptor.HEADER_LENGTH + cursor.payloadLength(), RecordDescriptor.ALIGNMENT);
         final int clientId = pending.clientId(index, state.term);

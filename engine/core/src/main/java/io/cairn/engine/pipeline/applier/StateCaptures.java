@@ -30,7 +30,7 @@ final class StateCaptures {
     private final SnapshotHandover handover;
     private final SnapshotHandover incrementalHandover;
     private final ViewMailbox viewMailbox;
-    private final MarkedDigests digests;
+    private final RequestedDigests digests;
     private final EpochHistory epochs = new EpochHistory();
     private final NanoClock clock;
     private final long viewIntervalNs;
@@ -55,7 +55,7 @@ final class StateCaptures {
         handover = requests.snapshot();
         incrementalHandover = requests.incremental();
         viewMailbox = requests.views();
-        digests = new MarkedDigests(requests.digests(), storage);
+        digests = new RequestedDigests(requests.digests(), storage);
         startupLastIndex = positions.appended.get();
         clock = settings.nanoClock();
         viewIntervalNs = settings.configuration().durationNs(ConfigKeys.READ_VIEW_INTERVAL);
@@ -147,7 +147,7 @@ final class StateCaptures {
     }
 
     /** Starts the digest of the state, whose last entry is a mark. */
-    void onMarkApplied() {
+    void onDigestMarkApplied() {
         // Nobody waits for the digest of a mark that is replayed at startup.
         if (state.index > startupLastIndex && digests.canQueue()) {
             freeze();

@@ -38,9 +38,9 @@ final class ReplayEstimate {
     private final boolean mayBeCrashLoop;
 
     /** The counters when the state was last restored, or captured for a snapshot that has since been published. A replay would start here. */
-    private volatile Mark publishedMark;
-    /** The counters at the last capture or restore. It becomes {@link #publishedMark} when that snapshot is published. */
-    private Mark capturedMark;
+    private volatile ApplierProgress publishedProgress;
+    /** The counters at the last capture or restore. It becomes {@link #publishedProgress} when that snapshot is published. */
+    private ApplierProgress capturedProgress;
 
     /** True until the log that was found at the start has been applied. */
     private boolean isRecovering;
@@ -50,9 +50,9 @@ final class ReplayEstimate {
      *
      * @param recoveredNs the replay time from here to the end of the log that was found at the start; 0 until that has been applied.
      */
-    private record Mark(long index, long logBytes, long applyTimeNs, long livePages, long changedBytes, long recoveredNs) {
-        Mark withRecovered(final long durationNs) {
-            return new Mark(index, logBytes, applyTimeNs, livePages, changedBytes, durationNs);
+    private record ApplierProgress(long index, long logBytes, long applyTimeNs, long livePages, long changedBytes, long recoveredNs) {
+        ApplierProgress withRecovered(final long durationNs) {
+            return new ApplierProgress(index, logBytes, applyTimeNs, livePages, changedBytes, durationNs);
         }
     }
 
@@ -81,8 +81,8 @@ final class ReplayEstimate {
     void update() {
         if (isRecovering && positions.applied.get() >= lastIndexAtStart) {
             isRecovering = false;
-            capturedMark = capturedMark.withRecovered(measuredNs(capturedMark, nextDirtyBytes()));
-            publishedMark = publishedMark.withRecovered(measuredNs(publishedMark, dirtyBytes()));
+            capturedProgress = capturedProgress.withRecovered(measuredNs(capturedProgress, nextDirtyBytes()));
+            publishedProgress = publishedProgress.withRecovered(measuredNs(publishedProgress, dirtyBytes()));
         }
     }
 
@@ -93,7 +93,7 @@ final class ReplayEstimate {
 
     /** Returns the part of {@link #replayNs()} that is due to the log that was found at the start. */
     long recoveredNs() {
-        return publishedMark.recoveredNs;
+        return publishedProgress.recoveredNs;
     }
 
     /** Returns true if the cache should be warmed. During a replay, that would otherwise delay the reads of the pages that the replay needs. */
@@ -106,15 +106,15 @@ final class ReplayEstimate {
      * entries is extrapolated from those applied so far. Any thread may call this.
      */
     boolean touchesMuchOfState() {
-        final Mark mark = publishedMark;
-        final long bytesPerEntry = logBytes() / Math.max(1, positions.applied.get() - mark.index);
-        final long entries = Math.max(lastIndexAtStart, positions.committed.get()) - mark.index;
-        return touchedPages(entries, entries * bytesPerEntry) * pagesPerTouchedPage > mark.livePages;
+        final ApplierProgress since = publishedProgress;
+        final long bytesPerEntry = logBytes() / Math.max(1, positions.applied.get() - since.index);
+        final long entries = Math.max(lastIndexAtStart, positions.committed.get()) - since.index;
+        return touchedPages(entries, entries * bytesPerEntry) * pagesPerTouchedPage > since.livePages;
     }
 
     /** Returns the bytes of log applied since the newest snapshot. Any thread may call this. */
     long logBytes() {
-        return positions.appliedBytes.get() - publishedMark.logBytes;
+        return positions.appliedBytes.get() - publishedProgress.logBytes;
     }
 
     /** Returns the size of the pages that are in no snapshot yet. Any thread may call this. */
@@ -124,7 +124,7 @@ final class ReplayEstimate {
 
     /** Returns the estimated replay time if the node restarted now. Any thread may call this. */
     long replayNs() {
-        return replayNs(publishedMark, dirtyBytes());
+        return replayNs(publishedProgress, dirtyBytes());
     }
 
     /**
@@ -132,35 +132,35 @@ final class ReplayEstimate {
      * replay time.
      */
     long nextLogBytes() {
-        return Math.max(0, positions.appliedBytes.get() - capturedMark.logBytes);
+        return Math.max(0, positions.appliedBytes.get() - capturedProgress.logBytes);
     }
 
     long nextDirtyBytes() {
-        return Math.max(0, Math.min(dirtyBytes(), changedBytes() - capturedMark.changedBytes));
+        return Math.max(0, Math.min(dirtyBytes(), changedBytes() - capturedProgress.changedBytes));
     }
 
     long nextReplayNs() {
-        return replayNs(capturedMark, nextDirtyBytes());
+        return replayNs(capturedProgress, nextDirtyBytes());
     }
 
     /** Records the log position at which the state was captured for a snapshot. */
     void onCaptured(final long index, final long logBytes) {
-        capturedMark = mark(index, logBytes, counts.livePages.get());
+        capturedProgress = progress(index, logBytes, counts.livePages.get());
     }
 
     void onPublished() {
-        publishedMark = capturedMark;
+        publishedProgress = capturedProgress;
     }
 
     /** Resets the estimate after the state has been restored from a snapshot. */
     void onRestored() {
         final SnapshotManifest manifest = storage.state().manifest();
-        publishedMark = mark(positions.applied.get(), positions.appliedBytes.get(), manifest == null ? 0 : manifest.pages().livePages());
-        capturedMark = publishedMark;
+        publishedProgress = progress(positions.applied.get(), positions.appliedBytes.get(), manifest == null ? 0 : manifest.pages().livePages());
+        capturedProgress = publishedProgress;
     }
 
-    private Mark mark(final long index, final long logBytes, final long livePages) {
-        return new Mark(index, logBytes, counts.applyTimeNs.get(), livePages, changedBytes(), 0);
+    private ApplierProgress progress(final long index, final long logBytes, final long livePages) {
+        return new ApplierProgress(index, logBytes, counts.applyTimeNs.get(), livePages, changedBytes(), 0);
     }
 
     private long changedBytes() {
@@ -171,18 +171,18 @@ final class ReplayEstimate {
         return storage.state().tables().arena().pageSize();
     }
 
-    private long replayNs(final Mark mark, final long dirtyBytes) {
-        final long measuredNs = measuredNs(mark, dirtyBytes);
-        final long warmNs = Math.max(0, measuredNs - mark.recoveredNs);
+    private long replayNs(final ApplierProgress since, final long dirtyBytes) {
+        final long measuredNs = measuredNs(since, dirtyBytes);
+        final long warmNs = Math.max(0, measuredNs - since.recoveredNs);
         return measuredNs + Math.min((long)(warmNs * NEW_JVM_DELAY_SHARE), NEW_JVM_DELAY_MAX_NS);
     }
 
-    /** Estimates the time to replay from a mark at the speed seen in this process. Newly allocated pages are excluded, because they need no read. */
-    private long measuredNs(final Mark mark, final long dirtyBytes) {
-        final long logBytes = Math.max(0, positions.appliedBytes.get() - mark.logBytes);
-        final long readPages = Math.max(0, dirtyBytes / pageSize() - Math.max(0, counts.livePages.get() - mark.livePages));
+    /** Estimates the time to replay from {@code since} at the speed seen in this process. Newly allocated pages need no read, and are excluded. */
+    private long measuredNs(final ApplierProgress since, final long dirtyBytes) {
+        final long logBytes = Math.max(0, positions.appliedBytes.get() - since.logBytes);
+        final long readPages = Math.max(0, dirtyBytes / pageSize() - Math.max(0, counts.livePages.get() - since.livePages));
         final boolean fitsCache = !storage.state().tables().arena().memory().exceedsCache();
-        final long readNs = Math.min(readPages * NS_PER_MISSED_PAGE, mark.livePages * (fitsCache ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
-        return logBytes * NS_PER_LOG_BYTE + Math.max(readNs, counts.applyTimeNs.get() - mark.applyTimeNs + readNs / 2);
+        final long readNs = Math.min(readPages * NS_PER_MISSED_PAGE, since.livePages * (fitsCache ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
+        return logBytes * NS_PER_LOG_BYTE + Math.max(readNs, counts.applyTimeNs.get() - since.applyTimeNs + readNs / 2);
     }
 }

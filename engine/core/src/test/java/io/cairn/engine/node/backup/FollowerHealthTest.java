@@ -37,7 +37,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** A follower notices and mends damage, ends at a fork, and is cheap while its source is idle. Its threads are stepped by hand. */
+/** A follower notices and repairs damage, ends at a fork, and is cheap while its source is idle. Its threads are stepped by hand. */
 final class FollowerHealthTest {
     private final BackupRig rig = new BackupRig();
     private BackupFollower follower;
@@ -67,7 +67,7 @@ final class FollowerHealthTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"MANIFEST", "pages.dat", ".log", "backup.info", ".catalog"})
-    void shouldSayThatAFileIsGoneAndMendTheBackup(final String name) {
+    void shouldSayThatAFileIsGoneAndRepairTheBackup(final String name) {
         follow(Source.SESSION);
         rig.io.delete(rig.files(BACKUP, name).get(0));
         rig.timeMs += 5_000;
@@ -84,7 +84,7 @@ final class FollowerHealthTest {
     }
 
     @Test
-    void shouldMendATruncatedLogFileBeforeItCloses() {
+    void shouldRepairATruncatedLogFileBeforeItCloses() {
         follow(Source.DIRECTORY);
         rig.io.damageSize(rig.files(BACKUP, ".log").get(1), 100);
         follower.close();

@@ -54,7 +54,7 @@ public final class BackupVerifier {
         final Path dir = options.directory();
         final BackupCatalog catalog = options.catalog();
         final List<SnapshotFinding> snapshots =
-            check(catalog, catalog.archive().list(), (manifest, pace) -> SnapshotCopy.mend(io, dir, manifest, pace, onRepaired));
+            check(catalog, catalog.archive().list(), (manifest, pace) -> SnapshotCopy.repair(io, dir, manifest, pace, onRepaired));
         final List<Path> log = catalog.log().verify(0);
         synchronized (files) {
             for (final SnapshotFinding finding : snapshots) {

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * Looks after a following backup between its snapshots. It notices files that were deleted or changed, has them mended, and prunes when backups
+ * Looks after a following backup between its snapshots. It notices files that were deleted or changed, has them repaired, and prunes when backups
  * age, a reader has finished, or the volume is full.
  *
  * <p>The thread that adds snapshots owns this object. The polling thread calls only {@link #checkPresent}, {@link #onDamage} and {@link #onFailure}.
@@ -90,7 +90,7 @@ public final class BackupMaintenance {
         newDamage.compareAndSet(null, what);
     }
 
-    /** Describes the damage that has not been mended yet, or returns null. Thread-safe. */
+    /** Describes the damage that has not been repaired yet, or returns null. Thread-safe. */
     public String damage() {
         final String found = newDamage.get();
         return found != null ? found : damageInRepair;
@@ -119,7 +119,7 @@ public final class BackupMaintenance {
             checkPresent();
             if (newDamage.get() != null) {
                 damageInRepair = newDamage.get();
-                onWarning.accept(damageInRepair + "; the backup is mended from the source, but let nothing else delete or change its files");
+                onWarning.accept(damageInRepair + "; the backup is repaired from the source, but let nothing else delete or change its files");
                 new BackupVerifier(options).repair(files, onWarning, setAside -> { });
                 newDamage.set(null);
             }

@@ -414,7 +414,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
             after.snapshots().lastEntry().getValue().name(), isSalvaged, true));
     }
 
-    /** Warns of the restore points that could not be mended. Returns the gaps since the previous run, or all gaps if something was lost. */
+    /** Warns of the restore points that could not be repaired. Returns the gaps since the previous run, or all gaps if something was lost. */
     private List<LogGap> reportLosses(final BackupCatalog after, final LogPoint end) {
         final long certainIndex = promised.committedIndex() == CatalogFile.ALL_COMMITTED ? Long.MAX_VALUE : end.index();
         final List<LogGap> lost = promised.missingFrom(after.spans()).stream().filter(gap -> gap.firstIndex() <= certainIndex).toList();

@@ -9,7 +9,7 @@ package io.cairn.fsm.page;
  * pages and slots. Its result carries the chain's sequence number, and the writer looks at a result only before it takes the chain of that number. So
  * every result that is used was read entirely while its chain was intact.
  */
-final class DroppedChains {
+final class DroppedOverflowChains {
     private static final int CAPACITY = 4096;
 
     private final int[] firstPageIds = new int[CAPACITY];
@@ -27,7 +27,7 @@ final class DroppedChains {
     private record Result(long sequence, int[] pageIds) {
     }
 
-    DroppedChains(final int pagesMax) {
+    DroppedOverflowChains(final int pagesMax) {
         this.pagesMax = pagesMax;
     }
 

@@ -12,14 +12,14 @@ import io.cairn.fsm.StateMachine;
  * Starts the digest of the state at an entry that {@code cluster digest} has logged. A digest covers the tables, so a machine that keeps state
  * outside them gets none: equal numbers would prove nothing. Owner: the Applier.
  */
-final class MarkedDigests {
+final class RequestedDigests {
     private final DigestMailbox mailbox;
     private final NodeStorage storage;
     /** True once the state machine has taken a snapshot. Only then is {@link #isInTables} valid. */
     private boolean hasSeenSnapshot;
     private boolean isInTables;
 
-    MarkedDigests(final DigestMailbox mailbox, final NodeStorage storage) {
+    RequestedDigests(final DigestMailbox mailbox, final NodeStorage storage) {
         this.mailbox = mailbox;
         this.storage = storage;
     }

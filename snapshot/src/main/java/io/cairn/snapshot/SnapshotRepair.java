@@ -35,7 +35,7 @@ import java.util.TreeSet;
  * <p>Crash safety: no published file is written to, so its hard links and open readers are not affected. A new file is fsynced in a temporary
  * directory, which the next open deletes, and then renamed over the old one. A crash leaves either, and both yield the same bytes.
  */
-final class SnapshotMending implements AutoCloseable {
+final class SnapshotRepair implements AutoCloseable {
     private static final int SLICE_LENGTH = 256 << 10;
     /** A disk that damages each copy is given up on after this many rounds. */
     private static final int ROUNDS_MAX = 3;
@@ -82,7 +82,7 @@ final class SnapshotMending implements AutoCloseable {
         void onReplaced(String snapshot, String file, long lengthBytes);
     }
 
-    SnapshotMending(final SnapshotContext context, final SnapshotManifest manifest, final Owner owner) {
+    SnapshotRepair(final SnapshotContext context, final SnapshotManifest manifest, final Owner owner) {
         this.context = context;
         this.manifest = manifest;
         this.owner = owner;

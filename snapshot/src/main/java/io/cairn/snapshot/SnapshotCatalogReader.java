@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Fills a catalog with the snapshots of a directory whose manifest is readable and whose base exists. Never writes to disk. Not thread-safe. */
-final class CatalogReader {
+final class SnapshotCatalogReader {
     private static final int ATTEMPTS = 10;
 
     private final StorageIo io;
@@ -19,7 +19,7 @@ final class CatalogReader {
     private final List<SnapshotFinding> findings = new ArrayList<>();
     private final List<String> unusable = new ArrayList<>();
 
-    CatalogReader(final SnapshotContext context, final SnapshotCatalog catalog) {
+    SnapshotCatalogReader(final SnapshotContext context, final SnapshotCatalog catalog) {
         io = context.storageIo();
         dir = context.dir();
         repairs = context.repairs;

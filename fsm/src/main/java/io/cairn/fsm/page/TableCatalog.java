@@ -14,7 +14,7 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
  * | name}. The entry with id 0 is not a table: it stores the id of the next table to be created, so that ids are never reused. Owned by the writer
  * thread.
  */
-final class Catalog {
+final class TableCatalog {
     static final int KEY_LENGTH = 4;
     static final int ROOT_OFFSET = 0;
     static final int NEXT_ID_OFFSET = 4;
@@ -36,7 +36,7 @@ final class Catalog {
     private record Table(BTree tree, String name, UnsafeBuffer value) {
     }
 
-    Catalog(final PageArena arena, final int catalogRoot) {
+    TableCatalog(final PageArena arena, final int catalogRoot) {
         this.arena = arena;
         tree = new BTree(arena, null, 0, catalogRoot);
         final BTreeCursor cursor = tree.cursor();

@@ -3,7 +3,7 @@ package io.cairn.engine.embedded;
 import java.util.concurrent.TimeUnit;
 
 /** Decides how far the commits on one key may run ahead, and when they pause for writers outside the queue. Guarded by its {@link CommitChains}. */
-final class ChainPace {
+final class CommitChainPace {
     private static final int ROUNDS_PER_PAUSE = 8;
     /** The pause lasts nearly three rounds, so that it holds a whole attempt of another writer. */
     private static final int RUN_TO_PAUSE_RATIO = 3;
