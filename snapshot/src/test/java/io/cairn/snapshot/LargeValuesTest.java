@@ -237,6 +237,20 @@ final class LargeValuesTest {
     }
 
     @Test
+    void shouldFreeAnUnreadChainAtOnceWhenTheStateIsNearlyFull() {
+        pagesMax = 3_300;
+        restart();
+        arena().readDroppedChains();
+        for (int number = VALUES; arena().availablePages() > pagesMax / 5; number++) {
+            put(number);
+        }
+        final int liveBefore = arena().livePages();
+        remove(40);
+        final int freed = liveBefore - arena().livePages();
+        assertTrue(freed >= LENGTH / PAGE_SIZE, freed + " pages");
+    }
+
+    @Test
     void shouldReportDamageInADeletedChainToTheWriter() {
         restart();
         damageOnePage();

@@ -7,6 +7,7 @@ import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.lease.LeaseCommands;
 import org.agrona.collections.MutableInteger;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -26,6 +27,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -46,6 +48,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class IndexSimulationTest {
     private static final int STEPS = 70;
     private static final int KEYS = 24;
+    private static final int RAW_WRITE_KINDS = 18;
     private static final long FIRST_LEASE = 0x6000000000000001L;
     private static final Map<String, Function<User, String>> FUNCTIONS = Map.of(
         "email", User::email, "age", user -> "" + user.age(), "parity", user -> user.age() < 0 ? null : "" + user.age() % 2);
@@ -92,17 +95,38 @@ final class IndexSimulationTest {
     void shouldAnswerExactlyOrThrow(final long seed) {
         random = new SplittableRandom(seed);
         try (IndexCluster opened = new IndexCluster(seed, FeatureLevel.CURRENT)) {
-            cluster = opened;
-            connect();
-            cluster.members().command(LeaseCommands.grant(leaseId, TimeUnit.DAYS.toMillis(1)));
-            LongStream.range(0, KEYS).forEach(key -> raw.put(key, new User("user" + key, (int)key % 5)));
-            deploy();
+            start(opened);
             for (int step = 0; step < STEPS; step++) {
                 stepWithFailover(step % 30 == 15);
             }
             assertTrue(answeredLookups >= 5, "only " + answeredLookups + " lookups were answered");
             assertRecovers();
         }
+    }
+
+    /** Random steps may skip a kind, or hide a missing note behind a later write of the same row. */
+    @Test
+    void shouldAnswerExactlyAfterEveryKindOfRawWrite() {
+        random = new SplittableRandom(1);
+        try (IndexCluster opened = new IndexCluster(1, FeatureLevel.CURRENT)) {
+            start(opened);
+            for (int step = 0; step < 2 * RAW_WRITE_KINDS; step++) {
+                final int kind = step % RAW_WRITE_KINDS;
+                writeRaw(() -> kind);
+                for (int version = 0; version < VERSIONS.size(); version++) {
+                    final TypedTable<Long, User> users = program(version);
+                    VERSIONS.get(version).forEach(name -> assertExact(name, null, () -> users.by(index(name)).scan(KeyRange.all())));
+                }
+            }
+        }
+    }
+
+    private void start(final IndexCluster opened) {
+        cluster = opened;
+        connect();
+        cluster.members().command(LeaseCommands.grant(leaseId, TimeUnit.DAYS.toMillis(1)));
+        LongStream.range(0, KEYS).forEach(key -> raw.put(key, new User("user" + key, (int)key % 5)));
+        deploy();
     }
 
     private void connect() {
@@ -368,10 +392,14 @@ final class IndexSimulationTest {
     }
 
     private void writeRaw() {
+        writeRaw(() -> random.nextInt(RAW_WRITE_KINDS));
+    }
+
+    private void writeRaw(final IntSupplier kind) {
         final long key = random.nextLong(KEYS);
         final User user = User.random(random);
         final int id = raw.raw().id();
-        switch (random.nextInt(18)) {
+        switch (kind.getAsInt()) {
             case 0 -> raw.deleteRange(LONG.between(key, key + random.nextInt(1, 3)));
             case 1 -> store.write(new WriteBatch().putLeased(id, LONG.encode(key), USERS.encode(user), leaseId));
             case 2 -> {

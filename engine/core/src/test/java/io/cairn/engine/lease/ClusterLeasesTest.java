@@ -109,11 +109,15 @@ final class ClusterLeasesTest {
         }
     }
 
-    /** The member is down, so that the release is queued while the writes still are. */
+    /**
+     * The member is down, so that the release is queued while the writes still are. A release on the urgent link would overtake them only if that
+     * link reconnected in time. So the link is closed, and such a release leaves the lock held.
+     */
     @Test
     void shouldNotReleaseAheadOfTheWritesUnderTheLock() throws Exception {
         try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store(); Leases leases = awaitLevel(rig)) {
             final FencedLock lock = leases.grant(Duration.ofHours(1)).lock("job");
+            leases.backend().urgent().close();
             rig.members.stop(0);
             for (int i = 0; i < 100; i++) {
                 store.writeAsync(lock.fence(new WriteBatch()).put(bytes(i), new byte[5_000]));
@@ -124,6 +128,7 @@ final class ClusterLeasesTest {
             });
             rig.members.restart(0);
             assertEquals(100, written.get());
+            assertEquals(0, store.table(Leases.LOCKS_TABLE).count());
         }
     }
 

@@ -8,6 +8,7 @@ import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.engine.node.backup.source.BackupSession;
 import io.cairn.engine.node.backup.write.CommittedLog;
 import io.cairn.engine.node.backup.write.LogFollower;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.directory.DirectoryTree;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
@@ -146,6 +147,39 @@ final class FollowerHealthTest {
         rig.put(2);
         rig.take(rig.backup(), Source.ENGINE);
         assertFalse(CatalogFile.read(rig.io, BACKUP).hasSeenFork());
+    }
+
+    @Test
+    void shouldStillRefuseARolledBackSourceAfterPruning() {
+        final Path older = Path.of("/older");
+        BackupRig.copyTree(rig.io, DATA, rig.io, older);
+        long lastIndex = 0;
+        for (int i = 0; i < 3; i++) {
+            lastIndex = rig.put(2);
+            rig.take(rig.backup(), Source.ENGINE);
+        }
+        assertRefused("the source's log is older", () -> rig.backup().take(older));
+        assertEquals(1, rig.backup().retain(2).prune().size());
+
+        // Once the copy has compacted its log, no entry is left that could show the fork.
+        rig.settings.put("log.trailing.entries", "0");
+        rig.launch(older);
+        while (rig.engine.firstIndex() <= lastIndex + 1) {
+            rig.put(10, 6_000);
+            rig.snapshot();
+        }
+        assertRefused("has refused a source with another history", () -> rig.take(rig.backup(), Source.ENGINE));
+    }
+
+    @Test
+    void shouldNotBackUpACopyWithTheSnapshotsOfItsOriginal() {
+        final Path copy = Path.of("/copy");
+        rig.snapshot();
+        BackupRig.copyTree(rig.io, DATA, rig.io, copy);
+        rig.put(2);
+        rig.snapshot();
+        assertRefused("belongs to another store", () -> rig.backup().take(copy, DATA.resolve(NodeStorage.SNAPSHOT_DIRECTORY)));
+        assertEquals(List.of(), rig.files(BACKUP, "MANIFEST"));
     }
 
     @Test
