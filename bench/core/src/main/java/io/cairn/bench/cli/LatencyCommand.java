@@ -186,7 +186,7 @@ final class LatencyCommand extends LoadCommand {
             final Result result = one.result();
             findings.addAll(result.rateWarnings());
             for (final Baseline baseline : baselines) {
-                if (result.rate() != null && Baseline.RING_AT_RATE.equals(baseline.name())) {
+                if (!result.isRead() && result.rate() != null && Baseline.RING_AT_RATE.equals(baseline.name())) {
                     findings.add(result.label() + ": 99 % within " + Figures.nanos(result.latency().p99())
                         + "; two threads that do nothing but hand messages to each other at that rate: " + Figures.nanos(baseline.latency().p99()));
                 }

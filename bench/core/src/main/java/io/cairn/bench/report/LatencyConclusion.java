@@ -27,7 +27,7 @@ final class LatencyConclusion {
         rows.add(List.of(runs < 2 ? "summary" : "summary, medians of " + runs + " runs", "p50", "p99", "against this machine without Cairn"));
         for (final Result one : series) {
             rows.add(List.of("  " + one.label(), Figures.nanos(spread(one, "p50").median()), Figures.nanos(spread(one, "p99").median()),
-                baselineOf(one).map(baseline -> compare(one, baseline)).orElse("not measured")));
+                one.isRead() ? "no baseline" : baselineOf(one).map(baseline -> compare(one, baseline)).orElse("not measured")));
         }
         return rows;
     }
@@ -58,7 +58,10 @@ final class LatencyConclusion {
         return Spread.summarize(document.runsOf(one), key);
     }
 
-    /** A put that waits for the disk is compared with the disk alone, and any other call with a message between two threads and back. */
+    /**
+     * A put that waits for the disk is compared with the disk alone, and any other put with a message between two threads and back. A get usually
+     * involves neither, because it runs on its caller's thread.
+     */
     private Optional<Baseline> baselineOf(final Result one) {
         final String ring = one.rate() == null ? Baseline.RING_ROUND_TRIP : Baseline.RING_AT_RATE;
         final String name = one.waitsForFsync(document.durability()) ? Baseline.FSYNC : ring;

@@ -87,7 +87,12 @@ public record Result(
 
     /** Returns true if the series writes and waits for an fsync. {@code otherwise} is the durability of a series that does not name its own. */
     public boolean waitsForFsync(final String otherwise) {
-        return "group".equals(extraFields.getOrDefault("durability", otherwise)) && !READS.matcher(operation).matches();
+        return "group".equals(extraFields.getOrDefault("durability", otherwise)) && !isRead();
+    }
+
+    /** Returns true if the series only reads. */
+    public boolean isRead() {
+        return READS.matcher(operation).matches();
     }
 
     /** Returns the number of latencies that were recorded, including those of calls that were due but never made. */

@@ -17,7 +17,7 @@ final class LatencyConclusionTest {
         assertEquals("""
             summary, medians of 3 runs p50 p99 against this machine without Cairn
              put, closed 600 ns 600 ns 2.00 × and 2.00 × the fsync (300 ns and 300 ns)
-             get, closed 150 ns 150 ns 1.50 × and 1.50 × the ring round trip (100 ns and 100 ns)
+             get, closed 150 ns 150 ns no baseline
             You can rely on these figures: there was no warning, and the runs agree within 1.5 ×.
             """, summary(document("group", 1_000, 500, 600, 750)));
         assertTrue(summary(document("os", 1_000, 600)).contains("6.00 × and 6.00 × the ring round trip"));
@@ -26,7 +26,8 @@ final class LatencyConclusionTest {
     @Test
     void shouldCompareAnOpenLoopWithBaselinesAtItsRate() {
         assertTrue(summaryOf("put", 500L, Map.of()).contains("1.50 × the plain group commit (400 ns and 400 ns)"));
-        assertTrue(summaryOf("get", 500L, Map.of()).contains("3.00 × the ring at 500/s (200 ns and 200 ns)"));
+        assertTrue(summaryOf("get", 500L, Map.of()).contains("600 ns no baseline"));
+        assertTrue(summaryOf("put", 500L, Map.of("durability", "os")).contains("3.00 × the ring at 500/s (200 ns and 200 ns)"));
     }
 
     @Test
