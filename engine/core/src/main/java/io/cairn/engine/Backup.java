@@ -1,12 +1,8 @@
 package io.cairn.engine;
 
-import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
-import io.cairn.engine.client.ReadFrom;
-import io.cairn.engine.client.ReplyHandler;
-import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.node.backup.BackupLock;
 import io.cairn.engine.node.backup.BackupName;
@@ -44,9 +40,7 @@ import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
-import org.agrona.collections.MutableLong;
 import org.agrona.concurrent.EpochClock;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -245,7 +239,7 @@ public final class Backup {
      * @throws KeyValueException if no up-to-date member responds within the client's timeout, or that member restarts or stays silent as long.
      */
     public SnapshotCopy.Result take(final CairnClient client) {
-        return take(client::backupSession, SourceId.ofCluster(client.endpoints()), () -> readIndex(client), NodeSource::park);
+        return take(client::backupSession, SourceId.ofCluster(client.endpoints()), () -> LevelZeroBackup.readIndex(client), NodeSource::park);
     }
 
     /** Backs up members that have no addresses, for simulation. */
@@ -253,17 +247,14 @@ public final class Backup {
         return take(members, SourceId.UNKNOWN, readIndex, pause);
     }
 
-    /**
-     * Members of the previous release do not confirm that they are up to date. For those, the client obtains a read index and asks for a state that
-     * includes it.
-     */
     private SnapshotCopy.Result take(final Version.Source members, final long sourceId, final LongSupplier readIndex, final Runnable pause) {
         final long startMs = nowMs();
         try (MemberSnapshots member = new MemberSnapshots(members.open(isStaleAllowed ? BackupSession.STALE_ALLOWED : 0))) {
-            if (isStaleAllowed || member.logTimeMs().isPresent()) {
+            if (isStaleAllowed || !member.isLevelZero()) {
                 return take(member, sourceId, member.index(), startMs, pause);
             }
         }
+        // A member of level 0 confirms nothing, so the client obtains a read index and asks for a state that includes it.
         final long index = readIndex.getAsLong();
         try (MemberSnapshots member = new MemberSnapshots(members.open(index))) {
             return take(member, sourceId, index, startMs, pause);
@@ -274,38 +265,17 @@ public final class Backup {
         final MemberSnapshots member, final long sourceId, final long leastIndex, final long startMs, final Runnable pause) {
         final long askedMs = nowMs();
         final OptionalLong logTimeMs = member.logTimeMs();
-        if (includesLog && logTimeMs.isEmpty()) {
+        final boolean isLevelZero = logTimeMs.isEmpty();
+        if (includesLog && isLevelZero) {
             throw new EngineException("the member runs an older release that cannot send its log; upgrade the cluster, or back up without --log");
         }
         final long offsetMs = BackupSource.offsetMs(logTimeMs.orElse(ClockFile.UNKNOWN), askedMs, nowMs());
         member.takeSnapshot(pause);
-        final LogSource log = logTimeMs.isPresent() ? member::readLog : LogSource.NONE;
+        final LogSource log = isLevelZero ? LogSource.NONE : member::readLog;
         final long currentAtMs = isStaleAllowed ? 0 : startMs;
         final BackupSource source =
             new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, currentAtMs, offsetMs, MemberSnapshots.HOLDS, null, sourceId);
         return write(source, null, this::nowMs);
-    }
-
-    /**
-     * Obtains a read index by sending a linearizable query. Every reply of the state machine carries one, even a rejection. The client's timeout
-     * bounds the wait.
-     */
-    private static long readIndex(final CairnClient client) {
-        if (client.readFrom() == ReadFrom.LOCAL) {
-            throw new EngineException("a client with ReadFrom.LOCAL cannot confirm that a member of an older release is current; use another client");
-        }
-        try (AsyncKeyValue reader = client.newClient()) {
-            final MutableLong result = new MutableLong(reader.get(AsyncKeyValue.DEFAULT_TABLE, new UnsafeBuffer(new byte[1]), 0, 1));
-            final ReplyHandler handler = (id, status, index, body, offset, length) ->
-                result.set(status > ReplyStatus.BACK_PRESSURED || status == ReplyStatus.MACHINE_FAILED ? index : status);
-            while (result.get() >= 0 && reader.poll(handler, 1) == 0) {
-                NodeSource.park();
-            }
-            if (result.get() <= 0) {
-                throw new KeyValueException(ReplyStatus.UNAVAILABLE, "the cluster has no leader; accept an older state with --allow-stale");
-            }
-            return result.get();
-        }
     }
 
     /** Backs up a node without an I/O budget, for simulation. */

@@ -44,7 +44,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     private final ExpandableArrayBuffer batch = new ExpandableArrayBuffer();
     private final Version member;
     private long batchNumber;
-    /** True once the member has cut a piece of its log as asked. An older one sends longer pieces, which would overlap if they were read ahead. */
+    /** True once the member has cut a piece of its log as asked. Below level 6 it sends longer pieces, which would overlap if read ahead. */
     private boolean cutsPieces;
     private long spaceBytes;
     private long readSinceSpaceBytes;
@@ -75,7 +75,12 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         return member.index();
     }
 
-    /** Returns the member's log time, or an empty value if it runs an older release that serves only snapshots. */
+    /** Asks whether the member is of feature level 0. {@link BackupSession} lists what each level serves. */
+    public boolean isLevelZero() {
+        return logTimeMs().isEmpty();
+    }
+
+    /** Returns the member's log time, or an empty value at level 0. */
     public OptionalLong logTimeMs() {
         return queryLong(BackupSession.CLOCK);
     }
@@ -85,7 +90,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         return queryLong(BackupSession.CONFIRM);
     }
 
-    /** Returns the id of the member's history, or 0 if it runs an older release. */
+    /** Returns the id of the member's history, or 0 below level 5. */
     public long historyId() {
         return queryLong(BackupSession.HISTORY).orElse(0);
     }
@@ -207,7 +212,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
         throw readOnly();
     }
 
-    /** Members of older releases do not tell, and count as having enough. */
+    /** Members below level 4 do not tell, and count as having enough. */
     @Override
     public long usableSpaceBytes(final Path dir) {
         if (readSinceSpaceBytes == 0 || readSinceSpaceBytes >= Math.min(SPACE_INTERVAL_BYTES_MAX, spaceBytes / SPACE_SHARE)) {
@@ -291,7 +296,7 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
 
         @Override
         public void close() {
-            // The member closes a manifest by itself. A member of an older release refuses the query, and closes all files with the session.
+            // The member closes a manifest by itself. A member below level 4 refuses the query, and closes all files with the session.
             if (!path.endsWith(SnapshotManifest.FILE_NAME)) {
                 query(SnapshotFiles.CLOSE, 0, 0, path);
             }
