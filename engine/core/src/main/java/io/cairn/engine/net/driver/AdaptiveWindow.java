@@ -18,6 +18,8 @@ final class AdaptiveWindow {
     static final int LENGTH_MIN = 16 << 10;
     static final long QUEUE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
+    /** On a slow link one long datagram takes most of {@link #QUEUE_MAX_NS}, so a little jitter looks like a queue. */
+    private static final int DATAGRAMS_MIN = 8;
     private static final double GROWTH = 0.1;
     /** Added in each round trip whatever the length, so that streams on one path converge on equal shares. */
     private static final double GROWTH_BYTES = 1_024;
@@ -48,7 +50,7 @@ final class AdaptiveWindow {
         this.roundTrip = roundTrip;
         this.mtuLength = mtuLength;
         this.lengthMax = lengthMax;
-        lengthMin = Math.max(LENGTH_MIN, 2 * mtuLength);
+        lengthMin = Math.min(INITIAL_LENGTH, Math.max(LENGTH_MIN, DATAGRAMS_MIN * mtuLength));
         periodNs = nowNs;
         recoveredNs = nowNs;
         resize(INITIAL_LENGTH);

@@ -44,6 +44,18 @@ final class AdaptiveWindowTest {
     }
 
     @Test
+    void shouldKeepEightLongDatagramsInFlight() {
+        final AdaptiveWindow jumbo = new AdaptiveWindow(roundTrip, 8_192, MAX, 0);
+        measure(20);
+        for (int round = 0; round < 20; round++) {
+            nowNs += 40 * MS;
+            measure(40);
+            jumbo.onRoundTrip(nowNs);
+        }
+        assertEquals(8 * 8_192, jumbo.length());
+    }
+
+    @Test
     void shouldNotTakeOnePauseForAQueue() {
         run(6, 50, MAX, 0);
         nowNs += 300 * MS;
