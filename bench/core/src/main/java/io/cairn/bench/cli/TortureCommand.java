@@ -124,7 +124,7 @@ final class TortureCommand extends DirectoryCommand {
             + Figures.nanos(report.longestOutageNs()));
         out.println("faults: " + report.faultCounts());
         out.println("effects: " + Figures.count(report.effects().droppedDatagrams()) + " datagrams dropped, " + report.effects().cutLinks()
-            + " links cut, " + report.effects().heldFsyncs() + " fsyncs held");
+            + " links cut, " + report.effects().heldFsyncs() + " fsyncs held, " + report.effects().noSpaceErrors() + " errors of a full disk");
         out.println("progress required during " + report.progressChecks() + " faults; " + Figures.count(report.watchedCount()) + " changes watched");
         if (report.lockSummary() != null) {
             out.println("lock: " + report.lockSummary());
@@ -161,6 +161,7 @@ final class TortureCommand extends DirectoryCommand {
         document.put("droppedDatagrams", report.effects().droppedDatagrams());
         document.put("cutLinks", report.effects().cutLinks());
         document.put("heldFsyncs", report.effects().heldFsyncs());
+        document.put("noSpaceErrors", report.effects().noSpaceErrors());
         document.put("skipped", report.skipped());
         document.put("lock", report.lockSummary());
         document.put("digest", report.digest());

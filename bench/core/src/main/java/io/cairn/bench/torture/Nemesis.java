@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
  * pauses usually hit one member, and occasionally a majority; kills may also hit all. A member may also be killed or paused during a partition, or
  * killed while its disk is full or stalled. Clients must make progress after each fault, and during a fault of one member.
  *
- * <p>A partition, a loss or a stall lasts at least until it has dropped a datagram or held an fsync, and fails the run if it never does. No link is
+ * <p>A partition, a loss, a stall or a full disk lasts at least until it has had an effect, and fails the run if it never does. No link is
  * idle, because all members send each other hellos several times a second. Not thread-safe.
  */
 final class Nemesis {
@@ -39,6 +39,7 @@ final class Nemesis {
     private final Operator operator;
     private long cutLinkCount;
     private long heldFsyncCount;
+    private long noSpaceCount;
 
     /** Creates the nemesis. No fault is injected until {@link #run} is called. */
     Nemesis(
@@ -95,7 +96,7 @@ final class Nemesis {
     }
 
     Torture.Effects effects() {
-        return new Torture.Effects(links.droppedCount(), cutLinkCount, heldFsyncCount);
+        return new Torture.Effects(links.droppedCount(), cutLinkCount, heldFsyncCount, noSpaceCount);
     }
 
     private static void requireEffect(final String fault, final String otherwise, final BooleanSupplier hasEffect) {
@@ -217,6 +218,7 @@ final class Nemesis {
         }
         schedule.count("full disk");
         cluster.disk().fill(random.nextInt(FREE_BYTES_MAX));
+        requireEffect("full disk", "failed no write", () -> provokeNoSpace(member));
         schedule.waitLong();
         progress.checkDuringSingleFault("full disk");
         if (schedule.addsSecondFault()) {
@@ -232,9 +234,23 @@ final class Nemesis {
                     " when its disk was full, and does not say so: " + member.tail());
             }
             schedule.count("stopped for want of room");
+            noSpaceCount++;
             member.start();
         }
         member.awaitReady(Torture.TIMEOUT_NS);
+    }
+
+    /**
+     * Asks for a snapshot, because the log may have allocated enough for a long time. Returns true if the member reports the
+     * lack of space, or has stopped. Otherwise takes the space that is left.
+     */
+    private boolean provokeNoSpace(final MemberProcess member) {
+        if (operator.reportsNoSpaceAtSnapshot(member.id())) {
+            noSpaceCount++;
+            return true;
+        }
+        cluster.disk().fill(0);
+        return !member.isAlive();
     }
 
     private void stallDisk(final MemberProcess member) {

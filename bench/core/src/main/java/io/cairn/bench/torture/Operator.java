@@ -17,12 +17,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /** Inspects and changes the membership of a torture run's cluster, with the requests that {@code cairn cluster} sends. Not thread-safe. */
 final class Operator implements AutoCloseable {
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(15);
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final Pattern NO_SPACE = Pattern.compile("(?i)no space|make room");
 
     private final TortureCluster cluster;
     private final CairnClient client;
@@ -66,6 +68,12 @@ final class Operator implements AutoCloseable {
     /** Asks a member for a snapshot, without waiting for it. */
     void requestSnapshot(final int id) {
         sendRequest(id, AdminRequest.withOperation(AdminRequest.SNAPSHOT), STATUS_TIMEOUT);
+    }
+
+    /** Asks a member for a snapshot. Returns true if it answers that the snapshot or its log has found the disk full. */
+    boolean reportsNoSpaceAtSnapshot(final int id) {
+        final AdminReply reply = sendRequest(id, AdminRequest.withOperation(AdminRequest.SNAPSHOT), STATUS_TIMEOUT).join();
+        return reply != null && (NO_SPACE.matcher(reply.text()).find() || reply.status().notice().contains("is full"));
     }
 
     void awaitHealth() {

@@ -82,8 +82,9 @@ public final class Torture {
      * @param droppedDatagrams the datagrams between members that partitions and packet loss dropped.
      * @param cutLinks the links that dropped a datagram, counted once per partition and direction.
      * @param heldFsyncs the calls of fsync, fdatasync and msync that stalled disks held.
+     * @param noSpaceErrors the times that a member with a full disk reported a failed write, or stopped.
      */
-    public record Effects(long droppedDatagrams, long cutLinks, long heldFsyncs) {
+    public record Effects(long droppedDatagrams, long cutLinks, long heldFsyncs, long noSpaceErrors) {
     }
 
     /**

@@ -54,6 +54,7 @@ final class TortureTest {
         assertEquals(faults.contains(FaultKind.PARTITION), report.effects().cutLinks() > 0);
         assertEquals(faults.contains(FaultKind.PARTITION), report.effects().droppedDatagrams() > 0);
         assertEquals(report.faultCounts().containsKey("stalled disk"), report.effects().heldFsyncs() > 0);
+        assertEquals(report.faultCounts().getOrDefault("full disk", 0) > 0, report.effects().noSpaceErrors() > 0);
         return report;
     }
 
