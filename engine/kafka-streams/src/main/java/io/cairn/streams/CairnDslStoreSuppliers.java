@@ -56,8 +56,10 @@ public final class CairnDslStoreSuppliers implements DslStoreSuppliers {
 
     private static WindowStore<Bytes, byte[]> timeOrdered(final StateStore marker, final CairnWindowStore.Parameters parameters) {
         final CairnWindowStore store = new CairnWindowStore(parameters);
-        return parameters.layout().format() == ValueFormat.HEADERS ? new TimeOrderedWindowStore.WithHeaders(marker, store) :
-            new TimeOrderedWindowStore(marker, store);
+        if (parameters.layout().format() == ValueFormat.HEADERS) {
+            return new TimeOrderedWindowStore.WithHeaders(marker, store);
+        }
+        return new TimeOrderedWindowStore(marker, store);
     }
 
     @Override

@@ -27,9 +27,15 @@ class CairnSessionStore extends SegmentedStore implements SessionStore<Bytes, by
     static SessionStore<Bytes, byte[]> create(final String name, final Layout layout, final long retentionMs) {
         final boolean hasHeaders = layout.format() == ValueFormat.HEADERS;
         if (KafkaRuntime.HAS_RETENTION_HINT) {
-            return hasHeaders ? new HintedWithHeaders(name, layout, retentionMs) : new Hinted(name, layout, retentionMs);
+            if (hasHeaders) {
+                return new HintedWithHeaders(name, layout, retentionMs);
+            }
+            return new Hinted(name, layout, retentionMs);
         }
-        return hasHeaders ? new WithHeaders(name, layout, retentionMs) : new CairnSessionStore(name, layout, retentionMs);
+        if (hasHeaders) {
+            return new WithHeaders(name, layout, retentionMs);
+        }
+        return new CairnSessionStore(name, layout, retentionMs);
     }
 
     private static class WithHeaders extends CairnSessionStore implements HeadersBytesStore {

@@ -154,14 +154,19 @@ public final class CairnStores {
     }
 
     static WindowBytesStoreSupplier window(final CairnWindowStore.Parameters parameters, final Supplier<WindowStore<Bytes, byte[]>> factory) {
-        return parameters.layout().format() == ValueFormat.HEADERS ? new WindowWithHeaders(parameters, factory) : new Window(parameters, factory);
+        if (parameters.layout().format() == ValueFormat.HEADERS) {
+            return new WindowWithHeaders(parameters, factory);
+        }
+        return new Window(parameters, factory);
     }
 
     static SessionBytesStoreSupplier session(final String name, final Duration retentionPeriod, final ValueFormat format, final Layout.Order order) {
         final long retentionMs = nonNegativeMs(retentionPeriod, "retentionPeriod");
         final Layout layout = Layout.segments(Layout.Kind.SESSIONS, format, order, retentionMs);
-        return format == ValueFormat.HEADERS ? new SessionWithHeaders(checkName(name), layout, retentionMs) :
-            new Session(checkName(name), layout, retentionMs);
+        if (format == ValueFormat.HEADERS) {
+            return new SessionWithHeaders(checkName(name), layout, retentionMs);
+        }
+        return new Session(checkName(name), layout, retentionMs);
     }
 
     private record KeyValue(String name, Supplier<KeyValueStore<Bytes, byte[]>> factory) implements KeyValueBytesStoreSupplier {

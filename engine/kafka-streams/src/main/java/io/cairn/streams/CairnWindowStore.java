@@ -40,23 +40,27 @@ class CairnWindowStore extends SegmentedStore implements WindowStore<Bytes, byte
     }
 
     /**
-     * Picks the subclass whose marker interfaces fit the value format and the Kafka version. Older versions lack some of these interfaces. The return
-     * type is an interface, so the bytecode verifier does not load the unused subclasses.
+     * Picks the subclass whose marker interfaces fit the value format and the Kafka version. Older versions lack some of these interfaces. Each
+     * subclass has its own return statement, so that the bytecode verifier loads none; see {@link KafkaRuntime}.
      */
     static WindowStore<Bytes, byte[]> create(final Parameters parameters) {
         final ValueFormat format = parameters.layout.format();
         if (KafkaRuntime.HAS_RETENTION_HINT) {
-            return switch (format) {
-                case PLAIN -> new Hinted(parameters);
-                case TIMESTAMPED -> new HintedTimestamped(parameters);
-                case HEADERS -> new HintedWithHeaders(parameters);
-            };
+            if (format == ValueFormat.HEADERS) {
+                return new HintedWithHeaders(parameters);
+            }
+            if (format == ValueFormat.TIMESTAMPED) {
+                return new HintedTimestamped(parameters);
+            }
+            return new Hinted(parameters);
         }
-        return switch (format) {
-            case PLAIN -> new CairnWindowStore(parameters);
-            case TIMESTAMPED -> new Timestamped(parameters);
-            case HEADERS -> new WithHeaders(parameters);
-        };
+        if (format == ValueFormat.HEADERS) {
+            return new WithHeaders(parameters);
+        }
+        if (format == ValueFormat.TIMESTAMPED) {
+            return new Timestamped(parameters);
+        }
+        return new CairnWindowStore(parameters);
     }
 
     private static class Timestamped extends CairnWindowStore implements TimestampedBytesStore {

@@ -15,6 +15,9 @@ import java.util.regex.Pattern;
 /**
  * Detects the features of the Kafka Streams version on the class path. This module is compiled against the newest supported version, so code that
  * uses a newer API must first check one of these constants.
+ *
+ * <p>The bytecode verifier must not load a class that implements a newer interface either. Return a new instance of one directly, as an interface
+ * type. For a conditional or switch expression, javac 25 records the branches' common superclass, and the verifier loads each branch to check it.
  */
 final class KafkaRuntime {
     /** True from Kafka 4.3, where stores manage their own changelog offsets and values may have headers. */
