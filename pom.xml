@@ -344,9 +344,49 @@
           <version>3.6.3</version>
         </plugin>
         <plugin>
+          <!-- The exec and antrun plugins resolve a module's test dependencies, and so fail unless its siblings' tests are compiled. -->
           <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <artifactId>maven-scripting-plugin</artifactId>
+          <version>3.0.0</version>
+          <configuration>
+            <engineName>beanshell</engineName>
+          </configuration>
+          <executions>
+            <execution>
+              <!-- A module lists its SBE schemas in the property cairn.schemas, by their paths in src/main/resources. -->
+              <id>generate-codecs</id>
+              <phase>generate-sources</phase>
+              <goals>
+                <goal>eval</goal>
+              </goals>
+              <configuration>
+                <script>
+                  String output = new File(project.getBuild().getDirectory(), "generated-sources/sbe").getPath();
+                  System.setProperty("sbe.output.dir", output);
+                  System.setProperty("sbe.validation.stop.on.error", "true");
+                  System.setProperty("sbe.java.generate.interfaces", "false");
+                  System.setProperty("sbe.generate.precedence.checks", "false");
+                  for (String schema : project.getProperties().getProperty("cairn.schemas").split("\\s+")) {
+                      uk.co.real_logic.sbe.SbeTool.main(new String[] {project.getBasedir() + "/src/main/resources/" + schema});
+                  }
+                  project.addCompileSourceRoot(output);
+                  return output;
+                </script>
+              </configuration>
+            </execution>
+          </executions>
+          <dependencies>
+            <dependency>
+              <groupId>org.apache-extras.beanshell</groupId>
+              <artifactId>bsh</artifactId>
+              <version>2.0b6</version>
+            </dependency>
+            <dependency>
+              <groupId>uk.co.real-logic</groupId>
+              <artifactId>sbe-tool</artifactId>
+              <version>${sbe.version}</version>
+            </dependency>
+          </dependencies>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>

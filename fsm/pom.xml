@@ -16,6 +16,7 @@
 
   <properties>
     <cairn.module.name>io.cairn.fsm</cairn.module.name>
+    <cairn.schemas>io/cairn/fsm/codec/kv-command.xml</cairn.schemas>
   </properties>
 
   <dependencies>
@@ -38,51 +39,8 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>generate-codecs</id>
-            <phase>generate-sources</phase>
-            <goals>
-              <goal>java</goal>
-            </goals>
-          </execution>
-        </executions>
-        <configuration>
-          <includeProjectDependencies>false</includeProjectDependencies>
-          <includePluginDependencies>true</includePluginDependencies>
-          <mainClass>uk.co.real_logic.sbe.SbeTool</mainClass>
-          <systemProperties>
-            <systemProperty>
-              <key>sbe.output.dir</key>
-              <value>${project.build.directory}/generated-sources/sbe</value>
-            </systemProperty>
-            <systemProperty>
-              <key>sbe.validation.stop.on.error</key>
-              <value>true</value>
-            </systemProperty>
-            <systemProperty>
-              <key>sbe.java.generate.interfaces</key>
-              <value>false</value>
-            </systemProperty>
-            <systemProperty>
-              <key>sbe.generate.precedence.checks</key>
-              <value>false</value>
-            </systemProperty>
-          </systemProperties>
-          <arguments>
-            <argument>${project.basedir}/src/main/resources/io/cairn/fsm/codec/kv-command.xml</argument>
-          </arguments>
-          <sourceRoot>${project.build.directory}/generated-sources/sbe</sourceRoot>
-        </configuration>
-        <dependencies>
-          <dependency>
-            <groupId>uk.co.real-logic</groupId>
-            <artifactId>sbe-tool</artifactId>
-            <version>${sbe.version}</version>
-          </dependency>
-        </dependencies>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-scripting-plugin</artifactId>
       </plugin>
     </plugins>
   </build>

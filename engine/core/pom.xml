@@ -17,6 +17,12 @@
 
   <properties>
     <cairn.module.name>io.cairn.core</cairn.module.name>
+    <cairn.schemas>
+      io/cairn/engine/codec/raft-messages.xml
+      io/cairn/engine/codec/client-messages.xml
+      io/cairn/engine/codec/transfer-messages.xml
+      io/cairn/engine/codec/admin-messages.xml
+    </cairn.schemas>
   </properties>
 
   <dependencies>
@@ -82,26 +88,33 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Records the commit for Build. Without git or a repository it stays empty. git-commit-id-maven-plugin is wrong in a linked work tree. -->
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
+        <artifactId>maven-scripting-plugin</artifactId>
         <executions>
           <execution>
+            <!-- Records the version and the commit for Build. git-commit-id-maven-plugin is wrong in a linked work tree. -->
             <id>record-build</id>
             <phase>generate-resources</phase>
             <goals>
-              <goal>run</goal>
+              <goal>eval</goal>
             </goals>
             <configuration>
-              <target>
-                <exec executable="git" dir="${project.basedir}/../.." failifexecutionfails="false" outputproperty="commit"
-                      errorproperty="ignored.error" resultproperty="ignored.result">
-                  <arg line="--git-dir=.git describe --always --abbrev=8 --exclude=* --dirty=-modified"/>
-                </exec>
-                <property name="commit" value=""/>
-                <echo file="${project.build.outputDirectory}/io/cairn/engine/build/build.properties"
-                      message="version=${project.version}&#10;commit=${commit}&#10;"/>
-              </target>
+              <script>
+                String commit = "";
+                try {
+                    Process git = new ProcessBuilder("git --git-dir=.git describe --always --abbrev=8 --exclude=* --dirty=-modified".split(" "))
+                        .directory(new File(project.getBasedir(), "../..")).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+                    commit = new String(git.getInputStream().readAllBytes()).trim();
+                } catch (IOException noGit) {
+                    // The commit stays empty, as it does outside a repository.
+                }
+                File file = new File(project.getBuild().getOutputDirectory(), "io/cairn/engine/build/build.properties");
+                file.getParentFile().mkdirs();
+                Writer out = new FileWriter(file);
+                out.write("version=" + project.getVersion() + "\ncommit=" + commit + "\n");
+                out.close();
+                return commit;
+              </script>
             </configuration>
           </execution>
         </executions>
@@ -126,56 +139,6 @@
             <slf4j.provider>io.cairn.engine.node.events.CollectedEvents</slf4j.provider>
           </systemPropertyVariables>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>generate-codecs</id>
-            <phase>generate-sources</phase>
-            <goals>
-              <goal>java</goal>
-            </goals>
-          </execution>
-        </executions>
-        <configuration>
-          <includeProjectDependencies>false</includeProjectDependencies>
-          <includePluginDependencies>true</includePluginDependencies>
-          <mainClass>uk.co.real_logic.sbe.SbeTool</mainClass>
-          <systemProperties>
-            <systemProperty>
-              <key>sbe.output.dir</key>
-              <value>${project.build.directory}/generated-sources/sbe</value>
-            </systemProperty>
-            <systemProperty>
-              <key>sbe.validation.stop.on.error</key>
-              <value>true</value>
-            </systemProperty>
-            <systemProperty>
-              <key>sbe.java.generate.interfaces</key>
-              <value>false</value>
-            </systemProperty>
-            <systemProperty>
-              <key>sbe.generate.precedence.checks</key>
-              <value>false</value>
-            </systemProperty>
-          </systemProperties>
-          <arguments>
-            <argument>${project.basedir}/src/main/resources/io/cairn/engine/codec/raft-messages.xml</argument>
-            <argument>${project.basedir}/src/main/resources/io/cairn/engine/codec/client-messages.xml</argument>
-            <argument>${project.basedir}/src/main/resources/io/cairn/engine/codec/transfer-messages.xml</argument>
-            <argument>${project.basedir}/src/main/resources/io/cairn/engine/codec/admin-messages.xml</argument>
-          </arguments>
-          <sourceRoot>${project.build.directory}/generated-sources/sbe</sourceRoot>
-        </configuration>
-        <dependencies>
-          <dependency>
-            <groupId>uk.co.real-logic</groupId>
-            <artifactId>sbe-tool</artifactId>
-            <version>${sbe.version}</version>
-          </dependency>
-        </dependencies>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
