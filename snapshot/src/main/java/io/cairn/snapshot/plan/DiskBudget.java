@@ -96,7 +96,7 @@ public final class DiskBudget {
         plan.temporaryBytes = Math.max(0, terms.freeBytes - terms.takenBytes - terms.margin / 4);
         plan.incomingBytes = terms.freeBytes - use.snapshotBytes() - use.cleaningSpaceBytes;
         plan.spillBytes = terms.spillBytes;
-        plan.spilledBytesMax = Math.max(0, terms.capacityLeft - use.grownBytes + use.spilledBytes) / GROWTH_BYTES_PER_SPILL_BYTE;
+        plan.spilledBytesMax = Math.max(0, terms.capacityLeft - use.grownBytes() + use.spilledBytes) / GROWTH_BYTES_PER_SPILL_BYTE;
 
         plan.excessBytes = terms.excessBytes;
         plan.freeBytes = terms.freeBytes;

@@ -15,7 +15,7 @@ public final class DiskUse {
     public long limitRoomBytes = Long.MAX_VALUE / 4;
     /** True if recently deleted files may still be occupying disk space. */
     public boolean isFreeing;
-    /** True if files were deleted recently, and older snapshots or spare segments may still be left. */
+    /** True if something may be left that a short node soon gives up: older snapshots, spare segments, or log that only followers need. */
     public boolean isSurplusLeft;
     /** The size of loaders' spill files, which count as another program's. */
     public long spilledBytes;
@@ -28,15 +28,13 @@ public final class DiskUse {
     /** Whether there is no space for another log segment, and whether the log has entries that are not applied yet. */
     public boolean isLogFull;
     public boolean hasUnapplied;
-    /** Whether entries from before this start are among those, and whether followers need segments that recovery does not. */
+    /** Whether entries from before this start are among those. */
     public boolean isReplaying;
-    public boolean doFollowersNeedOldLog;
 
-    /** The live pages of the newest snapshot, uncompressed and as stored, and how much the uncompressed state has shrunk or grown since. */
+    /** The live pages of the newest snapshot, uncompressed and as stored, and how much the uncompressed state has grown (+) or shrunk (-) since. */
     public long liveBytes;
     public long liveStoredBytes;
-    public long shrunkBytes;
-    public long grownBytes;
+    public long sizeChangeBytes;
     /** The most that a byte of log adds to the stored state. */
     public int storedPerLogByte = 2;
     /** The bytes that a compaction would free in the newest chain, and in total including the fallback and the log. */
@@ -111,6 +109,14 @@ public final class DiskUse {
         return unfreeableBytes() > 0 ? 0 : copyingBytes;
     }
 
+    long grownBytes() {
+        return Math.max(0, sizeChangeBytes);
+    }
+
+    long shrunkBytes() {
+        return Math.max(0, -sizeChangeBytes);
+    }
+
     long changedBytes() {
         return capturedDirtyBytes + nextDirtyBytes;
     }
@@ -126,7 +132,7 @@ public final class DiskUse {
 
     /** Returns what would remain on the snapshot volume if all dead bytes and the log were reclaimed. */
     long keptBytes() {
-        final long shrunkStoredBytes = (long)((double)liveStoredBytes * Math.min(shrunkBytes, liveBytes) / Math.max(1, liveBytes));
+        final long shrunkStoredBytes = (long)((double)liveStoredBytes * Math.min(shrunkBytes(), liveBytes) / Math.max(1, liveBytes));
         return liveStoredBytes - shrunkStoredBytes + Math.min(logBytesBesideSnapshots(), logBytesMin) + machineBytes + 2 * overheadBytes;
     }
 }

@@ -18,7 +18,7 @@ final class FileByFileCleaning implements CleaningModel {
     /** A new file must be cleaned too, but the pages that it replaces pay for that, except for what the state has grown. */
     @Override
     public long reserveBytes(final long stepBytes) {
-        final long grownBytes = DiskUse.withParity(Math.min(input.dirtyBytes, Math.max(use.grownBytes, use.storedPerLogByte * input.logBytes)));
+        final long grownBytes = DiskUse.withParity(Math.min(input.dirtyBytes, Math.max(use.grownBytes(), use.storedPerLogByte * input.logBytes)));
         final long cleaningBytes = Math.max(Math.max(use.cleaningSpaceBytes, stepBytes), grownBytes + stepBytes / 2);
         return Math.max(grownBytes, cleaningBytes - use.freedByCopiesBytes());
     }

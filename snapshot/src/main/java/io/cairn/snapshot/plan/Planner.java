@@ -141,7 +141,7 @@ public final class Planner {
         }
         final boolean isWorthIt = isWorthASnapshot(input.logBytes, input.dirtyBytes);
         // Also check whether the state has shrunk, because one small entry can delete a whole range or table.
-        if (input.isIdle && (isWorthIt || use.shrunkBytes >= Math.max(limits.unitBytes(), use.liveBytes / 4))) {
+        if (input.isIdle && (isWorthIt || use.shrunkBytes() >= Math.max(limits.unitBytes(), use.liveBytes / 4))) {
             return Reason.IDLE;
         }
         // A snapshot during startup replay would compete with the replay for the disk, and would be outdated when the replay ends.
@@ -163,7 +163,7 @@ public final class Planner {
             return Reason.BYTES;
         }
         // A fallback keeps the log for two snapshots instead of one.
-        final double copyBytes = use.liveStoredBytes * (1 + (double)use.grownBytes / Math.max(1, use.liveBytes));
+        final double copyBytes = use.liveStoredBytes * (1 + (double)use.grownBytes() / Math.max(1, use.liveBytes));
         final double copies = space.keepsFallback() ? NEW_LOG_PER_COPY_MAX : CleaningPace.LOG_PER_COPY_MAX;
         final boolean exceedsCopy = limits.boundsLogByCopy() && input.logBytes >= copies * copyBytes;
         final boolean exceedsRatio = exceedsCopy || input.logBytes >= input.chainBytes / 100.0 * limits.ratioPercent();

@@ -3,6 +3,19 @@ package io.cairn.snapshot.plan;
 /**
  * The quantities in which the {@link DiskBudget} reasons; docs/decisions/disk-space.md has their table. {@link #derive} assigns each field once, from
  * the measurements, the previous state and the fields above it. They are fields so that planning allocates nothing. Owned by the Snapshotter.
+ *
+ * <pre>
+ * needed   = next snapshot + cleaning
+ * spare    = free - needed - ungranted
+ * headroom = free - needed - margin
+ *
+ * writers        = awaited + (spare - awaited) / 2
+ * growth         = awaited growth + (headroom - awaited growth) / 2
+ * extra cleaning = (headroom - awaited) / 4
+ * spills         = extra cleaning / 2
+ *
+ * capacity left  = free once everything is reclaimed - max(room to clean, room to delete)
+ * </pre>
  */
 final class SpaceTerms {
     /** A volume is short below this many margins of headroom, and tight below half as many. */
@@ -11,6 +24,9 @@ final class SpaceTerms {
     private static final int MARGINS_PER_VOLUME = 32;
     private static final int MARGIN_UNITS_MIN = 2;
     private static final int MARGIN_UNITS_MAX = 64;
+    /** On a tiny volume, this bound on the margin overrides its minimum. */
+    private static final int MARGINS_PER_VOLUME_MIN = 8;
+    private static final int MARGIN_BYTES_PER_UNGRANTED_BYTE = 8;
     private static final int LIVE_BYTES_PER_SLACK_BYTE = 8;
 
     final CleaningModel model;
@@ -75,16 +91,17 @@ final class SpaceTerms {
 
     void derive(final DiskBudget.State previous) {
         isFreeing = use.isFreeing || use.isFreeingPinned || isBeingGivenUp(previous);
-        deriveReserve(previous);
+        deriveNeeded();
+        deriveFree(previous);
         deriveHeadroom();
+        deriveCapacity();
         deriveShares();
         deriveShortage(previous);
     }
 
     /** Returns true if something still takes space that the node gives up in this state. */
     private boolean isBeingGivenUp(final DiskBudget.State state) {
-        final boolean awaitsFollowers = use.doFollowersNeedOldLog && !use.isLogFull;
-        final boolean awaitsSurplus = state.isShort() && (use.isSurplusLeft || awaitsFollowers);
+        final boolean awaitsSurplus = state.isShort() && use.isSurplusLeft;
         final boolean awaitsTransfers = state.isExhausted() && use.isHeldByTransfers;
         return awaitsSurplus || awaitsTransfers || awaitsBackups(state);
     }
@@ -93,35 +110,53 @@ final class SpaceTerms {
         return use.isHeldByBackups && (state.isExhausted() || use.commandBytes > 0 || use.entryBytes > 0);
     }
 
-    private void deriveReserve(final DiskBudget.State previous) {
+    private void deriveNeeded() {
         margin = marginOf(Math.max(0, use.roomBytes() + use.usedBytes));
-        ungrantedBytes = margin / 8;
+        ungrantedBytes = margin / MARGIN_BYTES_PER_UNGRANTED_BYTE;
         stepBytes = Math.min(use.liveStoredBytes, Math.max(margin, use.liveStoredBytes / DiskBudget.FILES_PER_CHAIN));
         fileBytesMax = Math.min(use.liveStoredBytes, 2 * stepBytes);
         neededBytes = use.snapshotBytes() + use.overheadBytes + model.reserveBytes(stepBytes);
+    }
 
+    private void deriveFree(final DiskBudget.State previous) {
         final long compactionBytes = model.compactionBytes(stepBytes, margin, previous.refusesGrowth());
         final boolean hasDeletedAll = previous.isShort() && !isFreeing && !isWriting() && !hasOptionalFallback();
-        // Dividing a file takes a snapshot and two steps. A follower that has filled up within its limit stops up to one overhead short instead.
-        final int overheads = hasLargeFile() ? 2 : input.hasPeers ? -1 : 0;
-        final long recoveryBytes = use.snapshotBytes() + compactionBytes + overheads * use.overheadBytes;
-        excessBytes = excess.update(hasDeletedAll && use.limitRoomBytes < recoveryBytes, neededBytes, margin);
+        final boolean isStuckAtLimit = hasDeletedAll && use.limitRoomBytes < roomToRecoverBytes(compactionBytes);
+        excessBytes = excess.update(isStuckAtLimit, neededBytes, margin);
         freeBytes = use.usableBytes(excessBytes);
         canCompact = copySpaceBytes() > compactionBytes;
     }
 
+    /** Returns the room under {@code disk.max} with which a node does without exceeding that limit. */
+    private long roomToRecoverBytes(final long compactionBytes) {
+        final long workBytes = use.snapshotBytes() + compactionBytes;
+        if (hasLargeFile()) {
+            // Dividing the file takes two steps, each with its own overhead.
+            return workBytes + 2 * use.overheadBytes;
+        }
+        // A follower that has filled up within its limit stops up to one overhead short, which is no reason to exceed the limit.
+        return input.hasPeers ? workBytes - use.overheadBytes : workBytes;
+    }
+
+    private long snapshotHeadroom() {
+        return freeBytes - neededBytes - margin;
+    }
+
     private void deriveHeadroom() {
-        final long snapshotHeadroom = freeBytes - neededBytes - margin;
         final long logMargin = marginOf(use.logFreeBytes + use.logUsedBytes);
         final long logHeadroom = use.logFreeBytes - logMargin;
-        final boolean isLogTighter = use.isLogOnOtherVolume && (double)logHeadroom / logMargin < (double)snapshotHeadroom / margin;
-        headroom = isLogTighter ? logHeadroom : snapshotHeadroom;
+        final boolean isLogTighter = use.isLogOnOtherVolume && (double)logHeadroom / logMargin < (double)snapshotHeadroom() / margin;
+        headroom = isLogTighter ? logHeadroom : snapshotHeadroom();
         tighterMargin = isLogTighter ? logMargin : margin;
         writableHeadroom = use.isLogFull ? Math.min(0, headroom) : headroom;
+    }
 
-        // The state must leave room for the largest batch of deletes, and slack, because cleaning a full volume copies far more than it frees.
+    private void deriveCapacity() {
         final long potentialBytes = use.roomBytes() + model.reusableBytes(fileBytesMax) - use.keptBytes();
-        capacityLeft = potentialBytes - Math.max(margin + use.liveStoredBytes / LIVE_BYTES_PER_SLACK_BYTE, use.largestDeleteBytes + margin / 2);
+        // Without slack, cleaning would copy far more than it frees.
+        final long roomToCleanBytes = margin + use.liveStoredBytes / LIVE_BYTES_PER_SLACK_BYTE;
+        final long roomToDeleteBytes = use.largestDeleteBytes + margin / 2;
+        capacityLeft = potentialBytes - Math.max(roomToCleanBytes, roomToDeleteBytes);
         deleteReserveBytes = use.largestDeleteBytes + Math.max(limits.unitBytes(), margin / 2);
         neverFits = !isReservedDelete() && commandSpaceBytes() > potentialBytes - ungrantedBytes;
     }
@@ -129,19 +164,24 @@ final class SpaceTerms {
     private void deriveShares() {
         final int weight = model.weight();
         final long spareBytes = freeBytes - neededBytes - ungrantedBytes;
-        final long snapshotHeadroom = freeBytes - neededBytes - margin;
         final long commandBytes = commandSpaceBytes() <= spareBytes ? weight * use.commandBytes : 0;
         final long entryBytes = weight * use.entryBytes <= spareBytes ? weight * use.entryBytes : 0;
         final long awaitedBytes = Math.max(commandBytes, entryBytes);
-        final long writersBytes = Math.max(0, (spareBytes + awaitedBytes + 1) / 2);
+        final long awaitedGrowthBytes = use.isCommandGrowth ? commandBytes : 0;
+        final long writersBytes = awaitedAndHalfOfRest(awaitedBytes, spareBytes);
         // The stored size of new pages is known only after a snapshot. Until then, their uncompressed size counts against the capacity.
-        final boolean mayGrow = !excess.isExceeding() && headroom > 0 && capacityLeft >= 0 && use.grownBytes <= capacityLeft + margin / 8;
+        final boolean isWithinCapacity = capacityLeft >= 0 && use.grownBytes() <= capacityLeft + margin / 8;
+        final boolean mayGrow = !excess.isExceeding() && headroom > 0 && isWithinCapacity;
 
         writeBytes = writersBytes / weight;
-        growthBytes = mayGrow ? Math.max(0, (snapshotHeadroom + (use.isCommandGrowth ? commandBytes : 0) + 1) / 2) / weight : 0;
-        extraCleaningBytes = Math.max(0, snapshotHeadroom - awaitedBytes) / 4;
+        growthBytes = mayGrow ? awaitedAndHalfOfRest(awaitedGrowthBytes, snapshotHeadroom()) / weight : 0;
+        extraCleaningBytes = Math.max(0, snapshotHeadroom() - awaitedBytes) / 4;
         spillBytes = excess.isExceeding() ? 0 : extraCleaningBytes / 2;
         takenBytes = neededBytes + ungrantedBytes + writersBytes + extraCleaningBytes + (use.spilledBytes > 0 ? spillBytes : 0);
+    }
+
+    private static long awaitedAndHalfOfRest(final long awaitedBytes, final long availableBytes) {
+        return Math.max(0, (awaitedBytes + availableBytes + 1) / 2);
     }
 
     private void deriveShortage(final DiskBudget.State previous) {
@@ -170,8 +210,10 @@ final class SpaceTerms {
         }
         // Each step has its own overhead, and a file frees nothing until its last step.
         final boolean fitsTwoSteps = copySpaceBytes() - use.overheadBytes > use.cleaningSpaceBytes;
-        final long fileBytes = Math.max(stepBytes, use.cleaningSpaceBytes / (fitsTwoSteps ? 2 : 1)) + extraCleaningBytes;
-        final long bytes = Math.min(model.copyBytesMax(copySpaceBytes()), Math.max(stepBytes / 2, fileBytes - use.changedBytes()));
+        final long partOfFileBytes = fitsTwoSteps ? use.cleaningSpaceBytes / 2 : use.cleaningSpaceBytes;
+        final long newFileBytes = Math.max(stepBytes, partOfFileBytes) + extraCleaningBytes;
+        final long wantedBytes = Math.max(stepBytes / 2, newFileBytes - use.changedBytes());
+        final long bytes = Math.min(wantedBytes, model.copyBytesMax(copySpaceBytes()));
         return use.unfreeableBytes() > 0 ? Math.min(bytes, extraCleaningBytes) : bytes;
     }
 
@@ -182,11 +224,12 @@ final class SpaceTerms {
 
     /** Returns the spare space that the waiting command needs, or 0 if none waits. A command that adds data must also leave the margin free. */
     private long commandSpaceBytes() {
-        return use.commandBytes == 0 ? 0 : model.weight() * use.commandBytes + (use.isCommandGrowth ? margin - ungrantedBytes : 0);
+        final long leftForDeletesBytes = use.isCommandGrowth ? margin - ungrantedBytes : 0;
+        return use.commandBytes == 0 ? 0 : model.weight() * use.commandBytes + leftForDeletesBytes;
     }
 
     long marginOf(final long capacityBytes) {
-        final long minimum = Math.min(MARGIN_UNITS_MIN * limits.unitBytes(), capacityBytes / 8);
+        final long minimum = Math.min(MARGIN_UNITS_MIN * limits.unitBytes(), capacityBytes / MARGINS_PER_VOLUME_MIN);
         return Math.max(minimum, Math.min(MARGIN_UNITS_MAX * limits.unitBytes(), capacityBytes / MARGINS_PER_VOLUME));
     }
 

@@ -118,7 +118,7 @@ final class DiskBudgetTest {
     private long neededBytes() {
         final long changedBytes = use.capturedDirtyBytes + use.nextDirtyBytes;
         final long cleaningBytes = limits.mustKeepFallback() ? use.cycleSpaceBytes + changedBytes : use.cleaningSpaceBytes;
-        final long newFileBytes = limits.mustKeepFallback() ? 0 : Math.min(input.dirtyBytes, use.grownBytes);
+        final long newFileBytes = limits.mustKeepFallback() ? 0 : Math.min(input.dirtyBytes, use.grownBytes());
         final long snapshotBytes = use.unwrittenBytes + changedBytes + use.machineBytes + use.overheadBytes;
         return snapshotBytes + use.overheadBytes + Math.max(newFileBytes, cleaningBytes - use.copyingBytes);
     }
@@ -131,7 +131,7 @@ final class DiskBudgetTest {
         check(plan.freeBytes == Math.max(0, Math.min(use.freeBytes, use.limitRoomBytes + plan.excessBytes)), "the volume and the limit both hold");
         check(plan.growthBytes >= 0 && plan.growthBytes <= Math.min(plan.deleteBytes, plan.applyBytes), "what is admitted can be applied");
         check(weight() * plan.growthBytes <= Math.max(0, plan.freeBytes - neededBytes() - planner.budget.terms.margin), "growth leaves the margin");
-        final boolean exceedsLimit = use.shrunkBytes == 0 && use.liveStoredBytes > use.usedBytes + use.limitRoomBytes;
+        final boolean exceedsLimit = use.shrunkBytes() == 0 && use.liveStoredBytes > use.usedBytes + use.limitRoomBytes;
         check(!exceedsLimit || plan.growthBytes == 0, "a state above the limit does not grow");
         check(plan.excessBytes == 0 || plan.growthBytes + plan.spillBytes == 0, "an excess is not for puts or loads");
     }
@@ -157,7 +157,7 @@ final class DiskBudgetTest {
         final SpaceTerms terms = planner.budget.terms;
         check(terms.margin <= Math.max(2 * limits.unitBytes(), (use.roomBytes() + use.usedBytes) / 32), "the margin is 1/32 of a large volume");
         check(!planner.budget.state().isExhausted() || terms.isLow || use.isLogFull || terms.isAwaited, "exhaustion has a cause");
-        check(plan.growthBytes == 0 || use.grownBytes <= terms.capacityLeft + terms.margin, "new pages count against the capacity");
+        check(plan.growthBytes == 0 || use.grownBytes() <= terms.capacityLeft + terms.margin, "new pages count against the capacity");
         final boolean isOrdinaryDelete = !use.isCommandGrowth && use.commandBytes <= use.largestDeleteBytes;
         check(!isOrdinaryDelete || !terms.neverFits, "no batch of deletes is too large for a full volume");
     }
@@ -176,9 +176,9 @@ final class DiskBudgetTest {
     /** A node first frees what it can, and only then refuses writes or exceeds its limit. */
     private void checkWaiting(final State previous) {
         final SpaceTerms terms = planner.budget.terms;
-        final boolean keepsLogForFollowers = previous.isShort() && use.doFollowersNeedOldLog && !use.isLogFull;
+        final boolean givesUpSurplus = previous.isShort() && use.isSurplusLeft;
         final boolean givesUpTransfers = previous.isExhausted() && use.isHeldByTransfers;
-        check(plan.awaitsFreeing || !(keepsLogForFollowers || givesUpTransfers), "what other members hold is awaited");
+        check(plan.awaitsFreeing || !(givesUpSurplus || givesUpTransfers), "what is being given up is awaited");
         check(number % INPUTS_PER_PLANNER > 0 || plan.excessBytes == 0, "the first plan keeps to the limit");
         if (input.isFailing) {
             return;
@@ -226,8 +226,8 @@ final class DiskBudgetTest {
         use.cycleSpaceBytesMin = part(2 * use.liveStoredBytes);
         input.dirtyBytes = part(volumeBytes / 4);
         input.logBytes = part(use.logUsedBytes);
-        use.shrunkBytes = rarePart(use.liveBytes);
-        use.grownBytes = use.shrunkBytes > 0 ? 0 : part(input.dirtyBytes);
+        final long shrunkBytes = rarePart(use.liveBytes);
+        use.sizeChangeBytes = shrunkBytes > 0 ? -shrunkBytes : part(input.dirtyBytes);
         input.isWriting = oneIn(4);
         use.writingBytes = input.isWriting || oneIn(8) ? part(volumeBytes / 4) : 0;
         use.unwrittenBytes = part(use.writingBytes);
@@ -246,11 +246,10 @@ final class DiskBudgetTest {
         use.isCommandGrowth = oneIn(2);
         use.isLargestDeleteGuessed = oneIn(8);
         use.isFreeing = oneIn(8);
-        use.isSurplusLeft = oneIn(16);
+        use.isSurplusLeft = oneIn(8);
         use.isFreeingPinned = oneIn(16);
         use.isHeldByBackups = oneIn(16);
         use.isHeldByTransfers = oneIn(16);
-        use.doFollowersNeedOldLog = oneIn(16);
         use.isLogFull = oneIn(8);
         use.hasUnapplied = use.entryBytes > 0 || oneIn(4);
         use.isReplaying = use.hasUnapplied && oneIn(2);

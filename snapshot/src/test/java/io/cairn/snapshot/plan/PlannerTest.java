@@ -111,7 +111,7 @@ final class PlannerTest {
     @Test
     void shouldSnapshotAnIdleNodeAfterARangeDelete() {
         input.isIdle = true;
-        use.shrunkBytes = 150 * MIB;
+        use.sizeChangeBytes = -150 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.IDLE);
     }
 
@@ -168,9 +168,9 @@ final class PlannerTest {
         assertPlan(Action.NONE, Reason.NONE);
         input.logBytes = 406 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.RATIO);
-        use.grownBytes = use.liveBytes / 2;
+        use.sizeChangeBytes = use.liveBytes / 2;
         assertPlan(Action.NONE, Reason.NONE);
-        use.grownBytes = 0;
+        use.sizeChangeBytes = 0;
         use.isFallbackDropped = true;
         assertPlan(Action.NONE, Reason.NONE);
         input.logBytes = 451 * MIB;
@@ -352,7 +352,7 @@ final class PlannerTest {
         assertTrue(isFull(planWithoutWaste(slackBytes - MIB)));
         use.cleaningSpaceBytes = 0;
         assertTrue(isFull(plan()), "the order of the files does not matter");
-        use.shrunkBytes = 2 * MIB;
+        use.sizeChangeBytes = -2 * MIB;
         assertFalse(isFull(plan()));
     }
 
@@ -448,7 +448,7 @@ final class PlannerTest {
         assertTrue(plan().plan.deleteBytes > MIB && plan.growthBytes == 0);
         assertTrue(plan.logMustLeaveBytes > use.nextDirtyBytes + use.cleaningSpaceBytes + plan.deleteBytes);
 
-        use.shrunkBytes = 20 * MIB;
+        use.sizeChangeBytes = -20 * MIB;
         assertPlan(Action.SNAPSHOT, Reason.SPACE);
         input.entries = 0;
         use.deadBytes = 10 * MIB;

@@ -268,7 +268,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("reserve-no-room-for-cleaning", SNAPSHOT + "plan/SpaceTerms.java",
                 "model.reserveBytes(stepBytes)", "0", 60, staysUp.and(Defect::hasLargeFiles)).startingAt(7_922),
             new Defect("stay-full-until-data-is-deleted", SNAPSHOT + "plan/DiskBudget.java", "terms.isLow && (wasFull || !isReclaiming)",
-                "terms.isLow || wasFull && use.shrunkBytes == 0", 60,
+                "terms.isLow || wasFull && use.shrunkBytes() == 0", 60,
                 // Another program must fill the volume for a while. Any restart, delete or expiry afterwards hides the bug.
                 staysUp.and(mix -> mix.fullMeanNs() > 0 && mix.clients() <= 2 && mix.variant().isPermanentKeys())).startingAt(428_836),
             new Defect("let-commands-pass-without-a-reservation", PIPELINE + "snapshotter/DiskSpace.java",

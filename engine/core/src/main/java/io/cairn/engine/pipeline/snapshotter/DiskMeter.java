@@ -62,6 +62,8 @@ final class DiskMeter {
     private long sampledIndex;
     /** When the deletion of files last began. For a while afterwards, their space is expected to become free. */
     private long lastDeletionNs;
+    /** True if that was recently, and older snapshots or spare segments may still be left. */
+    private boolean isDeletingSurplus;
     /** When a view or a snapshot was last seen to pin the state while space was low. */
     private long lastPinnedNs;
     /** The deleted files that backups hold, as of these holds, and when the hard links were last counted. */
@@ -126,8 +128,7 @@ final class DiskMeter {
         use.liveBytes = store.liveBytes();
         use.liveStoredBytes = withParity(store.liveStoredBytes());
         final long stateBytes = reports.counts().livePages.get() * storage.state().tables().arena().pageSize();
-        use.shrunkBytes = stateBytes == 0 ? 0 : Math.max(0, use.liveBytes - stateBytes);
-        use.grownBytes = Math.max(0, stateBytes - use.liveBytes);
+        use.sizeChangeBytes = stateBytes == 0 ? 0 : stateBytes - use.liveBytes;
         // The rest requires walking the chains, so it is recomputed only when the snapshots or the mode have changed.
         final int mode = (input.isCompacting ? 1 : 0) | (use.isFallbackDropped ? 2 : 0) | (maintenance.isShortOfSpace() ? 4 : 0);
         if (store.allBytes() == measuredBytes && store.releasableIndex() + store.newestIndex() == measuredIndex && mode == measuredMode) {
@@ -196,7 +197,6 @@ final class DiskMeter {
         use.logBytesMin = log.diskBytesMin();
         use.hasUnapplied = positions.applied.get() < positions.appended.get();
         use.isReplaying = use.hasUnapplied && positions.applied.get() < startupLastIndex;
-        use.doFollowersNeedOldLog = logCompaction.doFollowersNeedOldLog();
     }
 
     /** Measures the disk space of deleted data that read views still pin. */
@@ -225,7 +225,9 @@ final class DiskMeter {
         final boolean isRetentionDue = !maintenance.isSettled() && !maintenance.isRewriting() && !input.isWriting;
         final boolean hasSpareSegments = !isOpening && !log.allocator().isTrimmed();
         use.isFreeing = isRecent && (mayLag || !logCompaction.isDone() || storage.snapshotRemoval().isFreeing());
-        use.isSurplusLeft = isRecent && (isRetentionDue || hasSpareSegments);
+        isDeletingSurplus = isRecent && (isRetentionDue || hasSpareSegments);
+        final boolean keepsLogForFollowers = logCompaction.doFollowersNeedOldLog() && !use.isLogFull;
+        use.isSurplusLeft = isDeletingSurplus || keepsLogForFollowers;
     }
 
     /** Returns false if there is so much room that cheap bounds serve as well as exact and fresh measurements. */
@@ -236,7 +238,7 @@ final class DiskMeter {
 
     private boolean isPollDue(final long nowNs, final boolean pollsWhenIdle) {
         final boolean isWriting = positions.appended.get() != sampledIndex || input.isWriting || maintenance.isRewriting();
-        final boolean isActive = isWriting || use.isFreeing || use.isFreeingPinned || use.isSurplusLeft || use.isLogFull;
+        final boolean isActive = isWriting || use.isFreeing || use.isFreeingPinned || isDeletingSurplus || use.isLogFull;
         final boolean isPolling = isActive || pollsWhenIdle || use.spilledBytes > 0 || ledger.holders.deletedOpenBytes > 0;
         return isPolling && nowNs - sampledNs >= (isActive && needsDetail() ? SAMPLE_TIGHT_NS : SAMPLE_AMPLE_NS);
     }

@@ -147,7 +147,7 @@ final class SnapshotSchedule {
 
         planner.plan(snapshotIndex, logBytes, nowNs);
 
-        final long stateBytes = planner.budget.use.liveBytes + planner.budget.use.grownBytes - planner.budget.use.shrunkBytes;
+        final long stateBytes = planner.budget.use.liveBytes + planner.budget.use.sizeChangeBytes;
         compaction.requestIfShrunk(stateBytes, nowNs, idleNs > 0 && !input.isStarting, planner.budget.state().isShort() || isClosing);
         space.publish(nowNs);
         store.upkeep().unthrottle(planner.plan.isUnthrottled);
