@@ -119,7 +119,9 @@ final class JoinMeasurement {
     }
 
     private KeyChooser changedKeys() {
-        return KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, options.changedKeyCount(cluster.keys), cluster.seed);
+        final int count = options.changedKeyCount(cluster.keys);
+        return options.isAdjacent ? KeyChooser.adjacent(count, (int) cluster.keys) :
+            KeyChooser.draw(KeyChooser.Distribution.SEQUENTIAL, count, cluster.seed);
     }
 
     private void measureOutages() {

@@ -21,6 +21,9 @@ final class JoinOptions {
         description = "With --away: keys that are written (default: a hundredth of --keys).")
     Long changed;
 
+    @Option(names = "--adjacent", description = "With --away: the changed keys form one range, instead of being scattered over the state.")
+    boolean isAdjacent;
+
     boolean isEnabled() {
         return isJoin || isAway;
     }

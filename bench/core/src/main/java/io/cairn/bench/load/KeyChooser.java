@@ -5,6 +5,8 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 
 /**
  * A cyclic sequence of key numbers, generated before the measurement so that choosing a key costs one array read.
@@ -50,6 +52,14 @@ public final class KeyChooser {
         final IntSupplier source = perThread(distribution, keys).apply(new SplittableRandom(seed));
         Arrays.setAll(drawn, i -> source.getAsInt());
         return new KeyChooser(drawn, drawn.length);
+    }
+
+    /** Returns a cycle of those {@code count} key numbers below {@code keys} whose {@link KeyBytes keys} sort first. */
+    public static KeyChooser adjacent(final int count, final int keys) {
+        // Keys sort as unsigned numbers.
+        final IntToLongFunction order = number -> KeyBytes.mix(number) ^ Long.MIN_VALUE;
+        final long last = IntStream.range(0, keys).mapToLong(order).sorted().skip(count - 1).findFirst().orElseThrow();
+        return new KeyChooser(IntStream.range(0, keys).filter(number -> order.applyAsLong(number) <= last).toArray(), count);
     }
 
     /**

@@ -2,7 +2,9 @@ package io.cairn.bench.load;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -15,6 +17,15 @@ final class KeyChooserTest {
     private static final int KEYS = 100_000;
 
     private final Function<SplittableRandom, IntSupplier> choosers = KeyChooser.perThread(KeyChooser.Distribution.ZIPFIAN, KEYS);
+
+    @Test
+    void shouldChooseKeysThatAreAdjacentInTheStore() {
+        final KeyBytes bytes = new KeyBytes(16, 8);
+        final Comparator<Integer> byKey = Comparator.comparing(number -> bytes.key(number).byteArray().clone(), Arrays::compareUnsigned);
+        assertEquals(
+            IntStream.range(0, 100).boxed().sorted(byKey).limit(10).toList(),
+            IntStream.generate(KeyChooser.adjacent(10, 100)::next).limit(30).distinct().boxed().sorted(byKey).toList());
+    }
 
     @Test
     void shouldGiveTheHottestKeyItsShare() {
