@@ -1,11 +1,14 @@
 package io.cairn.wal.io;
 
 import io.cairn.wal.platform.OperatingSystem;
+import io.cairn.wal.platform.UnixPermissions;
+import io.cairn.wal.platform.Volumes;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The {@link StorageIo} of the real file system, which behaves the same on every supported operating system. Thread-safe; all instances are
@@ -18,6 +21,7 @@ public final class MappedStorageIo extends ForwardingStorageIo {
     /** The name of the lock file in a locked directory. */
     public static final String LOCK_FILE_NAME = "lock";
 
+    private static final int MODE_BITS = 07777;
     private static final StorageIo SYSTEM = new SystemStorageIo();
     /** Shared by all instances, because on Windows it must track every file that the process has open. */
     private static final StorageIo FILES = OperatingSystem.CURRENT.renamesFilesInUse() ? SYSTEM : new WindowsStorageIo(SYSTEM);
@@ -88,6 +92,83 @@ public final class MappedStorageIo extends ForwardingStorageIo {
             return (int)Files.getAttribute(file, "unix:nlink") > 1;
         } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
             return false;
+        }
+    }
+
+    /** @hidden */
+    @Override
+    public boolean isSystem() {
+        return true;
+    }
+
+    /** @hidden */
+    @Override
+    public Path realPath(final Path path) {
+        try {
+            return path.toRealPath();
+        } catch (final IOException missing) {
+            return super.realPath(path);
+        }
+    }
+
+    /** @hidden */
+    @Override
+    public boolean isSameFile(final Path one, final Path other) {
+        try {
+            return super.isSameFile(one, other) || Files.isSameFile(one, other);
+        } catch (final IOException missing) {
+            return false;
+        }
+    }
+
+    /** @hidden */
+    @Override
+    public boolean isRegularFile(final Path path) {
+        return Files.isRegularFile(path);
+    }
+
+    /** @hidden */
+    @Override
+    public long modifiedMs(final Path file) {
+        return file.toFile().lastModified();
+    }
+
+    /** @hidden */
+    @Override
+    public boolean areOnDifferentDevices(final Path one, final Path other) {
+        try {
+            return !Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
+        } catch (final IOException | UnsupportedOperationException unknown) {
+            return false;
+        }
+    }
+
+    /** @hidden */
+    @Override
+    public boolean haveSeparateSpace(final Path one, final Path other) {
+        return Volumes.differ(one, other);
+    }
+
+    /** @hidden */
+    @Override
+    public UnixPermissions unixPermissions(final Path path) {
+        try {
+            final Map<String, Object> attributes = Files.readAttributes(path, "unix:mode,gid");
+            return new UnixPermissions((int)attributes.get("mode") & MODE_BITS, (int)attributes.get("gid"));
+        } catch (final UnsupportedOperationException none) {
+            return null;
+        } catch (final IOException failure) {
+            throw FileRefusal.of(path, "the permissions cannot be read", failure);
+        }
+    }
+
+    /** @hidden */
+    @Override
+    public void setUnixMode(final Path path, final int mode) {
+        try {
+            Files.setAttribute(path, "unix:mode", mode);
+        } catch (final IOException failure) {
+            throw FileRefusal.of(path, "the permissions cannot be changed", failure);
         }
     }
 }

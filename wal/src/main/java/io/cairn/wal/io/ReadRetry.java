@@ -78,7 +78,7 @@ public final class ReadRetry {
             if (attempt == ATTEMPTS) {
                 return true;
             }
-            if (io instanceof MappedStorageIo) {
+            if (io.isSystem()) {
                 pause(FIRST_PAUSE_NS << attempt);
             }
             try {

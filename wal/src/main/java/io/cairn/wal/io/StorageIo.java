@@ -1,5 +1,7 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.UnixPermissions;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -125,5 +127,86 @@ public interface StorageIo {
     /** Returns a positive random id for a log or a history. A simulated disk may make these ids deterministic. */
     default long randomId() {
         return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+    }
+
+    /**
+     * Returns true if paths name files of the operating system, which other programs can change and the JDK can reach.
+     *
+     * @hidden
+     */
+    default boolean isSystem() {
+        return false;
+    }
+
+    /**
+     * Returns the absolute path, with its symbolic links resolved if it exists.
+     *
+     * @hidden
+     */
+    default Path realPath(final Path path) {
+        return path.toAbsolutePath().normalize();
+    }
+
+    /**
+     * Returns true if both paths are known to name one file or directory, also through links or mounts.
+     *
+     * @hidden
+     */
+    default boolean isSameFile(final Path one, final Path other) {
+        return realPath(one).equals(realPath(other));
+    }
+
+    /**
+     * Returns true if a regular file exists at the path. The default does not tell it from a directory.
+     *
+     * @hidden
+     */
+    default boolean isRegularFile(final Path path) {
+        return exists(path);
+    }
+
+    /**
+     * Returns when a file was last changed, or 0 if that is unknown.
+     *
+     * @hidden
+     */
+    default long modifiedMs(final Path file) {
+        return 0;
+    }
+
+    /**
+     * Returns true if the paths are known to be on different devices.
+     *
+     * @hidden
+     */
+    default boolean areOnDifferentDevices(final Path one, final Path other) {
+        return false;
+    }
+
+    /**
+     * Returns true if the paths are known not to share their free space, as the devices of one pool do.
+     *
+     * @hidden
+     */
+    default boolean haveSeparateSpace(final Path one, final Path other) {
+        return false;
+    }
+
+    /**
+     * Returns the mode and the group of an existing file or directory, or null if the file system has none.
+     *
+     * @hidden
+     */
+    default UnixPermissions unixPermissions(final Path path) {
+        return null;
+    }
+
+    /**
+     * Sets the mode of a file or directory that has {@link #unixPermissions}.
+     *
+     * @hidden
+     */
+    default void setUnixMode(final Path path, final int mode) {
+        throw new StorageException(StorageException.Kind.UNSUPPORTED, path, "the file system has no Unix permissions");
     }
 }

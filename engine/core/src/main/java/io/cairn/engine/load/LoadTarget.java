@@ -9,7 +9,6 @@ import io.cairn.engine.storage.StateFactory;
 import io.cairn.fsm.Limits;
 import io.cairn.snapshot.sort.ExternalSort;
 import io.cairn.snapshot.sort.SpillSpace;
-import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.platform.Volumes;
 
 import java.io.IOException;
@@ -35,7 +34,7 @@ public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, Di
     public static LoadTarget open(final EffectiveConfiguration configuration, final NodeStorage storage, final DiskHolders disk) {
         final int valueBytesMax = StateFactory.valueBytesMax(configuration);
         final long rowBytesMax = configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX);
-        if (!(storage.storageIo() instanceof MappedStorageIo)) {
+        if (!storage.storageIo().isSystem()) {
             return new LoadTarget(valueBytesMax, rowBytesMax, null, null);
         }
         ExternalSort.removeLeftovers(storage.storageIo(), storage.snapshotDirectory());

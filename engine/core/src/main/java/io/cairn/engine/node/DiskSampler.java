@@ -8,7 +8,6 @@ import io.cairn.engine.storage.DirectoryWatch;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.threads.Threads;
-import io.cairn.wal.io.MappedStorageIo;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -56,7 +55,7 @@ final class DiskSampler {
     }
 
     void start() {
-        if (settings.storageIo() instanceof MappedStorageIo) {
+        if (settings.storageIo().isSystem()) {
             isRunning = true;
             final Path log = NodeStorage.walDirectory(settings);
             final List<DirectoryWatch> watches =

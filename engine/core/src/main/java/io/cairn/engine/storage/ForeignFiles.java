@@ -56,7 +56,7 @@ public final class ForeignFiles {
     /** @throws EngineException if a file is in the way, or a directory is a backup. A simulated disk holds no files of others. */
     static void check(final NodeSettings settings) {
         BackupDirectory.checkNotUsedBy(settings);
-        if (settings.storageIo() instanceof MappedStorageIo && !areDirectoriesEmpty(settings)) {
+        if (settings.storageIo().isSystem() && !areDirectoriesEmpty(settings)) {
             new ForeignFiles(settings).check();
         }
     }

@@ -1,6 +1,5 @@
 package io.cairn.engine.storage;
 
-import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
@@ -18,10 +17,10 @@ public final class SnapshotLocation {
 
     SnapshotLocation(final NodeSettings settings) {
         io = settings.storageIo();
-        directory = StoreDirectories.of(settings).realPath(NodeStorage.snapshotDirectory(settings));
+        directory = io.realPath(NodeStorage.snapshotDirectory(settings));
         owner = OwnerFile.read(io, directory);
         final Path dir = settings.dataDirectory();
-        dataDirectory = io instanceof MappedStorageIo ? new DirectoryWatch(dir, NodeStorage.walDirectory(settings)) : null;
+        dataDirectory = io.isSystem() ? new DirectoryWatch(dir, NodeStorage.walDirectory(settings)) : null;
     }
 
     /** Returns true if the whole store was deleted, moved or replaced. The node is then about to stop, and must write nothing in its old place. */

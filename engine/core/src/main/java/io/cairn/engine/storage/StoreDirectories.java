@@ -9,13 +9,10 @@ import io.cairn.wal.LogFormat;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.WalException;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
@@ -80,8 +77,8 @@ public final class StoreDirectories {
     /** Where an earlier release has recorded no serial number, the log that it last used tells, if that is still there. */
     private boolean isBehind(final Path last) {
         try {
-            final OwnerFile owner = isSame(last, wal) ? null : OwnerFile.read(io, last);
-            return owner != null && isSame(RecordedPath.parse(owner.dataDirectory()), dir) && fingerprint(last).equals(fingerprint(wal)) &&
+            final OwnerFile owner = io.isSameFile(last, wal) ? null : OwnerFile.read(io, last);
+            return owner != null && io.isSameFile(RecordedPath.parse(owner.dataDirectory()), dir) && fingerprint(last).equals(fingerprint(wal)) &&
                 LogFormat.storedTerm(io, last) > LogFormat.storedTerm(io, wal);
         } catch (final StorageException inaccessible) {
             return false;
@@ -98,12 +95,13 @@ public final class StoreDirectories {
     }
 
     private void check(final Path place, final String defaultName, final String setting) {
-        if (!io.exists(place) || isSame(place, dir)) {
+        if (!io.exists(place) || io.isSameFile(place, dir)) {
             return;
         }
         final Path home = dir.resolve(defaultName);
-        final Path parent = realPath(place).getParent();
-        final String remedy = "; set " + setting + " to this store's own directory" + (io.exists(home) && !isSame(place, home) ? ", " + home : "");
+        final Path parent = io.realPath(place).getParent();
+        final boolean hasOtherHome = io.exists(home) && !io.isSameFile(place, home);
+        final String remedy = "; set " + setting + " to this store's own directory" + (hasOtherHome ? ", " + home : "");
         final OwnerFile owner = OwnerFile.read(io, place);
         if (owner != null) {
             if (!isOwner(owner, place)) {
@@ -111,9 +109,9 @@ public final class StoreDirectories {
                 throw new EngineException(place + ": belongs to another store, which was last opened as " + owner.dataDirectory() + remedy +
                     (isTwin ? "; if you have moved that store by copying it, rename its old data directory" : ""));
             }
-        } else if (realPath(place).endsWith(defaultName) && !isSame(parent, dir) && isStore(parent)) {
+        } else if (io.realPath(place).endsWith(defaultName) && !io.isSameFile(parent, dir) && isStore(parent)) {
             throw new EngineException(place + ": belongs to another store, " + parent + remedy);
-        } else if (!isSame(place, home) && hasData(place)) {
+        } else if (!io.isSameFile(place, home) && hasData(place)) {
             checkUnmarked(place, home, remedy);
         }
     }
@@ -124,10 +122,10 @@ public final class StoreDirectories {
         if (storeId(dir).orElse(owner.storeId()) != owner.storeId()) {
             return false;
         }
-        if (isSame(lastDir, dir)) {
+        if (io.isSameFile(lastDir, dir)) {
             return true;
         }
-        final boolean hasPlaceMoved = !isSame(RecordedPath.parse(owner.directory()), place);
+        final boolean hasPlaceMoved = !io.isSameFile(RecordedPath.parse(owner.directory()), place);
         return isStore(dir) && (hasPlaceMoved || !holdsStore(lastDir, owner.storeId()));
     }
 
@@ -144,7 +142,7 @@ public final class StoreDirectories {
         final OwnerFile mark = OwnerFile.read(io, dir);
         if (mark != null) {
             final boolean isProvenLog = place.equals(wal) && isLogOf(LogSerial.read(io, dir));
-            if (isProvenLog && isSame(RecordedPath.parse(mark.dataDirectory()), dir)) {
+            if (isProvenLog && io.isSameFile(RecordedPath.parse(mark.dataDirectory()), dir)) {
                 return;
             }
             throw new EngineException(place + ": has no intact " + OwnerFile.NAME + ", so it may belong to another store" + remedy +
@@ -192,8 +190,7 @@ public final class StoreDirectories {
     }
 
     private boolean isStore(final Path dataDirectory) {
-        return Stream.of(MachineIdentity.FILE_NAME, History.FILE_NAME).map(dataDirectory::resolve)
-            .anyMatch(file -> io instanceof MappedStorageIo ? Files.isRegularFile(file) : io.exists(file));
+        return Stream.of(MachineIdentity.FILE_NAME, History.FILE_NAME).map(dataDirectory::resolve).anyMatch(io::isRegularFile);
     }
 
     /** Returns the id of the store in a data directory, or nothing if it depends on a log that cannot be read. Opening that log then says why. */
@@ -230,42 +227,19 @@ public final class StoreDirectories {
     }
 
     private boolean hasLogEverMoved() {
-        return isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || io.exists(dir.resolve(LogSerial.NAME)) || !isSame(LogLocation.find(io, dir), wal);
+        return isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || io.exists(dir.resolve(LogSerial.NAME)) ||
+            !io.isSameFile(LogLocation.find(io, dir), wal);
     }
 
     /** Durably gives all three directories to the store with this id. */
     public void bind(final long storeId) {
         for (final Path place : List.of(wal, snapshots, dir)) {
-            new OwnerFile(storeId, RecordedPath.textOf(realPath(dir)), RecordedPath.textOf(realPath(place))).write(io, place);
+            new OwnerFile(storeId, RecordedPath.textOf(io.realPath(dir)), RecordedPath.textOf(io.realPath(place))).write(io, place);
         }
     }
 
     /** Returns true if a directory would stay behind when the data directory is replaced: by its setting, as a link or as a mount point. */
     private boolean isElsewhere(final Path place, final String defaultName) {
-        if (!realPath(place).equals(realPath(dir).resolve(defaultName))) {
-            return true;
-        }
-        try {
-            return io instanceof MappedStorageIo && !Files.getAttribute(place, "unix:dev").equals(Files.getAttribute(dir, "unix:dev"));
-        } catch (final IOException | UnsupportedOperationException unknown) {
-            return false;
-        }
-    }
-
-    private boolean isSame(final Path one, final Path other) {
-        try {
-            return realPath(one).equals(realPath(other)) || (io instanceof MappedStorageIo && Files.isSameFile(one, other));
-        } catch (final IOException missing) {
-            return false;
-        }
-    }
-
-    Path realPath(final Path path) {
-        final Path absolute = path.toAbsolutePath().normalize();
-        try {
-            return io instanceof MappedStorageIo ? path.toRealPath() : absolute;
-        } catch (final IOException missing) {
-            return absolute;
-        }
+        return !io.realPath(place).equals(io.realPath(dir).resolve(defaultName)) || io.areOnDifferentDevices(place, dir);
     }
 }

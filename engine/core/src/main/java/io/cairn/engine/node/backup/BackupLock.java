@@ -39,7 +39,7 @@ public final class BackupLock implements AutoCloseable {
         final StorageIo io = options.io();
         final Path dir = options.directory();
         BackupDirectory.checkOutsideOfNode(io, dir);
-        if (io instanceof MappedStorageIo && new SnapshotVerifier(io).names(dir).isEmpty()) {
+        if (io.isSystem() && new SnapshotVerifier(io).names(dir).isEmpty()) {
             ForeignFiles.checkNewLine(dir.resolve(BackupInfo.FILE_NAME));
         }
         io.createDirectories(dir);
@@ -51,7 +51,7 @@ public final class BackupLock implements AutoCloseable {
 
     /** Creates the lock files again if a job that removes old files has deleted them. Throws if another writer has begun since. */
     public void renew() {
-        if (io instanceof MappedStorageIo && BackupCatalog.isBackup(io, dir)) {
+        if (io.isSystem() && BackupCatalog.isBackup(io, dir)) {
             if (!io.exists(dir.resolve(MappedStorageIo.LOCK_FILE_NAME))) {
                 close();
             }

@@ -1,6 +1,5 @@
 package io.cairn.engine.node.backup;
 
-import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -14,7 +13,7 @@ record FileStamp(long length, long modifiedMs) {
 
     static FileStamp of(final StorageIo io, final Path path) {
         try (StorageFile file = io.open(path, OpenMode.READ)) {
-            return new FileStamp(file.size(), io instanceof MappedStorageIo ? path.toFile().lastModified() : 0);
+            return new FileStamp(file.size(), io.modifiedMs(path));
         } catch (final StorageException failure) {
             if (failure.kind() != StorageException.Kind.NOT_FOUND) {
                 throw failure;

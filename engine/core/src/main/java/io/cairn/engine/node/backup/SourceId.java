@@ -27,6 +27,7 @@ public final class SourceId {
         if (io.exists(dir.resolve(BootstrapFile.FILE_NAME))) {
             return UNKNOWN;
         }
+        // Backups store this id, so it must stay the same for a proxy of the real file system too.
         if (!(io instanceof MappedStorageIo)) {
             return hash(dir.toAbsolutePath().normalize().toString());
         }

@@ -7,10 +7,8 @@ import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.FileRefusal;
-import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
-import io.cairn.wal.platform.Volumes;
 
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -49,7 +47,7 @@ final class NodeVolumes {
         log = storage.log();
         logDirectory = NodeStorage.walDirectory(settings);
         snapshotDirectory = storage.snapshotDirectory();
-        isLogOnOtherVolume = io instanceof MappedStorageIo && Volumes.differ(logDirectory, snapshotDirectory);
+        isLogOnOtherVolume = io.haveSeparateSpace(logDirectory, snapshotDirectory);
         final long maxBytes = settings.configuration().sizeBytes(ConfigKeys.DISK_MAX);
         limitBytes = maxBytes == 0 ? UNLIMITED : Math.min(UNLIMITED, maxBytes);
         store.upkeep().logOnOtherVolume(isLogOnOtherVolume);
