@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.plan.FallbackMode;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.PlanLimits;
@@ -55,8 +56,8 @@ public final class SnapshotPolicy {
     public SnapshotPolicy(final Settings settings, final long nowNs) {
         final PlanLimits limits = new PlanLimits(
             notNegative("entries", settings.entries), notNegative("bytes", settings.bytes), (int)notNegative("ratioPercent", settings.ratioPercent),
-            notNegative("ratioFloorBytes", settings.ratioFloorBytes), notNegative("intervalNs", settings.intervalNs), 0, 0, false, false, false,
-            settings.backOffMinNs, settings.backOffMaxNs);
+            notNegative("ratioFloorBytes", settings.ratioFloorBytes), notNegative("intervalNs", settings.intervalNs), 0, 0, FallbackMode.NONE,
+            false, settings.backOffMinNs, settings.backOffMaxNs);
         if (settings.backOffMaxNs < notNegative("backOffMinNs", settings.backOffMinNs)) {
             throw new IllegalArgumentException(
                 "backOffMaxNs=" + settings.backOffMaxNs + " is below backOffMinNs=" + settings.backOffMinNs + ": give at least the same value");

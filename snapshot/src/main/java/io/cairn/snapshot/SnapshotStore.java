@@ -71,7 +71,7 @@ public final class SnapshotStore implements AutoCloseable {
         catalogReader.removeBroken();
         maintenance.scrub.onPageFileReplaced = cached::onPageFileReplaced;
         maintenance.scrub.onOpened();
-        maintenance.inheritedFallback.onOpened();
+        maintenance.fallbackRetention.onOpened();
         inventory.refresh();
     }
 

@@ -40,7 +40,7 @@ public final class SnapshotUpkeep {
 
     final ChainMaintenance chain;
     final SnapshotScrub scrub;
-    final InheritedFallback inheritedFallback;
+    final FallbackRetention fallbackRetention;
     /** The writer of the snapshot in progress, or null. {@link StoreWrites} sets it. */
     SnapshotWriter writer;
     long scratchBytesMax = Long.MAX_VALUE;
@@ -52,7 +52,6 @@ public final class SnapshotUpkeep {
     private final SnapshotContext context;
     private final SnapshotInventory inventory;
     private final Pacer rate;
-    private final boolean isFallbackConfigured;
     private final Set<String> undeletable = new HashSet<>();
     private final PinnedSpace pinnedSpace = new PinnedSpace(this::isRemoved);
 
@@ -61,7 +60,6 @@ public final class SnapshotUpkeep {
     /** Damage that has been detected but not yet handled. It is quarantined once no snapshot is being written. */
     private DamagedChainException damage;
     private int readFailures;
-    private boolean isFallbackDropped;
     private boolean isShortOfSpace;
     private boolean isCompactionPaused;
     private long checkedChangeCount = NOT_CHECKED;
@@ -76,9 +74,8 @@ public final class SnapshotUpkeep {
         this.inventory = inventory;
         chain = new ChainMaintenance(context, inventory.catalog);
         rate = new Pacer(context.rateBytesPerSecond(), null, System::nanoTime);
-        isFallbackConfigured = context.fallback();
         scrub = new SnapshotScrub(context, inventory, new ScratchSpace(context, inventory, this), found -> damage = found);
-        inheritedFallback = new InheritedFallback(context, inventory, scrub);
+        fallbackRetention = new FallbackRetention(context, inventory, scrub);
     }
 
     /** Performs one slice of work, and returns 0 if there is nothing to do. Must not be called while a snapshot is being written. */
@@ -104,7 +101,7 @@ public final class SnapshotUpkeep {
     }
 
     private void giveUpInheritedFallback() {
-        if (inheritedFallback.tryGiveUp(isShortOfSpace)) {
+        if (fallbackRetention.tryGiveUpInherited(isShortOfSpace)) {
             allowRetries();
         }
     }
@@ -226,10 +223,7 @@ public final class SnapshotUpkeep {
      * one.
      */
     public void dropFallback(final boolean value) {
-        if (value != isFallbackDropped) {
-            isFallbackDropped = value;
-            context.fallback(isFallbackConfigured && !value);
-            inventory.refresh();
+        if (fallbackRetention.setDropped(value)) {
             allowRetries();
         }
     }
@@ -526,8 +520,7 @@ public final class SnapshotUpkeep {
     }
 
     private int retain() {
-        final int least = context.fallback() ? 2 : 1;
-        return isFallbackDropped || isShortOfSpace || context.retain() <= 2 ? least : context.retain();
+        return fallbackRetention.retainedCount(isShortOfSpace);
     }
 
     boolean removeOne() {

@@ -10,16 +10,15 @@ package io.cairn.snapshot.plan;
  * @param intervalNs triggers a snapshot when the newest one reaches this age.
  * @param replayNs the limit on the estimated replay time after a crash.
  * @param unitBytes the least amount of log or dirty pages that is worth a snapshot. Other small thresholds are multiples of it.
- * @param mayDropFallback true if the fallback may be dropped when the volume is short of space.
- * @param hasFallback true if a fallback snapshot is kept while there is space.
+ * @param fallback for how long a fallback snapshot is kept.
  * @param boundsLogByCopy true if the ratio trigger also fires once a copy of the state is clearly smaller than the new log.
  * @param backoffMinNs the pause after a failed snapshot, which doubles with each further failure up to {@code backoffMaxNs}.
  */
 public record PlanLimits(
-    long entries, long logBytes, int ratioPercent, long ratioBytesMin, long intervalNs, long replayNs, long unitBytes, boolean mayDropFallback,
-    boolean hasFallback, boolean boundsLogByCopy, long backoffMinNs, long backoffMaxNs) {
+    long entries, long logBytes, int ratioPercent, long ratioBytesMin, long intervalNs, long replayNs, long unitBytes, FallbackMode fallback,
+    boolean boundsLogByCopy, long backoffMinNs, long backoffMaxNs) {
 
     public boolean mustKeepFallback() {
-        return hasFallback && !mayDropFallback;
+        return fallback == FallbackMode.MANDATORY;
     }
 }

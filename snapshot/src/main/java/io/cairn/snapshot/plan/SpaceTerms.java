@@ -256,10 +256,10 @@ final class SpaceTerms {
     }
 
     boolean keepsFallback() {
-        return limits.hasFallback() && !use.isFallbackDropped;
+        return limits.fallback().isRenewed() && !use.isFallbackDropped;
     }
 
     boolean hasOptionalFallback() {
-        return keepsFallback() && limits.mayDropFallback();
+        return keepsFallback() && limits.fallback() == FallbackMode.OPTIONAL;
     }
 }

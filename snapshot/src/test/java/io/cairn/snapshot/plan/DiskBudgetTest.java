@@ -70,7 +70,7 @@ final class DiskBudgetTest {
 
     @Test
     void shouldExceedTheLimitOnlyUntilTheNodeFirstFits() {
-        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, false, false, false, 0, 0), new WriteLimit());
+        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, FallbackMode.NONE, false, 0, 0), new WriteLimit());
         use = planner.budget.use;
         use.usedBytes = 600;
         use.liveStoredBytes = 600;
@@ -82,7 +82,7 @@ final class DiskBudgetTest {
 
     @Test
     void shouldNotBlameViewsThatHoldNothing() {
-        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, false, false, false, 0, 0), new WriteLimit());
+        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, FallbackMode.NONE, false, 0, 0), new WriteLimit());
         use = planner.budget.use;
         use.usedBytes = 100;
         use.liveStoredBytes = 100;
@@ -93,7 +93,7 @@ final class DiskBudgetTest {
 
     @Test
     void shouldLetACompactionCopyBesideAMandatoryFallback() {
-        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, false, true, false, 0, 0), new WriteLimit());
+        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, FallbackMode.MANDATORY, false, 0, 0), new WriteLimit());
         use = planner.budget.use;
         use.usedBytes = 600;
         use.liveStoredBytes = 600;
@@ -199,8 +199,8 @@ final class DiskBudgetTest {
     }
 
     private void start() {
-        final int fallback = random.nextInt(3);
-        limits = new PlanLimits(0, 0, 0, 0, 0, 0, 1L << random.nextInt(12, 23), fallback == 1, fallback > 0, false, 0, 0);
+        final FallbackMode fallback = FallbackMode.values()[random.nextInt(FallbackMode.values().length)];
+        limits = new PlanLimits(0, 0, 0, 0, 0, 0, 1L << random.nextInt(12, 23), fallback, false, 0, 0);
         planner = new Planner(limits, new WriteLimit());
         use = planner.budget.use;
         input = planner.input;
@@ -253,7 +253,7 @@ final class DiskBudgetTest {
         use.isLogFull = oneIn(8);
         use.hasUnapplied = use.entryBytes > 0 || oneIn(4);
         use.isReplaying = use.hasUnapplied && oneIn(2);
-        use.isFallbackDropped = limits.mayDropFallback() && oneIn(2);
+        use.isFallbackDropped = limits.fallback() == FallbackMode.OPTIONAL && oneIn(2);
         use.isFallbackNeeded = oneIn(8);
         use.lacksFallback = oneIn(8);
         input.entries = random.nextInt(3);

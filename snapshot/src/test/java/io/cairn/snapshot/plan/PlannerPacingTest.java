@@ -15,7 +15,7 @@ final class PlannerPacingTest {
 
     private final WriteLimit writeLimit = new WriteLimit();
     private final Planner planner =
-        new Planner(new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, false, false, false, 0, 0), writeLimit);
+        new Planner(new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, FallbackMode.NONE, false, 0, 0), writeLimit);
     private final Measurements input = planner.input;
 
     PlannerPacingTest() {

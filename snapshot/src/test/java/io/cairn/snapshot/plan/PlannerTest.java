@@ -25,9 +25,9 @@ final class PlannerTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long VOLUME = 2048 * MIB;
     private static final long MARGIN = 64 * MIB;
-    private static final PlanLimits DEFAULT = limits(true, true);
-    private static final PlanLimits EXPLICIT_FALLBACK = limits(false, true);
-    private static final PlanLimits NO_FALLBACK = limits(false, false);
+    private static final PlanLimits DEFAULT = limits(FallbackMode.OPTIONAL);
+    private static final PlanLimits EXPLICIT_FALLBACK = limits(FallbackMode.MANDATORY);
+    private static final PlanLimits NO_FALLBACK = limits(FallbackMode.NONE);
 
     private final WriteLimit writeLimit = new WriteLimit();
     private Planner planner;
@@ -56,8 +56,8 @@ final class PlannerTest {
         input.isLeading = true;
     }
 
-    private static PlanLimits limits(final boolean mayDropFallback, final boolean hasFallback) {
-        return new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, mayDropFallback, hasFallback, false, 0, 0);
+    private static PlanLimits limits(final FallbackMode fallback) {
+        return new PlanLimits(1_000, 4096 * MIB, 400, 64 * MIB, 3600 * SECOND, 4 * SECOND, MIB, fallback, false, 0, 0);
     }
 
     private static Arguments row(final String name, final Reason reason, final Consumer<Measurements> change) {
@@ -163,7 +163,7 @@ final class PlannerTest {
 
     @Test
     void shouldSnapshotOnceACopyIsClearlySmallerThanTheLog() {
-        start(new PlanLimits(0, 0, 400, 64 * MIB, 0, 0, MIB, true, true, true, 0, 0));
+        start(new PlanLimits(0, 0, 400, 64 * MIB, 0, 0, MIB, FallbackMode.OPTIONAL, true, 0, 0));
         input.logBytes = 404 * MIB;
         assertPlan(Action.NONE, Reason.NONE);
         input.logBytes = 406 * MIB;
@@ -198,7 +198,7 @@ final class PlannerTest {
 
     @Test
     void shouldNotSnapshotWhenEveryTriggerIsOff() {
-        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, true, true, true, 0, 0));
+        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, FallbackMode.OPTIONAL, true, 0, 0));
         input.entries = 1L << 40;
         input.logBytes = 1L << 40;
         input.ageNs = 1L << 60;
@@ -616,7 +616,7 @@ final class PlannerTest {
     }
 
     private void failSnapshot() {
-        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, false, false, false, SECOND, 30 * SECOND));
+        start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, FallbackMode.NONE, false, SECOND, 30 * SECOND));
         use.nextDirtyBytes = 10 * MIB;
         planner.history.onStarted();
         planner.history.onFailed(0);

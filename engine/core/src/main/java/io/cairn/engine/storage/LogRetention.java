@@ -3,6 +3,7 @@ package io.cairn.engine.storage;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.snapshot.plan.FallbackMode;
 import io.cairn.wal.WriteAheadLog;
 
 import java.util.stream.Stream;
@@ -59,14 +60,13 @@ public final class LogRetention {
             .anyMatch(key -> isSetByUser(configuration, key));
     }
 
-    /** Returns true if the user has explicitly enabled the fallback snapshot. It is then kept, with its log, even on a full volume. */
-    public static boolean isFallbackRequired(final EffectiveConfiguration configuration) {
-        return "true".equals(configuration.text(ConfigKeys.SNAPSHOT_FALLBACK));
-    }
-
-    /** Returns true if the user has not chosen whether to keep a fallback, so that an older release has kept one. */
-    static boolean mayInheritFallback(final EffectiveConfiguration configuration) {
-        return !isSetByUser(configuration, ConfigKeys.SNAPSHOT_FALLBACK);
+    /** Interprets {@code snapshot.fallback}. If the user has not chosen, an older release or another profile may have kept a fallback. */
+    public static FallbackMode fallbackMode(final EffectiveConfiguration configuration) {
+        return switch (configuration.text(ConfigKeys.SNAPSHOT_FALLBACK)) {
+            case "true" -> FallbackMode.MANDATORY;
+            case "false" -> isSetByUser(configuration, ConfigKeys.SNAPSHOT_FALLBACK) ? FallbackMode.NONE : FallbackMode.INHERITED;
+            default -> FallbackMode.OPTIONAL;
+        };
     }
 
     private static boolean isSetByUser(final EffectiveConfiguration configuration, final ConfigKey key) {

@@ -8,6 +8,7 @@ import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.plan.FallbackMode;
 import io.cairn.wal.WalContext;
 import io.cairn.wal.WalException;
 import io.cairn.wal.WalFinding;
@@ -264,8 +265,8 @@ final class NodeRecovery {
             .smallStateBytes(settings.hooks().scaled(SMALL_STATE_BYTES))
             .memory(CacheSize.LIMITS.usableBytes(), CacheSize.automaticBytes(configuration))
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
-            .fallback(configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK))
-            .fallbackUntilProtected(LogRetention.mayInheritFallback(configuration));
+            .fallback(LogRetention.fallbackMode(configuration).isRenewed())
+            .fallbackUntilProtected(LogRetention.fallbackMode(configuration) == FallbackMode.INHERITED);
     }
 
     /** Returns the log bytes that compaction up to {@code coveredIndex} would free. If the volume is short of space, no trailing log is kept. */
@@ -371,7 +372,7 @@ final class NodeRecovery {
      */
     private void compactLogIfDiskFull() {
         if (!log.allocator().hasRoom() && appliedIndex > 0 && snapshots.isIntact(state.get().manifest())) {
-            log.relievePrefix(LogRetention.isFallbackRequired(configuration) ? snapshots.releasableIndex() : appliedIndex);
+            log.relievePrefix(LogRetention.fallbackMode(configuration) == FallbackMode.MANDATORY ? snapshots.releasableIndex() : appliedIndex);
             log.allocator().doWork();
         }
     }

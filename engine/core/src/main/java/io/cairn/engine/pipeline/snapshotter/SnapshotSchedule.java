@@ -89,7 +89,6 @@ final class SnapshotSchedule {
     private static PlanLimits limits(final NodeSettings settings) {
         final EffectiveConfiguration configuration = settings.configuration();
         final SimulationHooks hooks = settings.hooks();
-        final boolean hasFallback = configuration.bool(ConfigKeys.SNAPSHOT_FALLBACK);
         return new PlanLimits(
             configuration.integer(ConfigKeys.SNAPSHOT_TRIGGER_ENTRIES),
             hooks.scaled(configuration.sizeBytes(ConfigKeys.SNAPSHOT_TRIGGER_BYTES)),
@@ -98,8 +97,7 @@ final class SnapshotSchedule {
             configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_INTERVAL),
             hooks.scaled(configuration.durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY)),
             hooks.scaled(UNIT_BYTES),
-            hasFallback && !LogRetention.isFallbackRequired(configuration),
-            hasFallback,
+            LogRetention.fallbackMode(configuration),
             isAuto(configuration, ConfigKeys.SNAPSHOT_TRIGGER_RATIO),
             BACKOFF_MIN_NS, BACKOFF_MAX_NS);
     }
