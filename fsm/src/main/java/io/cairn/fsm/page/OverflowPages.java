@@ -12,14 +12,16 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_OVERFLOW;
  * Stores large values and the excess bytes of long keys in linked chains of overflow pages. A chain is written once, within one epoch. It is written
  * from its last page to its first, so each page is complete before it is linked.
  *
- * <p>A chain takes its ids from the free list in one go, so they are mostly consecutive. A snapshot stores pages in the order of their ids, which
- * lets {@link #readAhead} fetch many with one read.
+ * <p>A long chain takes runs of consecutive ids. A snapshot stores pages in the order of their ids, which lets {@link #readAhead} fetch a run
+ * with one read.
  */
 final class OverflowPages {
     /** The first and largest window of {@link #readAhead}, in pages. */
     static final int WINDOW_MAX = 64;
 
     private static final int WINDOW_PER_LOADED_PAGE = 4;
+    /** Fewer bytes take few reads wherever they lie, so they take the pages that were freed last. */
+    private static final int RUN_BYTES_MIN = 10 << 10;
 
     private OverflowPages() {
     }
@@ -41,7 +43,8 @@ final class OverflowPages {
         arena.refillFreeList((int)pages(arena.pageSize(), length));
         while (end > 0) {
             final int begin = (end - 1) / piece * piece;
-            final int pageId = initialize(arena, arena.allocateRefilled(TYPE_OVERFLOW, 0), end - begin, next);
+            final int pageId = length < RUN_BYTES_MIN ? arena.allocateRefilled(TYPE_OVERFLOW, 0) : arena.allocateInRun(next, begin / piece + 1);
+            initialize(arena, pageId, end - begin, next);
             Bytes.copy(base, address + begin, null, arena.address(pageId) + HEADER_LENGTH, end - begin);
             next = pageId;
             end = begin;

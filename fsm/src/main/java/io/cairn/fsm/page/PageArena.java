@@ -35,6 +35,8 @@ public final class PageArena implements AutoCloseable {
     /** At most this many pages, and this share of the arena, wait in {@link DroppedOverflowChains}. */
     private static final int CHAIN_PAGES_MAX = 1 << 16;
     private static final int CHAIN_SHARE_DIVISOR = 64;
+    /** The arena grows for the sake of a run only while less than this share of its pages is free. */
+    private static final int RUN_SLACK_DIVISOR = 16;
     private static final int[] NO_PAGES = {};
     private static final VarHandle AVAILABLE =
         ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "available", VarHandle.class, PageArena.class, long.class);
@@ -46,6 +48,7 @@ public final class PageArena implements AutoCloseable {
     private final int pageSize;
     private final int pagesMax;
     private final PageLists lists;
+    private final FreePages freeList;
     private final Epochs epochs = new Epochs();
     private final PageReclaimer reclaimer;
     private final PageEditor editor;
@@ -60,8 +63,6 @@ public final class PageArena implements AutoCloseable {
     private int pagesCeiling;
     private int pageCount;
     private int livePages;
-    private int freeHead = NULL_PAGE;
-    private int freePages;
     private int droppedHead = NULL_PAGE;
     private volatile int droppedCount;
     private boolean isBetweenChanges;
@@ -113,6 +114,7 @@ public final class PageArena implements AutoCloseable {
         extentMask = extentPages - 1;
         pagesCeiling = pagesMax;
         lists = new PageLists(extentShift);
+        freeList = new FreePages(lists);
         reclaimer = new PageReclaimer(lists, epochs);
         editor = new PageEditor(pageSize);
         publishAvailable();
@@ -148,7 +150,7 @@ public final class PageArena implements AutoCloseable {
 
     /** Returns the number of pages on the free list. Writer thread only. */
     public int freePages() {
-        return freePages;
+        return freeList.count();
     }
 
     /** Returns the number of pages that have left the current state but may still be read through a frozen root. Writer thread only. */
@@ -295,7 +297,7 @@ public final class PageArena implements AutoCloseable {
             restorePages(word << 6, live.word(word), root.epoch());
         }
         livePages = live.count();
-        PageStateException.check(livePages + freePages == pageCount, "live and free pages do not add up");
+        PageStateException.check(livePages + freeList.count() == pageCount, "live and free pages do not add up");
         restoredEpoch = root.epoch();
         epoch = root.epoch() + 1;
         reclaimer.publish(root, NO_PAGES);
@@ -382,7 +384,38 @@ public final class PageArena implements AutoCloseable {
 
     /** Like {@link #allocate}, for one of the pages that {@link #refillFreeList} was called for. */
     int allocateRefilled(final int type, final int level) {
-        final int pageId = takeFreePage();
+        return initialize(takeFreePage(), type, level);
+    }
+
+    /**
+     * Like {@link #allocateRefilled}, for an overflow page that should have the id after {@code previousId}, or else begin a run of
+     * {@code pagesLeft} ids. That is only a preference: it takes exactly one of the {@link #availablePages()}, and any of them will do.
+     */
+    int allocateInRun(final int previousId, final int pagesLeft) {
+        return initialize(freeList.count() == 0 ? takeFreePage() : take(nextInRun(previousId, pagesLeft)), PageDescriptor.TYPE_OVERFLOW, 0);
+    }
+
+    private int nextInRun(final int previousId, final int pagesLeft) {
+        if (previousId != NULL_PAGE) {
+            final int nextId = previousId + 1;
+            if (nextId == pageCount ? tryGrowForRun() : freeList.contains(nextId)) {
+                return nextId;
+            }
+        }
+        final int wanted = Math.min(pagesLeft, OverflowPages.WINDOW_MAX);
+        final int first = freeList.findRun(wanted, pageCount);
+        return freeList.runLength(first, wanted) < wanted && tryGrowForRun() ? pageCount : first;
+    }
+
+    private boolean tryGrowForRun() {
+        return freeList.count() < pageCount / RUN_SLACK_DIVISOR && tryBackNewPage();
+    }
+
+    private boolean tryBackNewPage() {
+        return pageCount < backedPages || addExtent();
+    }
+
+    private int initialize(final int pageId, final int type, final int level) {
         final long page = address(pageId);
         UnsafeApi.putLong(page + PageDescriptor.EPOCH_OFFSET, epoch);
         UnsafeApi.putLong(page + PageDescriptor.PAGE_ID_OFFSET, pageId | (long)type << 32 | (long)level << 40);
@@ -562,22 +595,25 @@ public final class PageArena implements AutoCloseable {
     }
 
     private int takeFreePage() {
-        if (freeHead == NULL_PAGE && pageCount == backedPages && !addExtent()) {
-            while (freeHead == NULL_PAGE && dropStep()) {
+        if (freeList.count() == 0 && !tryBackNewPage()) {
+            while (freeList.count() == 0 && dropStep()) {
                 continue;
             }
             retireChains(Integer.MAX_VALUE, true);
             freeUnreadable();
-            if (freeHead == NULL_PAGE) {
+            if (freeList.count() == 0) {
                 throw exhaustedError();
             }
         }
-        final int pageId = freeHead == NULL_PAGE ? pageCount : freeHead;
-        if (freeHead == NULL_PAGE) {
+        return take(freeList.count() == 0 ? pageCount : freeList.newest());
+    }
+
+    /** Allocates a free page, or the first that was never used. */
+    private int take(final int pageId) {
+        if (pageId == pageCount) {
             pageCount++;
         } else {
-            freeHead = lists.link(pageId);
-            freePages--;
+            freeList.remove(pageId);
         }
         beforeChange(pageId);
         memory.claim(pageId);
@@ -610,9 +646,7 @@ public final class PageArena implements AutoCloseable {
             versions.beforeFree(pageId, isBetweenChanges);
         }
         memory.free(pageId);
-        lists.link(pageId, freeHead);
-        freeHead = pageId;
-        freePages++;
+        freeList.add(pageId);
     }
 
     private boolean addExtent() {
@@ -627,6 +661,7 @@ public final class PageArena implements AutoCloseable {
         }
         lists.addExtent(extent);
         backedPages = (int)Math.min(pagesMax, (long)backedPages + extentMask + 1);
+        freeList.cover(backedPages);
         if (versions != null) {
             versions.cover(backedPages);
         }
@@ -634,7 +669,7 @@ public final class PageArena implements AutoCloseable {
     }
 
     private void publishAvailable() {
-        AVAILABLE.setOpaque(this, (long)freePages + pagesCeiling - pageCount);
+        AVAILABLE.setOpaque(this, (long)freeList.count() + pagesCeiling - pageCount);
     }
 
     private PageStateException exhaustedError() {

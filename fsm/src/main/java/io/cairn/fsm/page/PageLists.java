@@ -43,6 +43,16 @@ final class PageLists {
         links[pageId >>> extentShift][pageId & extentMask] = next;
     }
 
+    /** Returns the page before a free page on the free list. */
+    int backLink(final int pageId) {
+        return (int)~deathEpoch(pageId);
+    }
+
+    /** Takes the place of a free page's death epoch. No readable root has that page, and {@link #isAlive} agrees because the value is negative. */
+    void backLink(final int pageId, final int previous) {
+        EPOCH.setRelease(lifetimes[pageId >>> extentShift], 2 * (pageId & extentMask) + 1, ~(long)previous);
+    }
+
     long birthEpoch(final int pageId) {
         return lifetimes[pageId >>> extentShift][2 * (pageId & extentMask)];
     }
