@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.LongToIntFunction;
 
 /**
@@ -62,6 +63,15 @@ public interface PageMemory extends AutoCloseable {
      */
     default int warm() {
         return 0;
+    }
+
+    /** Returns true, once after a restore, if {@link #prefetchFiles} has work to do. Runs on the snapshot store's thread. */
+    default boolean tryClaimFilePrefetch() {
+        return false;
+    }
+
+    /** Has the kernel read ahead of {@link #warm()}, if that fits in {@code freeBytes} of memory. Waits for the device, on any thread. */
+    default void prefetchFiles(final long freeBytes, final BooleanSupplier isCancelled) {
     }
 
     /**

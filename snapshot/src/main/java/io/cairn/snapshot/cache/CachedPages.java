@@ -18,6 +18,7 @@ import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.LongToIntFunction;
 
@@ -77,6 +78,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     private final FramePool pool;
     private final PageLocations locations;
     private final CacheWarmer warmer;
+    private final FilePrefetch filePrefetch = new FilePrefetch(this);
     private final ChainLoader chains;
     private final long zeroFrame;
     private final long[] batch = new long[COUNT + 16];
@@ -524,6 +526,21 @@ public final class CachedPages implements PageMemory, MissTimes {
     public int warm() {
         final int work = warmer.doWork();
         return work == 0 && locations.expandNextExtents() ? 1 : work;
+    }
+
+    /** Notes that a restore has left this many bytes of pages on disk. */
+    public void requestFilePrefetch(final long liveBytes) {
+        filePrefetch.request(liveBytes);
+    }
+
+    @Override
+    public boolean tryClaimFilePrefetch() {
+        return filePrefetch.tryClaim();
+    }
+
+    @Override
+    public void prefetchFiles(final long freeBytes, final BooleanSupplier isCancelled) {
+        filePrefetch.run(freeBytes, isCancelled);
     }
 
     /** Loads a page from a buffered run, or from its file if the run does not hold it intact. Returns false if the page is not on disk. */

@@ -29,11 +29,12 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     private static final long KIB = 1_024;
     private static final int DIGITS_MAX = 18;
     private static final String TOTAL = "MemTotal:";
+    private static final String AVAILABLE = "MemAvailable:";
     /** The memory reserved for a node's code, stacks and ring buffers, and for the media driver's files with two peers. */
     private static final long OVERHEAD_BYTES = 256L << 20;
     /** The page cache always gets at least 1 / SHARE_MIN of the memory. */
     private static final int SHARE_MIN = 8;
-    private static final long MACHINE_BYTES = totalBytes(Path.of("/"));
+    private static final long MACHINE_BYTES = meminfoBytes(Path.of("/"), TOTAL);
 
     /** Returns the limits of a dedicated machine with the given number of cores and no memory limit. */
     public static ProcessLimits none(final int cores) {
@@ -68,7 +69,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         for (final String line : lines(system.resolve("proc/cpuinfo"))) {
             machineCores += line.startsWith("processor") ? 1 : 0;
         }
-        final long total = totalBytes(system);
+        final long total = meminfoBytes(system, TOTAL);
         ProcessLimits limits = none(cores);
         for (final Path group : cgroupDirectories(system, memberships, mounts, "memory")) {
             limits = limits.limitedBy(group);
@@ -78,10 +79,20 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
             isLimited ? limits.memoryBytes : UNLIMITED, isLimited ? limits.freeBytes : UNLIMITED, cores, Math.max(javaCores, machineCores));
     }
 
-    private static long totalBytes(final Path system) {
+    /**
+     * Returns the memory that is unused or holds only cached files, both in the machine and under the process's limit; 0 if that is unknown.
+     *
+     * @param system as for {@link #of(Path)}.
+     */
+    public static long availableBytes(final Path system) {
+        final long machineBytes = meminfoBytes(system, AVAILABLE);
+        return machineBytes == UNLIMITED ? 0 : Math.min(machineBytes, of(system).freeBytes);
+    }
+
+    private static long meminfoBytes(final Path system, final String label) {
         for (final String line : lines(system.resolve("proc/meminfo"))) {
-            if (line.startsWith(TOTAL)) {
-                final long kibibytes = number(line.substring(TOTAL.length()).replace("kB", ""));
+            if (line.startsWith(label)) {
+                final long kibibytes = number(line.substring(label.length()).replace("kB", ""));
                 return kibibytes == UNLIMITED ? UNLIMITED : kibibytes * KIB;
             }
         }

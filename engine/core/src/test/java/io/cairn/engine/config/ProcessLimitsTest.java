@@ -49,6 +49,19 @@ class ProcessLimitsTest {
     }
 
     @Test
+    void shouldCallAvailableWhatBothTheMachineAndTheGroupHaveLeft() throws IOException {
+        assertEquals(0, ProcessLimits.availableBytes(system));
+        given("proc/meminfo", "MemTotal:       24683520 kB\nMemAvailable:   512000 kB\n");
+        assertEquals(500 * MIB, ProcessLimits.availableBytes(system));
+        given("proc/self/cgroup", "0::/app\n");
+        given("proc/self/mountinfo", "41 31 0:38 / /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw\n");
+        given("sys/fs/cgroup/app/memory.max", Long.toString(600 * MIB));
+        assertEquals(500 * MIB, ProcessLimits.availableBytes(system));
+        given("sys/fs/cgroup/app/memory.current", Long.toString(200 * MIB));
+        assertEquals(400 * MIB, ProcessLimits.availableBytes(system));
+    }
+
+    @Test
     void shouldTakeTheThrottlingLimitWhenItIsTheLowest() throws IOException {
         given("proc/self/cgroup", "0::/slice/app\n");
         given("proc/self/mountinfo", "41 31 0:38 / /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw\n");

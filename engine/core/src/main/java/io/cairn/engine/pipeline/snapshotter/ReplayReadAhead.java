@@ -54,6 +54,7 @@ final class ReplayReadAhead implements AutoCloseable {
     private final PipelinePositions positions;
     private final ReplayEstimate replay;
     private final Consumer<Throwable> errors;
+    private final PrefetchThread prefetch;
     private final long entriesMin;
     private final int groupKeys;
     private final int keysAheadMax;
@@ -82,6 +83,7 @@ final class ReplayReadAhead implements AutoCloseable {
         this.positions = positions;
         this.replay = replay;
         this.errors = errors;
+        prefetch = new PrefetchThread(settings.threadFactory(), errors);
         entriesMin = Math.max(2, settings.hooks().scaled(ENTRIES_MIN));
         final long cachePages = storage.cache().capacityBytes() / storage.cache().pageSize();
         keysAheadMax = (int)Math.max(2, Math.min(KEYS_AHEAD_MAX, cachePages / CACHE_SHARE_DIVISOR));
@@ -96,8 +98,11 @@ final class ReplayReadAhead implements AutoCloseable {
             (int)configuration.integer(ConfigKeys.SNAPSHOT_READ_THREADS);
     }
 
-    /** Starts the readers if they are needed. Runs on the Snapshotter. */
+    /** Starts the readers, and the prefetch of the page files, if they are needed. Runs on the Snapshotter. */
     int doWork() {
+        if (settings.backgroundThreads() && replay.isWorthWarming()) {
+            prefetch.startIfNeeded(storage.state().tables().arena().memory());
+        }
         if (!isNeeded(replay.isStarting() ? Math.min(STARTUP_ENTRIES_MIN, entriesMin) : entriesMin)) {
             return 0;
         }
@@ -248,6 +253,7 @@ final class ReplayReadAhead implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
+        prefetch.close();
         for (final Thread thread : threads) {
             if (thread != null) {
                 Threads.joinUninterruptibly(thread);
