@@ -38,7 +38,13 @@ record DirectoryChange(
         }
         if (toDirectory != null) {
             toDirectory.durableEntries().put(toName, inode);
+        } else if (inode.isDirectory()) {
+            inode.onDurablyDeleted();
         }
+    }
+
+    boolean isRemovalFromDeletedDirectory() {
+        return toDirectory == null && fromDirectory.isDurablyDeleted();
     }
 
     void forEachInode(final Consumer<SimulatedInode> consumer) {

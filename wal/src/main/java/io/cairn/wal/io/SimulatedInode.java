@@ -9,6 +9,7 @@ final class SimulatedInode {
     private final SimulatedContent content;
     private final TreeMap<String, SimulatedInode> entries;
     private final TreeMap<String, SimulatedInode> durableEntries;
+    private boolean isDurablyDeleted;
 
     private SimulatedInode(final SimulatedContent content) {
         this.content = content;
@@ -26,6 +27,15 @@ final class SimulatedInode {
 
     boolean isDirectory() {
         return content == null;
+    }
+
+    /** Returns true for a directory that no power loss can bring back. */
+    boolean isDurablyDeleted() {
+        return isDurablyDeleted;
+    }
+
+    void onDurablyDeleted() {
+        isDurablyDeleted = true;
     }
 
     SimulatedContent content() {

@@ -11,6 +11,8 @@ import java.util.function.IntPredicate;
 
 /** The directory tree of a simulated disk, and the ordered list of directory changes that are not durable yet. */
 final class SimulatedTree {
+    private static final int PENDING_SWEEP_COUNT = 2_048;
+
     private final SimulatedInode root;
     private final List<DirectoryChange> pending = new ArrayList<>();
     /** The files that have at least one name that the process can see, each once. */
@@ -112,6 +114,10 @@ final class SimulatedTree {
     /** Simulates an fsync of a directory: its pending changes become durable, along with the earlier changes that they depend on. */
     void commit(final SimulatedInode directory) {
         commit(i -> pending.get(i).changesDirectory(directory));
+        if (pending.size() > PENDING_SWEEP_COUNT) {
+            // Nobody can fsync a deleted directory, so these would keep their files in memory for good.
+            pending.removeIf(DirectoryChange::isRemovalFromDeletedDirectory);
+        }
     }
 
     /** Makes a random prefix of the pending changes durable, as a periodic journal commit would. */
