@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /** Finds the installed JDKs, and runs a test's program in a JVM of its own. */
@@ -67,12 +67,29 @@ public final class Jdks {
         command.addAll(List.of(arguments));
         final Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile()).start();
         try {
-            assertTrue(process.waitFor(5, TimeUnit.MINUTES), "the process did not end");
+            if (!process.waitFor(5, TimeUnit.MINUTES)) {
+                final String threads = threadDump(jdk, process, output.resolveSibling(output.getFileName() + ".threads"));
+                fail("the process did not end; its output:\n" + Files.readString(output) + "\nits threads:\n" + threads);
+            }
             final String text = Files.readString(output);
             assertEquals(exitCode, process.exitValue(), text);
             return text;
         } finally {
             process.destroyForcibly();
+        }
+    }
+
+    private static String threadDump(final Path jdk, final Process process, final Path file) throws InterruptedException {
+        try {
+            final Process jstack = new ProcessBuilder(jdk.resolve("bin/jstack").toString(), Long.toString(process.pid()))
+                .redirectErrorStream(true).redirectOutput(file.toFile()).start();
+            try {
+                return jstack.waitFor(30, TimeUnit.SECONDS) ? Files.readString(file) : "jstack did not end";
+            } finally {
+                jstack.destroyForcibly();
+            }
+        } catch (final IOException ex) {
+            return ex.toString();
         }
     }
 }
