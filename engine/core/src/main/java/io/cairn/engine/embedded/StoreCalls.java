@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.local.LocalWrite;
+import io.cairn.engine.pipeline.local.StackGuard;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.threads.Threads;
@@ -11,6 +12,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -126,6 +128,7 @@ final class StoreCalls {
             return putThroughConnection(tableId, key, value, ttlMs);
         }
         OptimisticTransaction.onCommand(group);
+        StackGuard.requireForRequest(ThreadLocalRandom.current().nextInt());
         if (!tryBeginCall(Call.Kind.COMMAND)) {
             throw new KeyValueException(ReplyStatus.CLOSED);
         }
@@ -239,7 +242,10 @@ final class StoreCalls {
         return isClosed.get();
     }
 
-    /** Counts a call as open. Returns false if the store is closed. */
+    /**
+     * Counts a call as open. Returns false if the store is closed. Probe the stack first: the decrement may need more of it than the increment, and
+     * {@link #close} would wait forever for a call whose decrement overflowed.
+     */
     private boolean tryBeginCall(final Call.Kind kind) {
         // Increment first: either close() waits for this call, or this call sees that the store is closed.
         openCalls.increment();

@@ -54,6 +54,14 @@ final class ConstrainedJvmTest {
         assertTrue(number(results, "overflows") > 100, results::toString);
     }
 
+    /** The put is compiled, but the method that counts it out is interpreted, and so needs more stack than the one that counted it in. */
+    @Test
+    void shouldCloseAStoreAfterTheStackOverflowsInAPut() throws IOException, InterruptedException {
+        final Properties results = run(Jdks.CURRENT, "stack-margin", 4_000, "-Xmx256m", "-Dcairn.threading.mode=callers", "-XX:-TieredCompilation",
+            "-Xbatch", "-XX:CompileThreshold=3000", "-XX:CompileCommand=quiet", "-XX:CompileCommand=exclude,*PaddedCounter::decrement");
+        assertTrue(number(results, "overflows") > 100, results::toString);
+    }
+
     @Test
     void shouldHoldAStateLargerThanDirectMemoryWithoutNativeCode() throws IOException, InterruptedException {
         final Path unusable = Files.createFile(dir.resolve("file")).resolve("directory");
