@@ -53,6 +53,7 @@ public final class GradualRemoval implements AutoCloseable {
      */
     public GradualRemoval(final StorageIo io, final Path dir) {
         this.io = io;
+        // Not isSystem(): files are truncated by their path, which a proxy of the real file system would neither see nor redirect.
         this.dir = io instanceof MappedStorageIo ? dir.toFile() : null;
     }
 

@@ -49,7 +49,7 @@ final class MovableFile implements StorageFile {
 
     /** Returns true if the file is on the real file system and not on a simulated disk. */
     boolean isOnRealFileSystem() {
-        return system instanceof SystemStorageIo;
+        return system.isSystem();
     }
 
     boolean isMapped() {

@@ -31,6 +31,7 @@ final class ScratchFile implements StorageFile {
         final ScratchFile copy = new ScratchFile(path);
         try (StorageFile file = original.open(path, OpenMode.READ)) {
             final int length = Math.toIntExact(Math.min(file.size(), Integer.MAX_VALUE - PAGE_LENGTH));
+            // Not isSystem(): a mapping by path would bypass what a proxy of the real file system does to reads.
             copy.mappedAddress = original instanceof MappedStorageIo ? mapPrivate(file, length) : 0;
             if (copy.mappedAddress != 0) {
                 copy.mappedLength = length;

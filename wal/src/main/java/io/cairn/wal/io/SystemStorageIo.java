@@ -32,6 +32,11 @@ final class SystemStorageIo implements StorageIo {
     private static final int ATTRIBUTE_SECONDS = 5;
 
     @Override
+    public boolean isSystem() {
+        return true;
+    }
+
+    @Override
     public void createDirectories(final Path dir) {
         // Check the platform here, because everything that stores data calls this method first, with or without the engine.
         final String unsupported = Platform.problem();
