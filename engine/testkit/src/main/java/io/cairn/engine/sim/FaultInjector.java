@@ -158,7 +158,7 @@ final class FaultInjector {
         if (nowNs >= healAtNs) {
             healAtNs = Long.MAX_VALUE;
             network.restoreLinks();
-            timeline.event("all links are mended");
+            timeline.event("all links are repaired");
         }
         if (nowNs >= floodAtNs) {
             floodAtNs = nextFaultNs(mix.bounds().floodMeanNs());

@@ -16,7 +16,7 @@ record Partitions(List<SimulatedMember> members, SimulatedNetwork network, Fault
         members.forEach(member -> member.clocks().runAtInitialRate());
         final int count = members.size();
         switch (random.nextInt(8)) {
-            case 0 -> events.accept("all links are mended");
+            case 0 -> events.accept("all links are repaired");
             case 1 -> {
                 final int from = random.nextInt(count);
                 final int to = random.nextInt(count);
