@@ -415,6 +415,7 @@ final class StoreCalls {
 
     /**
      * Waits for the calls in flight, then for their callbacks. The second wait is bounded, because a callback may need a lock that the caller holds.
+     * The first lasts as long as the calls do, because the caller may next close the client or the engine, which would fail those still queued.
      */
     void close() {
         if (isClosed.getAndSet(true)) {
