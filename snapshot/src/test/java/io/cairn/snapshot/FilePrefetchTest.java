@@ -48,14 +48,21 @@ final class FilePrefetchTest {
     }
 
     private void restore(final long cacheBytes, final long preloadBytes, final Consumer<CachedPages> check) {
+        restore(cacheBytes, preloadBytes, 0, check);
+    }
+
+    private void restore(final long cacheBytes, final long preloadBytes, final int deletedRows, final Consumer<CachedPages> check) {
         final SnapshotContext context = StoreFixture.context(new SimulatedStorageIo(1)).dir(dir)
             .storageIo(counting(StorageIo.class, new MappedStorageIo()));
         try (SnapshotStore store = new SnapshotStore(context.verifyStructure(false).preloadBytes(preloadBytes).conclude())) {
             try (TestState state = new TestState()) {
                 final UnsafeBuffer value = new UnsafeBuffer(new byte[STATE_BYTES / 64]);
                 new SplittableRandom(1).nextBytes(value.byteArray());
-                for (int i = 0; i < 64; i++) {
+                for (int i = 0; i < 64 + deletedRows; i++) {
                     state.tables().table("$a").put(value, i, Long.BYTES, value, 0, value.capacity());
+                }
+                for (int i = 0; i < deletedRows; i++) {
+                    assertTrue(state.tables().table("$a").remove(value, i, Long.BYTES));
                 }
                 StoreFixture.take(store, state, 1, true);
             }
@@ -94,6 +101,16 @@ final class FilePrefetchTest {
     @Test
     void shouldNotPrefetchAStateBeyondTheCache() {
         restore(STATE_BYTES / 2, 0, pages -> assertFalse(pages.tryClaimFilePrefetch()));
+    }
+
+    @Test
+    void shouldPrefetchAStateThatHasShrunkToFitTheCache() {
+        restore(3 * STATE_BYTES / 2, 0, 40, pages -> {
+            assertTrue(pages.exceedsCache(), "with the free page ids");
+            assertTrue(pages.tryClaimFilePrefetch());
+            pages.prefetchFiles(3 * STATE_BYTES, () -> false);
+            assertTrue(prefetchedBytes > STATE_BYTES);
+        });
     }
 
     @Test

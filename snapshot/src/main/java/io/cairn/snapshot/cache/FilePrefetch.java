@@ -30,7 +30,7 @@ final class FilePrefetch {
 
     void request(final long bytes) {
         liveBytes = bytes;
-        isRequested = bytes > 2 * WINDOW_LENGTH && !pages.exceedsCache();
+        isRequested = bytes > 2 * WINDOW_LENGTH && bytes <= pages.pool().capacityBytes();
     }
 
     /** Returns true, once, if there is something to prefetch. */
