@@ -77,6 +77,11 @@ public final class EngineAccess {
         return context.hooks(hooks);
     }
 
+    /** Marks the context of a node that is closed after one command, so that it does not prefetch its page files. Returns the context. */
+    public static EngineContext shortLived(final EngineContext context) {
+        return context.shortLived();
+    }
+
     /** Returns a deterministic backup that uses only the given disk, clock and source of history ids. */
     public static Backup backup(final StorageIo disk, final Path directory, final EpochClock clock, final LongSupplier historyIds) {
         return new Backup(disk, directory).clock(clock).historyIds(historyIds);

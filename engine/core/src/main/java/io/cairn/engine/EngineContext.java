@@ -48,6 +48,7 @@ public final class EngineContext {
     private long scheduleSeed;
     private int slowAgent = -1;
     private ClusterContext cluster;
+    private boolean isShortLived;
     private boolean isConcluded;
 
     /** Creates a context with the {@code balanced} profile and the key-value state machine. */
@@ -83,7 +84,8 @@ public final class EngineContext {
             scheduleSeed,
             slowAgent,
             cluster == null ? 0 : MEMBER_LOG_ID,
-            cluster != null);
+            cluster != null,
+            isShortLived);
     }
 
     /** Overrides the process's CPU and memory limits, so that simulations do not depend on the host. */
@@ -94,6 +96,11 @@ public final class EngineContext {
 
     EngineContext hooks(final SimulationHooks value) {
         hooks = value;
+        return this;
+    }
+
+    EngineContext shortLived() {
+        isShortLived = true;
         return this;
     }
 

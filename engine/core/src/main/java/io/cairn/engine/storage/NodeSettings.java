@@ -27,6 +27,7 @@ import java.util.function.Supplier;
  * @param slowAgent without background threads, the agent that gets far fewer turns than the others; −1 for none.
  * @param newClusterId the id with which a new directory is formatted, or 0 to generate one.
  * @param member true for a member of a cluster, which can recover lost data from its peers.
+ * @param shortLived true if the node is closed after one command, so that prefetching its page files would not pay off.
  */
 public record NodeSettings(
     Path dataDirectory,
@@ -43,7 +44,8 @@ public record NodeSettings(
     long scheduleSeed,
     int slowAgent,
     long newClusterId,
-    boolean member) {
+    boolean member,
+    boolean shortLived) {
 
     /** Creates the built-in key-value state machine, which is safe to run on any thread. */
     public static final Supplier<StateMachine> KEY_VALUE_MACHINE = KeyValueStateMachine::new;

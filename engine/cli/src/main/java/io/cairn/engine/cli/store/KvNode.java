@@ -1,5 +1,6 @@
 package io.cairn.engine.cli.store;
 
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.cli.command.CliFailure;
@@ -66,7 +67,7 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
         final Purpose purpose,
         final Console console) {
         checkDirectory(dir, conclude(configuration::conclude).directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY)), purpose);
-        final StorageEngine engine = conclude(() -> StorageEngine.launch(context.get()));
+        final StorageEngine engine = conclude(() -> StorageEngine.launch(EngineAccess.shortLived(context.get())));
         warn(engine.warnings(), console);
         return new KvNode(engine, timeoutNs, console);
     }

@@ -100,7 +100,7 @@ final class ReplayReadAhead implements AutoCloseable {
 
     /** Starts the readers, and the prefetch of the page files, if they are needed. Runs on the Snapshotter. */
     int doWork() {
-        if (settings.backgroundThreads() && replay.isWorthWarming()) {
+        if (settings.backgroundThreads() && !settings.shortLived() && replay.isWorthWarming()) {
             prefetch.startIfNeeded(storage.state().tables().arena().memory());
         }
         if (!isNeeded(replay.isStarting() ? Math.min(STARTUP_ENTRIES_MIN, entriesMin) : entriesMin)) {
