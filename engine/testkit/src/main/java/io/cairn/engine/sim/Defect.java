@@ -138,7 +138,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("remove-nothing-when-told-to-cut", PIPELINE + "syncer/SyncerAgent.java",
                 "log.truncateSuffix(requests.truncation.request());", "", 60).startingAt(2),
             new Defect("stay-full-when-the-disk-has-room-again", "wal:io/cairn/wal/SegmentAllocator.java",
-                "!diskFull || hasSpaceAgain()", "!diskFull", 400, mix -> mix.fullMeanNs() > 0 && mix.crashMeanNs() == 0).startingAt(416),
+                "!diskFull || hasSpaceAgain()", "!diskFull", 400, mix -> mix.fullMeanNs() > 0 && mix.crashMeanNs() == 0).startingAt(1_096),
             new Defect("take-a-payload-that-changed-on-the-way", REPLICATION + "Replicator.java",
                 "damaged = Crc32c.compute(buffer, at + RecordDescriptor.HEADER_LENGTH, length) != crc;", "damaged = false;", 60).startingAt(13),
             new Defect("take-a-message-that-changed-on-the-way", "engine/core:io/cairn/engine/net/peer/MessageCodec.java",
@@ -157,7 +157,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("stream-a-command-that-had-no-effect", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
                 "isCommand && outcomes.tookEffect()", "isCommand", 60, mix -> mix.features().isWatch()).startingAt(4),
             new Defect("back-up-a-member-without-a-read-index", "engine/core:io/cairn/engine/node/backup/source/NodeSource.java",
-                "isMember && !isStaleAllowed", "false", 60, mix -> mix.features().backupMeanNs() > 0).startingAt(4),
+                "isMember && !isStaleAllowed", "false", 60, mix -> mix.features().backupMeanNs() > 0).startingAt(6),
             new Defect("leave-expired-keys-to-the-periodic-tick", PIPELINE + "sequencer/TickSchedule.java",
                 "admission.ticksDue() == 0 ||", "true ||", 60, mix -> mix.features().isExpiryBurst()).startingAt(32),
             new Defect("count-an-outage-as-lease-time", "fsm:io/cairn/fsm/LeaseTable.java", "stepTimestampMs, LeaseRules.STEP_MAX_MS)",
@@ -232,14 +232,14 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "configuration.membership().members() == 1L << selfId && !ownHello", "false && !ownHello", 60,
                 mix -> mix.variant().isMoving() && mix.features().isRestore() && mix.members() > 1).startingAt(6),
             new Defect("count-the-vote-of-a-member-that-may-have-lost-pages", RAFT + "Quorum.java", "isMajority(voters, granted & ~unverified)",
-                "isMajority(voters, granted)", 400, Defect::isLosingPages).startingAt(26_238),
+                "isMajority(voters, granted)", 400, Defect::isLosingPages).startingAt(35_770),
             new Defect("replay-under-the-version-of-the-code", PIPELINE + "applier/EntryApplication.java",
                 "appliedSessions;\n        entry.rules(sessions.featureLevel(), sessions.machineVersion());",
                 "appliedSessions;\n        entry.rules(sessions.featureLevel(), machine.version());", 60, mix -> mix.variant().isUpgrade())
                 .startingAt(18),
             new Defect("switch-the-version-before-all-members-have-it", PIPELINE + "sequencer/UpgradeEntries.java",
                 "peers.commonVersion(configurations.current().membership().members(), nowNs)", "ownVersion", 60,
-                mix -> mix.variant().isUpgrade() && mix.members() > 1).startingAt(47))
+                mix -> mix.variant().isUpgrade() && mix.members() > 1).startingAt(60))
             .map(Defect::withVariants).toList();
     }
 
@@ -344,7 +344,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                     mix.blankShare() < 0.4 && mix.crashMeanNs() <= 500 * Timeline.MS && mix.crashMeanNs() > 200 * Timeline.MS &&
                     mix.snapshotEntries() > 60 && mix.bounds().rotMeanNs() == 0 && !mix.hasPageDamage() && mix.timeoutMaxMs() < 200 &&
                     mix.partitionMeanNs() + mix.pauseMeanNs() == 0 && mix.latencyNs() < 2 * Timeline.MS && mix.moments().afterVote() == 0)
-                .startingAt(683_985),
+                .startingAt(965_596),
             new Defect("reuse-a-page-under-a-pin", "fsm:io/cairn/fsm/page/PageReclaimer.java",
                 "if (holder == null)", "if (true)", 400,
                 mix -> isCalm(mix) && mix.bounds().viewMeanNs() > 100 * Timeline.MS && mix.snapshotEntries() < 40 && mix.clients() >= 4)
