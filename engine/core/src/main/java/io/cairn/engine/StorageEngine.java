@@ -164,6 +164,9 @@ public final class StorageEngine implements AutoCloseable {
         shutdown = new AutoCloseable[] {stores::drainQueries,
             pipeline::giveUpLeadership, adminServer, pipeline, stores, urgentCalls, network, this::closeStreams, monitor,
             this::closeStorage, events};
+        if (adminServer != null && threadingMode() == ThreadingMode.DEDICATED) {
+            adminServer.prestartThreads();
+        }
         isLaunched = true;
     }
 

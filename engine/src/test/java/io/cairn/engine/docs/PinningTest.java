@@ -46,7 +46,7 @@ final class PinningTest {
     /** Returns a command that prints the names of the agent threads of {@code $pid} that may run only on {@link #ownCore}. */
     private String listPinned() {
         return "grep -lsx 'Cpus_allowed_list:." + ownCore + "' /proc/$pid/task/*/status | sed s/status/comm/ | " +
-            "xargs -r grep -hsE 'cairn-(sequencer|applier|syncer|snapshott|$)' | LC_ALL=C sort";
+            "xargs -r grep -hsE 'cairn-(sequencer|applier|syncer|snapshott|versions|changes|$)' | LC_ALL=C sort";
     }
 
     @Test
@@ -70,18 +70,25 @@ final class PinningTest {
     @Test
     void shouldPinTheSpinningThreadsOfANode() throws IOException, InterruptedException {
         assumeTrue(Files.getFileStore(Path.of("/dev/shm")).getUsableSpace() > 1L << 30, "the network thread may be named after another directory");
+        final String member = "127.0.0.1:" + OrderBookExampleTest.freePorts();
+        final String cairn = "'" + Page.root().resolve("engine/bin/cairn") + "'";
         final String start = page.commented("start for pinning").text().replace("-c 0,1", "-c " + sharedCore)
-            .replace("$M", "0=127.0.0.1:" + OrderBookExampleTest.freePorts()).replace("/var/lib/cairn", "data")
-            .replace("--secret-file /etc/cairn.secret", "--bootstrap >out 2>&1")
-            .replace("engine/bin/cairn", "'" + Page.root().resolve("engine/bin/cairn") + "'");
+            .replace("$M", "0=" + member).replace("/var/lib/cairn", "data")
+            .replace("--secret-file /etc/cairn.secret", "--bootstrap >>out 2>&1")
+            .replace("engine/bin/cairn", cairn);
         final String pin = page.commented("pin").text().replaceAll("(?m) \\d$", " " + ownCore + " >/dev/null");
+        final String read = """
+            CAIRN kv --cluster MEMBER put a b >>out 2>&1 || exit
+            CAIRN watch --cluster MEMBER --from 1 --limit 1 >>out 2>&1 || exit
+            CAIRN backup --cluster MEMBER --to backup >>out 2>&1 || exit
+            """.replace("MEMBER", member).replace("CAIRN", cairn);
         final ChildProcess run = ChildProcess.shell(dir, start + """
             trap 'kill $pid; wait' EXIT
             until grep -qs READY out && (($(grep -lsxE 'cairn-(sequencer|applier)|/dev/shm/cairn-' /proc/$pid/task/*/comm | wc -l) == 3)); do
                 kill -0 $pid && ((SECONDS < 90)) || exit
                 sleep 0.1
             done
-            """ + pin + listPinned());
+            """ + pin + read + listPinned());
         assertEquals("/dev/shm/cairn-\ncairn-applier\ncairn-sequencer\n", run.out(), Files.readString(dir.resolve("out")));
     }
 }

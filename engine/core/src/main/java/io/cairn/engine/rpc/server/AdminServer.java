@@ -114,4 +114,14 @@ public record AdminServer(
             default -> "the leader is new and has committed nothing yet: try again";
         };
     }
+
+    /** Starts the threads for watches, iterators and backups. If a pinned Sequencer started them on demand, they would inherit its core. */
+    public void prestartThreads() {
+        try {
+            changes.keepThread();
+            versions.keepThread();
+        } catch (final OutOfMemoryError noThread) {
+            // The first request tries again.
+        }
+    }
 }

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Serves watches by reading committed commands for remote clients. It uses its own thread, which runs only while there are requests or cached
+ * Serves watches by reading committed commands for remote clients. It uses its own thread, by default only while there are requests or cached
  * cursors, so watches take no time from the threads that commit. Every request is self-contained. Cursors are cached only because the next request
  * usually continues where the last one ended.
  *
@@ -53,6 +53,7 @@ public final class ChangeService implements AutoCloseable {
     private final LagCheck lagCheck;
     private Thread thread;
     private int requestCount;
+    private boolean keepsThread;
     private boolean isClosed;
 
     /**
@@ -175,12 +176,12 @@ public final class ChangeService implements AutoCloseable {
         }
     }
 
-    /** Moves new requests to {@code waiting}. Returns false if the thread should exit: the service is closed, or has no requests and no cursors. */
+    /** Moves new requests to {@code waiting}. Returns false if the thread should exit: the service is closed, or does not need it now. */
     private synchronized boolean takeNewRequests(final List<PendingRequest> waiting) {
         waiting.addAll(newRequests);
         newRequests.clear();
         requestCount = waiting.size();
-        return !isClosed && !(waiting.isEmpty() && readers.isEmpty());
+        return !isClosed && (keepsThread || !waiting.isEmpty() || !readers.isEmpty());
     }
 
     private synchronized void end(final List<PendingRequest> waiting) {
@@ -194,6 +195,14 @@ public final class ChangeService implements AutoCloseable {
             notifyAll();
         }
         if (!newRequests.isEmpty()) {
+            start();
+        }
+    }
+
+    /** Starts the thread now, and keeps it until the service is closed. */
+    synchronized void keepThread() {
+        keepsThread = true;
+        if (thread == null) {
             start();
         }
     }

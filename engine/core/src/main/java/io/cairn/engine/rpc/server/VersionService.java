@@ -66,6 +66,12 @@ public final class VersionService implements AutoCloseable {
         executor.allowCoreThreadTimeOut(true);
     }
 
+    /** Starts the thread now, and keeps it until the service is closed. */
+    void keepThread() {
+        executor.allowCoreThreadTimeOut(false);
+        executor.prestartCoreThread();
+    }
+
     /** A pinned version, its owner, and the time of its last use. */
     private static final class PinnedVersion {
         private final Version version;
