@@ -11,12 +11,15 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 final class FreePages {
     /** One search examines at most this many runs and empty bitmap words. The next one continues from there. */
     private static final int SEARCH_STEPS_MAX = 128;
+    /** Each allocated page earns this many steps. Otherwise a value would pay for a whole search per page when only single pages are free. */
+    private static final int SEARCH_STEPS_PER_PAGE = 4;
 
     private final PageLists lists;
     private long[] words = new long[1];
     private int head = NULL_PAGE;
     private int count;
     private int searchFrom;
+    private int searchSteps = SEARCH_STEPS_MAX;
 
     FreePages(final PageLists lists) {
         this.lists = lists;
@@ -69,6 +72,11 @@ final class FreePages {
         count--;
     }
 
+    /** Called for each page that the arena allocates, whether it was free or new. */
+    void earnSearchSteps() {
+        searchSteps = Math.min(SEARCH_STEPS_MAX, searchSteps + SEARCH_STEPS_PER_PAGE);
+    }
+
     /** Returns the first id of a run of {@code pages} free pages, or else of the longest run that it saw. At least one page must be free. */
     int findRun(final int pages, final int pageCount) {
         int best = head;
@@ -76,7 +84,7 @@ final class FreePages {
             best--;
         }
         int bestLength = runLength(best, pages);
-        for (int step = 0; step < SEARCH_STEPS_MAX && bestLength < Math.min(pages, count); step++) {
+        for (; searchSteps > 0 && bestLength < Math.min(pages, count); searchSteps--) {
             final long bits = words[searchFrom >>> 6] >>> searchFrom;
             long end = (searchFrom | Long.SIZE - 1) + 1L;
             if (bits != 0) {

@@ -615,6 +615,7 @@ public final class PageArena implements AutoCloseable {
         } else {
             freeList.remove(pageId);
         }
+        freeList.earnSearchSteps();
         beforeChange(pageId);
         memory.claim(pageId);
         lists.markAllocated(pageId, epoch);
