@@ -134,6 +134,10 @@ public final class EngineAccess {
         return state.views().open();
     }
 
+    public static boolean hasLostPages(final StorageEngine engine) {
+        return engine.storage().state().hasLostPages();
+    }
+
     /** Returns true from the detection of a damaged page until the rebuilt state has caught up. */
     public static boolean isRebuilding(final StorageEngine engine) {
         return engine.storage().state().tables().arena().memory().isDamaged() || engine.positions().rebuiltIndex.get() >= 0;

@@ -1,5 +1,6 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
@@ -37,6 +38,7 @@ final class SimulatedClient implements ReplyHandler {
     private final Workload workload;
     private final long sessionTimeoutMs;
     private final boolean writesOnOwnThread;
+    private final boolean hasTransientErrors;
     private final int ignoreLeaderPercent;
     private final int reconnectPercent;
     private long replyTimeoutNs;
@@ -80,6 +82,7 @@ final class SimulatedClient implements ReplyHandler {
         coverage = shared.coverage();
         sessionTimeoutMs = mix.sessionTimeoutMs();
         writesOnOwnThread = id % 2 == 1 && shared.machine().isKeyValue() && mix.variant().hasCallerClients();
+        hasTransientErrors = mix.variant().passingErrorMeanNs() > 0;
         ignoreLeaderPercent = random.nextInt(100);
         reconnectPercent = random.nextInt(3) == 0 ? random.nextInt(100) : 0;
         replyTimeoutNs = (long)(REPLY_TIMEOUT_MAX_NS * Math.exp(-4.6 * random.nextDouble()));
@@ -256,7 +259,10 @@ final class SimulatedClient implements ReplyHandler {
         restartCount++;
     }
 
-    private static boolean isRetryable(final int status) {
+    private boolean isRetryable(final int status) {
+        if (status == ReplyStatus.DAMAGED) {
+            return hasTransientErrors && EngineAccess.hasLostPages(engine);
+        }
         return status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED || status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL;
     }
 

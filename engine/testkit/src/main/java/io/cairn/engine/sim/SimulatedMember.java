@@ -420,6 +420,9 @@ final class SimulatedMember {
                 coverage.add(Coverage.Event.DAMAGE_STOPPED_A_MEMBER);
                 replaceWithEmptyDisk();
             }
+        } else if (errors.hasHitProcess() && EngineAccess.hasLostPages(engine)) {
+            // A read error that outlasts its retries looks like a bad sector. The operator restarts the node, which must then have all data.
+            crashNow();
         }
         return work;
     }

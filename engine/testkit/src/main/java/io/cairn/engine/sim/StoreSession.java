@@ -148,6 +148,9 @@ final class StoreSession implements AutoCloseable, CycleArbiter.Scheduler {
     private boolean isExplained(final Throwable thrown) {
         if (thrown instanceof KeyValueException refusal) {
             final int status = refusal.status();
+            if (status == ReplyStatus.DAMAGED && member.errors().hasHitProcess() && EngineAccess.hasLostPages(engine)) {
+                return true;
+            }
             if (status == ReplyStatus.NOT_LEADER || status == ReplyStatus.UNKNOWN || status == ReplyStatus.NO_SPACE ||
                 status == ReplyStatus.UNSUPPORTED || status == ReplyStatus.UNAVAILABLE || status == ApplyStatus.STATE_FULL) {
                 return true;
