@@ -11,6 +11,7 @@ import io.cairn.engine.ClusterContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.config.ConfigKeys;
 import org.agrona.CloseHelper;
 
 import java.time.Duration;
@@ -26,7 +27,8 @@ import java.util.function.BooleanSupplier;
 final class CairnMembers implements Members {
     private static final String CLIENT =
         "snapshots on request alone, as with the others; the client's thread runs its media driver as well; forced: durability=group, otherwise os";
-    static final String IN_PROCESS = "default profile, each member in this process with the threads that the profile gives it, UDP; " + CLIENT;
+    static final String IN_PROCESS = "default profile, each member in this process with the threads that the profile gives it, UDP; " + CLIENT +
+        "; elections after " + MemberSettings.IN_PROCESS_ELECTION_SECONDS + " s";
     static final String AS_PROCESSES = "default profile, each member a process, cairn node, UDP; " + CLIENT;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(5);
@@ -43,7 +45,9 @@ final class CairnMembers implements Members {
     /** Starts the members, in this JVM or as processes, and connects the client. */
     CairnMembers(final MemberSettings settings, final boolean isProcesses) {
         try {
-            client = isProcesses ? startProcesses(settings) : startEngines(settings);
+            // As for Aeron Cluster's client, a long pause of a member counts as latency, and does not fail the run.
+            final CairnClientContext context = new CairnClientContext().inFlightMax(settings.inFlightMax()).livenessTimeout(TIMEOUT);
+            client = isProcesses ? startProcesses(settings, context) : startEngines(settings, context);
             if (settings.book() != null) {
                 orders = new CairnOrders(client, settings.book().flow());
             } else {
@@ -55,26 +59,25 @@ final class CairnMembers implements Members {
         }
     }
 
-    private CairnClient startProcesses(final MemberSettings settings) {
+    private CairnClient startProcesses(final MemberSettings settings, final CairnClientContext context) {
         final List<String> arguments = settings.cairn().nodeArguments();
         if (settings.book() != null) {
             arguments.addAll(List.of("--machine", BookMachine.class.getName()));
         }
-        // As for Aeron Cluster's client, a long pause of a member counts as latency, and does not fail the run.
-        final CairnClientContext context = new CairnClientContext().inFlightMax(settings.inFlightMax()).livenessTimeout(TIMEOUT);
         processes = new ProcessCluster(new MemberProcesses(
             MemberSettings.COUNT, settings.directory(), arguments, settings.jvmFlags(), null, ProcessCluster.READY_TIMEOUT_NS), context);
         processes.resume();
         return processes.client();
     }
 
-    private CairnClient startEngines(final MemberSettings settings) {
+    private CairnClient startEngines(final MemberSettings settings, final CairnClientContext context) {
         final MemberAddresses addresses = MemberAddresses.findFree(MemberSettings.COUNT);
         for (int id = 0; id < MemberSettings.COUNT; id++) {
-            engines.add(StorageEngine.launch(addresses.context(id, settings.directory(), settings.cairn(), new ClusterContext())));
+            engines.add(StorageEngine.launch(addresses.context(id, settings.directory(), settings.cairn(), new ClusterContext())
+                .set(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MIN, MemberSettings.IN_PROCESS_ELECTION_SECONDS + "s")
+                .set(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MAX, (MemberSettings.IN_PROCESS_ELECTION_SECONDS + 1) + "s")));
         }
-        return CairnClient.connect(
-            new CairnClientContext().cluster(addresses.endpoints()).invoker(true).inFlightMax(settings.inFlightMax()).timeout(TIMEOUT));
+        return CairnClient.connect(context.cluster(addresses.endpoints()).invoker(true).timeout(TIMEOUT));
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 
 /** One member of a SOFAJRaft cluster. Its RPC server listens only on the loopback interface. */
 final class JRaftMember implements AutoCloseable {
@@ -51,6 +52,7 @@ final class JRaftMember implements AutoCloseable {
         options.setRaftMetaUri(directory.resolve("meta").toString());
         options.setSnapshotUri(directory.resolve("snapshot").toString());
         options.setSnapshotIntervalSecs(0);
+        options.setElectionTimeoutMs((int) TimeUnit.SECONDS.toMillis(MemberSettings.IN_PROCESS_ELECTION_SECONDS));
         return options;
     }
 

@@ -29,7 +29,7 @@ final class JRaftMembers implements Members {
         return "SOFAJRaft " + LibraryVersion.fromJarName(Node.class)
             + ", each member in this process with its default threads, default options without "
             + "statistics, log in RocksDB, RPC over TCP; tasks are applied in the leader's process, without a client's way over the network; "
-            + "copy-on-write snapshots; forced: sync=true, otherwise false";
+            + "copy-on-write snapshots; forced: sync=true, otherwise false; elections after " + MemberSettings.IN_PROCESS_ELECTION_SECONDS + " s";
     }
 
     JRaftMembers(final MemberSettings settings) {

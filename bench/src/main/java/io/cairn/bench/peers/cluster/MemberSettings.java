@@ -25,6 +25,11 @@ import java.util.stream.Stream;
 record MemberSettings(Path directory, boolean isSynced, int keys, int keyBytes, int valueBytes, int inFlightMax, Book book) {
     /** Number of members in every benchmarked cluster. */
     static final int COUNT = 3;
+    /**
+     * The shortest election timeout of members in the benchmark's own JVM. The full collection before each phase stops them all, and an election
+     * after it would fail the phase. Aeron Cluster's default is longer still.
+     */
+    static final int IN_PROCESS_ELECTION_SECONDS = 4;
 
     /** Where the members find the example of {@link BookMachine}, and what the client sends them. */
     record Book(String classPath, OrderFlow flow) {

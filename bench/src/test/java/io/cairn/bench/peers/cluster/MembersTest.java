@@ -5,11 +5,13 @@ import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
+import org.agrona.CloseHelper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -37,6 +39,27 @@ class MembersTest {
     @Test
     void shouldAnswerAndWriteSnapshotsWithJRaft() {
         check(JRaftMembers::new);
+    }
+
+    /** The signals stop all members at once, as a collection does, for longer than Cairn's default election timeout. */
+    @Test
+    void shouldCountAPauseOfTheSharedJvmAsLatency() throws IOException {
+        try (Members members = new CairnMembers(new MemberSettings(directory, true, KEYS, 16, 100, IN_FLIGHT), false)) {
+            final LoadSession session = new LoadSession(members.target(), IN_FLIGHT);
+            session.putAll(KEYS, IN_FLIGHT, PATIENCE_NS).requireSuccess("before the pauses");
+            final Process pauses = new ProcessBuilder("sh", "-c", "cat; for i in 1 2 3; do kill -STOP $0; sleep 0.7; kill -CONT $0; sleep 0.5; done",
+                Long.toString(ProcessHandle.current().pid())).start();
+            final KeyChooser keys = KeyChooser.draw(KeyChooser.Distribution.UNIFORM, KEYS, 1);
+
+            final PhaseOutcome outcome = session.openLoopWhile(OperationMix.only(LoadOperation.PUT), keys, RATE, PATIENCE_NS, () -> {
+                // The script begins at the end of its input.
+                CloseHelper.close(pauses.getOutputStream());
+                return pauses.isAlive();
+            });
+
+            assertEquals(0, outcome.failed(), members.lastFailure());
+            assertTrue(outcome.histogram(LoadOperation.PUT).getMaxValue() > TimeUnit.MILLISECONDS.toNanos(300), "no put waited for a pause");
+        }
     }
 
     @Test
