@@ -16,6 +16,7 @@ import org.agrona.concurrent.BusySpinIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -101,8 +102,9 @@ public final class InvokedCluster implements ClusterRig {
     }
 
     private CairnClientContext clientContext(final int inFlightMax, final int mtuLength) {
+        // The collection before each phase also stops the members, which the client must not take for their failure.
         final CairnClientContext context = tls.apply(new CairnClientContext()).invoker(true).authenticator(secret)
-            .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH);
+            .inFlightMax(inFlightMax).bufferLength(CLIENT_BUFFER_LENGTH).livenessTimeout(Duration.ofNanos(TIMEOUT_NS));
         return isSharedMemory ? context.sharedMemory(driver.directory(), IntStream.range(0, engines.size()).toArray()) :
             context.cluster(addresses.endpoints()).aeronDirectory(driver.directory()).mtu(mtuLength);
     }
