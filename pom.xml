@@ -333,7 +333,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>${cairn.test.agent} ${cairn.test.flags} -Xmx${cairn.test.heap} -XX:TieredStopAtLevel=${cairn.test.jit} -XX:+UseParallelGC -Djava.net.preferIPv4Stack=true -Dslf4j.internal.verbosity=ERROR -Dagrona.disable.bounds.checks=false -Daeron.driver.timeout=60000 ${cairn.jvm.flags} ${cairn.jvm.flags.jdk}</argLine>
+            <argLine>${cairn.test.agent} ${cairn.test.flags} -Xmx${cairn.test.heap} -XX:TieredStopAtLevel=${cairn.test.jit} -XX:+UseParallelGC -Djava.net.preferIPv4Stack=true -Dslf4j.internal.verbosity=ERROR -Dagrona.disable.bounds.checks=false -Dtest.fork=${surefire.forkNumber} -Daeron.driver.timeout=60000 ${cairn.jvm.flags} ${cairn.jvm.flags.jdk}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <excludedGroups>${excludedGroups}</excludedGroups>
           </configuration>

@@ -9,6 +9,7 @@ import io.cairn.engine.cli.CairnProcess;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.raft.Role;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -17,8 +18,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -201,19 +200,7 @@ class WatchKillTest {
     }
 
     private void choosePorts() {
-        int port = 20_000 + (int)(ProcessHandle.current().pid() % 400) * 30;
-        for (int id = 0; id < MEMBERS; port = port + PORTS > 32_000 ? 20_000 : port + PORTS) {
-            if (IntStream.range(port, port + PORTS).allMatch(WatchKillTest::isFree)) {
-                endpoints[id++] = "127.0.0.1:" + port;
-            }
-        }
-    }
-
-    private static boolean isFree(final int port) {
-        try (DatagramSocket socket = new DatagramSocket(new InetSocketAddress("127.0.0.1", port))) {
-            return socket.isBound();
-        } catch (final IOException ex) {
-            return false;
-        }
+        final int port = Members.freePorts(PORTS * MEMBERS);
+        Arrays.setAll(endpoints, id -> "127.0.0.1:" + (port + PORTS * id));
     }
 }
