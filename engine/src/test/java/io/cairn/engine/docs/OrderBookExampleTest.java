@@ -64,7 +64,9 @@ final class OrderBookExampleTest {
         builder.environment().put("JAVA_HOME", java);
         builder.environment().merge("PATH", java + "/bin", (path, bin) -> bin + ":" + path);
         builder.environment().put("CAIRN_CLASSPATH", System.getProperty("java.class.path"));
-        builder.environment().put("CAIRN_JVM_OPTS", "-XX:TieredStopAtLevel=1");
+        // On a busy machine the default timeouts cause elections, during which a digest fails.
+        builder.environment().put(
+            "CAIRN_JVM_OPTS", "-XX:TieredStopAtLevel=1 -Dcairn.cluster.election.timeout.min=2s -Dcairn.cluster.election.timeout.max=3s");
         return builder.start().waitFor();
     }
 

@@ -8,6 +8,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.StableLeader;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
@@ -53,7 +54,7 @@ final class BadInputTest {
         final Path file = Files.writeString(dir.resolve("secret"), "the secret of this cluster");
         secret = file.toString();
         members.cluster(context -> context.bootstrap(true).authenticator(SharedSecret.ofFile(file)));
-        members.launch(dir, false, 3);
+        members.engine(StableLeader::configure).launch(dir, false, 3);
         cluster = String.join(",", members.endpoint(0), members.endpoint(1), members.endpoint(2));
         list = "0=" + members.endpoint(0) + ",1=" + members.endpoint(1) + ",2=" + members.endpoint(2);
         members.leader();

@@ -2,6 +2,7 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.StableLeader;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,7 @@ final class ClusterInspectionTest {
         final AtomicInteger launched = new AtomicInteger();
         members.engine(engine -> {
             final boolean isLast = launched.getAndIncrement() == 2;
+            StableLeader.configure(engine);
             engine.stateMachine("counter", CustomMachineToolsTest.Counter::new).set("durability", isLast ? "group" : "os")
                 .set("session.timeout", isLast ? "60000ms" : "60s").set("cluster.bind", isLast ? "127.0.0.1" : "");
         }).launch(dir, false, 3);

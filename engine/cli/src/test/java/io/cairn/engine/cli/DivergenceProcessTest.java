@@ -4,6 +4,7 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.StableLeader;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.MachineSnapshot;
@@ -123,9 +124,9 @@ final class DivergenceProcessTest {
         final List<String> endpoints = IntStream.range(0, zones.length).mapToObj(id -> "127.0.0.1:" + (port + 10 * id)).toList();
         final String list = IntStream.range(0, zones.length).mapToObj(id -> id + "=" + endpoints.get(id)).collect(Collectors.joining(","));
         for (int id = 0; id < zones.length; id++) {
-            processes.add(CairnProcess.start(scratch, Map.of("TZ", zones[id]), "node", "--id", Integer.toString(id), "--members", list,
-                "--data-dir", scratch.resolve("member-" + id).toString(), "--profile", "small", "--bootstrap",
-                "--machine", Careless.class.getName()));
+            processes.add(CairnProcess.start(scratch, Map.of("TZ", zones[id]), StableLeader.withArguments("node", "--id", Integer.toString(id),
+                "--members", list, "--data-dir", scratch.resolve("member-" + id).toString(), "--profile", "small", "--bootstrap",
+                "--machine", Careless.class.getName())));
         }
         for (final CairnProcess process : processes) {
             assertNotNull(process.readLine(), process.errors());

@@ -1,6 +1,8 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.cli.command.Console;
+import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.StableLeader;
 import io.cairn.wal.RecordSummary;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.io.MappedStorageIo;
@@ -16,8 +18,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,21 +83,8 @@ class NodeProcessTest {
 
     /** Ten ports that nobody uses now, for each member. */
     private void choosePorts(final int members) {
-        int port = 20_000 + (int)(ProcessHandle.current().pid() % 400) * 30;
-        while (endpoints.size() < members) {
-            if (IntStream.range(port, port + PORTS).allMatch(NodeProcessTest::isFree)) {
-                endpoints.put(endpoints.size(), "127.0.0.1:" + port);
-            }
-            port = port + PORTS > 32_000 ? 20_000 : port + PORTS;
-        }
-    }
-
-    private static boolean isFree(final int port) {
-        try (DatagramSocket socket = new DatagramSocket(new InetSocketAddress("127.0.0.1", port))) {
-            return socket.isBound();
-        } catch (final IOException ex) {
-            return false;
-        }
+        final int port = Members.freePorts(PORTS * members);
+        IntStream.range(0, members).forEach(id -> endpoints.put(id, "127.0.0.1:" + (port + PORTS * id)));
     }
 
     private String list(final int members) {
@@ -113,7 +100,7 @@ class NodeProcessTest {
             "node", "--id", Integer.toString(id), "--members", list(members), "--data-dir", directory(id).toString(), "--profile", "small",
             "--set", "wal.segment.size=1m", "--set", "wal.record.max=64k", "--set", "cluster.log.term=1m"));
         arguments.addAll(List.of(more));
-        final CairnProcess process = CairnProcess.start(scratch, Map.of(), arguments.toArray(String[]::new));
+        final CairnProcess process = CairnProcess.start(scratch, Map.of(), StableLeader.withArguments(arguments.toArray(String[]::new)));
         running.put(id, process);
     }
 
@@ -223,8 +210,11 @@ class NodeProcessTest {
         final Answer absent = cairn("cluster", "add", "3=" + endpoints.get(3), "--cluster", cluster());
         assertEquals(1, absent.code());
         assertTrue(absent.err().matches("cairn: member 3 does not answer at [^\\n]*\\n"), absent.err());
-        assertEquals(1, cairn("cluster", "add", "3=" + endpoints.get(3), "--force", "--cluster", cluster(), "--timeout", "1s").code());
-        await("the status names the change", () -> cairn("cluster", "status", "--cluster", cluster()).out().contains("waits until members [3]"));
+        await("the status names the change", () -> {
+            // The timeout may pass before the command has sent the change.
+            assertEquals(1, cairn("cluster", "add", "3=" + endpoints.get(3), "--force", "--cluster", cluster(), "--timeout", "1s").code());
+            return cairn("cluster", "status", "--cluster", cluster()).out().contains("waits until members [3]");
+        });
         assertEquals("OK voters=[0, 1, 2]\n", cairn("cluster", "abandon", "--cluster", cluster()).out());
         start(3, 4);
         awaitReady(3);

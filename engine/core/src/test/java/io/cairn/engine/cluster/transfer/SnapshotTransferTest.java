@@ -13,6 +13,7 @@ import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.Parity;
+import io.cairn.engine.fixture.StableLeader;
 import io.cairn.engine.fixture.WordCountMachine;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
@@ -75,6 +76,8 @@ final class SnapshotTransferTest {
     private final WordCountMachine[] machines = new WordCountMachine[MEMBERS];
     private boolean ipc = true;
     private boolean countsWords;
+    /** A new leader begins a transfer of its own, which changes the counters. */
+    private boolean needsStableLeader;
     private boolean increments;
     private String rate = "0";
 
@@ -122,6 +125,9 @@ final class SnapshotTransferTest {
             cluster.sharedMemory(dir.resolve("aeron"));
         }
         final EngineContext context = new EngineContext();
+        if (needsStableLeader) {
+            StableLeader.configure(context);
+        }
         if (countsWords) {
             context.stateMachine(WordCountMachine.NAME, () -> {
                 machines[id] = new WordCountMachine();
@@ -350,6 +356,7 @@ final class SnapshotTransferTest {
 
     @Test
     void shouldCountWhatItSendsAndReceives() throws Exception {
+        needsStableLeader = true;
         final int away = bringAwayBehindTheLog();
         launch(away);
         put(leader(), 10_000, 10);
@@ -406,6 +413,7 @@ final class SnapshotTransferTest {
 
     @Test
     void shouldSendOnlyWhatChangedAfterALongAbsence() throws Exception {
+        needsStableLeader = true;
         final int away = bringAwayWhileLittleChanges();
         launch(away);
         put(leader(), 7_000, 10);
@@ -424,6 +432,7 @@ final class SnapshotTransferTest {
     /** A restarted leader does not know what changed before its newest snapshot, so it must send a full one. */
     @Test
     void shouldSendTheWholeWhenTheLeaderDoesNotKnowWhatChanged() throws Exception {
+        needsStableLeader = true;
         final int away = bringAwayWhileLittleChanges();
         for (int id = 0; id < MEMBERS; id++) {
             if (id != away) {
