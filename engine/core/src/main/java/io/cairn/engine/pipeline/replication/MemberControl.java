@@ -206,7 +206,8 @@ public final class MemberControl {
     public int transferLeadership(final int target) {
         int best = target;
         final Membership membership = core.membership();
-        if (target >= 0 && core.acceptsCommands() && membership.isVoter(target) && target != selfId && !core.hasRecentContact(target)) {
+        // This also applies during a transfer, which repeated requests would otherwise extend without a limit.
+        if (target >= 0 && core.role() == Role.LEADER && membership.isVoter(target) && target != selfId && !core.hasRecentContact(target)) {
             return Proposal.NOT_HEARD;
         }
         for (long rest = target < 0 ? membership.voters() & ~(1L << selfId) : 0; rest != 0; rest &= rest - 1) {
