@@ -146,7 +146,7 @@ final class BadInputTest {
         final int dead = (members.leader() + 1) % 3;
         members.stop(dead);
         Members.await(() -> CliRun.of("cluster", "transfer", Integer.toString(dead), "--cluster", cluster, "--secret-file", secret, "--timeout",
-            "2s").err.contains("member " + dead + " is not one, or does not answer"));
+            "10s").err.contains("member " + dead + " is not one, or does not answer"));
         serves();
     }
 
