@@ -25,26 +25,31 @@ final class DelayLine {
         void onDatagram(int route, DirectBuffer buffer, int offset, int length);
     }
 
-    private final NetworkPath path;
     private final SplittableRandom random;
     private final Exit exit;
-    private final double nsPerByte;
     private final ExpandableRingBuffer entries = new ExpandableRingBuffer(1 << 20, CAPACITY_MAX, true);
     private final ExpandableRingBuffer.MessageConsumer onEntry = this::onEntry;
     private final UnsafeBuffer entry = new UnsafeBuffer(new byte[DATAGRAM_OFFSET + DATAGRAM_LENGTH_MAX]);
+    /** Any thread may replace it. */
+    private volatile NetworkPath currentPath;
     private long queueEmptyNs = Long.MIN_VALUE;
     private long releaseUntilNs;
     private long waitNs;
 
     DelayLine(final NetworkPath path, final SplittableRandom random, final Exit exit) {
-        this.path = path;
+        currentPath = path;
         this.random = random;
         this.exit = exit;
-        nsPerByte = path.bitsPerSecond() == 0 ? 0 : Byte.SIZE * 1e9 / path.bitsPerSecond();
+    }
+
+    void changePath(final NetworkPath path) {
+        currentPath = path;
     }
 
     /** Takes the first {@code length} bytes of the buffer. */
     Outcome offer(final int route, final ByteBuffer datagram, final int length, final long nowNs) {
+        final NetworkPath path = currentPath;
+        final double nsPerByte = path.bitsPerSecond() == 0 ? 0 : Byte.SIZE * 1e9 / path.bitsPerSecond();
         if (random.nextDouble(100) < path.lossPercent()) {
             return Outcome.LOST;
         }

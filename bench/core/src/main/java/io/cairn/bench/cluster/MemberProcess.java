@@ -182,6 +182,10 @@ public final class MemberProcess implements AutoCloseable {
         return isPaused && isAlive();
     }
 
+    public ProcessHandle handle() {
+        return process.toHandle();
+    }
+
     public int exitCode() {
         return process.exitValue();
     }

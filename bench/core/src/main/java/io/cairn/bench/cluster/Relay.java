@@ -66,7 +66,6 @@ public final class Relay implements AutoCloseable {
     private record Inlet(DelayLine line, ToIntFunction<SocketAddress> routeOfSender) {
     }
 
-    private final NetworkPath path;
     private final SplittableRandom random;
     private final Selector selector;
     private final List<DelayLine> lines = new CopyOnWriteArrayList<>();
@@ -75,8 +74,9 @@ public final class Relay implements AutoCloseable {
     private final AtomicLongArray counts = new AtomicLongArray(DelayLine.Outcome.values().length);
     private final Consumer<SelectionKey> onReadable = this::receive;
     private final BackgroundLoop loop = new BackgroundLoop("relay", this::doWork);
+    private volatile NetworkPath path;
 
-    Relay(final NetworkPath path) {
+    public Relay(final NetworkPath path) {
         this.path = path;
         random = new SplittableRandom(path.seed());
         try {
@@ -88,7 +88,7 @@ public final class Relay implements AutoCloseable {
     }
 
     /** Adds the link of the member with this advertised HOST:PORT, and returns the HOST:PORT that the member must bind. */
-    String addMember(final String address) {
+    public String addMember(final String address) {
         final int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
         final DelayLine inbound = new DelayLine(path, random.split(), this::send);
         final DelayLine outbound = new DelayLine(path, random.split(), this::send);
@@ -103,6 +103,12 @@ public final class Relay implements AutoCloseable {
         }
         selector.wakeup();
         return HOST + ':' + (port + MEMBER_PORTS);
+    }
+
+    /** Applies another path to the datagrams that arrive from now on. They do not overtake earlier ones. */
+    public void changePath(final NetworkPath changed) {
+        path = changed;
+        lines.forEach(line -> line.changePath(changed));
     }
 
     /** Gives a sender a socket of its own, by which the member tells it from others. Returns the route to the member. */
@@ -172,7 +178,7 @@ public final class Relay implements AutoCloseable {
     }
 
     /** Returns the counts of all links together. Throws if the relay has failed. */
-    Counts counts() {
+    public Counts counts() {
         loop.checkFailure();
         return new Counts(counts.get(DelayLine.Outcome.DELAYED.ordinal()), counts.get(DelayLine.Outcome.LOST.ordinal()),
             counts.get(DelayLine.Outcome.OVERFLOWED.ordinal()));

@@ -6,13 +6,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 
 /**
  * Makes a member's disk hang: a preloaded library holds every fsync, fdatasync and msync of its process while a marker file exists, and appends a
  * byte to that file for each call held. This needs Linux and a C compiler, but no privileges. Immutable.
  */
-record DiskStalls(Path library) {
+public record DiskStalls(Path library) {
     private static final String SOURCE = """
         #define _GNU_SOURCE
         #include <fcntl.h>
@@ -25,7 +26,9 @@ record DiskStalls(Path library) {
             if (fd < 0) return;
             write(fd, ".", 1);
             close(fd);
-            while (access(marker, F_OK) == 0) usleep(20000);
+            const char *delay = getenv("TORTURE_STALL_US");
+            if (delay) usleep(atoi(delay));
+            else while (access(marker, F_OK) == 0) usleep(20000);
         }
         int fsync(int fd) { hold(); return syscall(SYS_fsync, fd); }
         int fdatasync(int fd) { hold(); return syscall(SYS_fdatasync, fd); }
@@ -37,7 +40,7 @@ record DiskStalls(Path library) {
      *
      * @throws IOException if that is not possible on this machine.
      */
-    static DiskStalls compile(final Path directory) throws IOException {
+    public static DiskStalls compile(final Path directory) throws IOException {
         final Path source = Files.writeString(directory.resolve("stall.c"), SOURCE);
         final Path library = directory.resolve("stall.so").toAbsolutePath();
         if (library.toString().matches(".*[ :].*")) {
@@ -52,7 +55,14 @@ record DiskStalls(Path library) {
         return Map.of("LD_PRELOAD", library.toString(), "TORTURE_STALL", markerOf(member).toString());
     }
 
-    void stall(final int member, final boolean isStalled) {
+    /** The same for a slow disk, on which a stall holds each call only for the given time. */
+    public Map<String, String> delayingEnvironment(final int member, final long delayNs) {
+        final Map<String, String> variables = new HashMap<>(environment(member));
+        variables.put("TORTURE_STALL_US", Long.toString(delayNs / 1_000));
+        return variables;
+    }
+
+    public void stall(final int member, final boolean isStalled) {
         try {
             if (isStalled) {
                 Files.write(markerOf(member), new byte[0]);
@@ -65,7 +75,7 @@ record DiskStalls(Path library) {
     }
 
     /** Returns the number of calls that the member's current stall has held. */
-    long heldCount(final int member) {
+    public long heldCount(final int member) {
         return markerOf(member).toFile().length();
     }
 

@@ -42,6 +42,19 @@ final class DelayLineTest {
     }
 
     @Test
+    void shouldKeepTheOrderWhenThePathGetsShorter() {
+        final DelayLine line = line(new NetworkPath(70 * MS, 0, 0, 0, 1));
+        offer(line, 0, 0);
+        line.changePath(new NetworkPath(30 * MS, 0, 0, 0, 1));
+        offer(line, 1, MS);
+
+        assertEquals(MS, line.release(34 * MS));
+        assertEquals(List.of(), delivered);
+        line.release(35 * MS);
+        assertEquals(List.of(0, 1), delivered);
+    }
+
+    @Test
     void shouldSpaceDatagramsByTheBandwidthAndDropWhatExceedsTheQueue() {
         final DelayLine line = line(new NetworkPath(20 * MS, 0, 8_000_000, 3_000, 1));
         IntStream.range(0, 3).forEach(i -> assertEquals(DelayLine.Outcome.DELAYED, offer(line, i, 0)));

@@ -14,14 +14,15 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 /**
- * A FUSE server for one file, which backs a loop device. It fails the reads of one sector until that is written, as a disk does. Its standard input
+ * A FUSE server for one file, which backs a loop device. It fails the reads of some sectors until one is written, as a disk does. Its standard input
  * is the mounted {@code /dev/fuse}. It needs a process of its own, because a page fault that waits for it could hold up a safepoint.
  */
 final class FailingDisk {
     static final int SECTOR_LENGTH = 512;
-    /** The fields of the control file: the position of the bad sector or 0, and the number of reads that have failed. */
+    /** The fields of the control file: the position of the first bad sector or 0, the number of failed reads, and the bad bytes. */
     static final int BAD_POSITION = 0;
     static final int FAILED_READS = 8;
+    static final int BAD_LENGTH = 16;
 
     // From linux/fuse.h, protocol 7.31.
     private static final int FORGET = 2;
@@ -52,7 +53,7 @@ final class FailingDisk {
 
     static ByteBuffer mapControl(final Path dir) throws IOException {
         try (FileChannel file = FileChannel.open(dir.resolve("control"), CREATE, READ, WRITE)) {
-            return file.map(FileChannel.MapMode.READ_WRITE, 0, 2 * Long.BYTES);
+            return file.map(FileChannel.MapMode.READ_WRITE, 0, 3 * Long.BYTES);
         }
     }
 
@@ -99,7 +100,7 @@ final class FailingDisk {
 
     private int transfer(final boolean isWrite, final long position, final int length) throws IOException {
         final long bad = control.getLong(BAD_POSITION);
-        final boolean isBad = bad != 0 && bad >= position && bad < position + length;
+        final boolean isBad = bad != 0 && bad + control.getLong(BAD_LENGTH) > position && bad < position + length;
         if (isWrite) {
             body(8).putInt(0, image.write(request.slice(IN_HEADER_LENGTH + WRITE_IN_LENGTH, length), position));
             if (isBad) {

@@ -18,7 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /** A real file system on a {@link FailingDisk}. */
-final class FailingVolume implements AutoCloseable {
+public final class FailingVolume implements AutoCloseable {
     /** It unmounts when its standard input ends, so also if the test's process dies. */
     private static final String SCRIPT = """
         set -e
@@ -43,7 +43,7 @@ final class FailingVolume implements AutoCloseable {
     private final Process process;
 
     /** Skips the test if the file system cannot be mounted. */
-    FailingVolume(final Path dir, final String type) throws IOException {
+    public FailingVolume(final Path dir, final String type) throws IOException {
         assumeTrue(Files.isWritable(Path.of("/dev/fuse")), "a failing disk needs /dev/fuse");
         this.dir = dir.toRealPath();
         control = FailingDisk.mapControl(dir);
@@ -55,10 +55,19 @@ final class FailingVolume implements AutoCloseable {
             "no " + type + " can be mounted here (needs root, loop devices, e2fsprogs and xfsprogs): " + Files.readString(dir.resolve("errors")));
     }
 
+    public Path mountPoint() {
+        return dir.resolve("mounted");
+    }
+
+    /** Makes all sectors readable again, with the contents that they had. */
+    public void recover() {
+        control.putLong(FailingDisk.BAD_POSITION, 0);
+    }
+
     /** Replaces the volume's contents with a copy of a directory, in which all sectors are readable. */
     Path copyOf(final Path original) throws IOException {
-        final Path copy = dir.resolve("mounted/copy");
-        control.putLong(FailingDisk.BAD_POSITION, 0);
+        final Path copy = mountPoint().resolve("copy");
+        recover();
         run("rm", "-rf", copy.toString());
         run("cp", "-a", "--sparse=never", original.toString(), copy.toString());
         return copy;
@@ -66,10 +75,16 @@ final class FailingVolume implements AutoCloseable {
 
     /** Makes the sector at an offset unreadable, and takes the file out of the system's cache, as memory pressure would. */
     void failSector(final Path file, final long offset) throws IOException {
+        failSectors(file, offset, SECTOR_LENGTH);
+    }
+
+    /** The same for a range, as far as it is contiguous on the device. */
+    public void failSectors(final Path file, final long offset, final long lengthBytes) throws IOException {
         final long sector = offset / SECTOR_LENGTH;
         final MatchResult extent = EXTENT.matcher(run("xfs_io", "-r", "-c", "fsync", "-c", "fiemap", file.toString())).results()
             .filter(found -> Long.parseLong(found.group(2)) >= sector).findFirst().orElseThrow();
         control.putLong(FailingDisk.FAILED_READS, 0);
+        control.putLong(FailingDisk.BAD_LENGTH, Math.min(lengthBytes, (Long.parseLong(extent.group(2)) + 1 - sector) * SECTOR_LENGTH));
         control.putLong(FailingDisk.BAD_POSITION, (Long.parseLong(extent.group(3)) + sector - Long.parseLong(extent.group(1))) * SECTOR_LENGTH);
         for (final String mapping : Files.readAllLines(Path.of("/proc/self/maps"))) {
             if (mapping.endsWith(file.toString())) {
@@ -82,7 +97,7 @@ final class FailingVolume implements AutoCloseable {
     }
 
     /** Returns true if the device has failed a read since {@link #failSector}. */
-    boolean hasFailedRead() {
+    public boolean hasFailedRead() {
         return control.getLong(FailingDisk.FAILED_READS) > 0;
     }
 
