@@ -597,9 +597,14 @@ final class Leader {
      * neither commits nor reads rely on CheckQuorum.
      */
     boolean checkQuorum() {
-        wasPausedInChange |= state.nowNs - lastContactNs[state.selfId] > state.settings.electionTimeoutMinNs;
+        onPause(state.nowNs - lastContactNs[state.selfId]);
         lastContactNs[state.selfId] = state.nowNs;
         return hasQuorum(state.membership) || isChangeBlocked() || mayWithdraw() && (wasPausedInChange || hasQuorum(previousMembership));
+    }
+
+    /** The links to the others may have ended in a pause, and take longer than an election timeout to return. */
+    void onPause(final long durationNs) {
+        wasPausedInChange |= durationNs > state.settings.electionTimeoutMinNs;
     }
 
     /** Returns true if a majority of the old voters has stored a change that may be withdrawn, so that it waits only for the new voters. */

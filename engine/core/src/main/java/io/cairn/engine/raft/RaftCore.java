@@ -165,7 +165,7 @@ public final class RaftCore {
     /**
      * Advances the core's clock and runs its timers. Cheap enough to call whenever the clock changes.
      *
-     * @param nowNs monotonic time, which must never decrease.
+     * @param nowNs monotonic time or the owner's {@link RunningTime}. It must never decrease. No rule of safety depends on its rate.
      */
     public void onTime(final long nowNs) {
         state.nowNs = nowNs;
@@ -200,6 +200,11 @@ public final class RaftCore {
             readRetryAtNs = nowNs + state.settings.heartbeatNs;
             reads.retry();
         }
+    }
+
+    /** Reports that the owner did not run for this long, which the time of the next {@link #onTime} does not show. */
+    public void onPause(final long durationNs) {
+        leader.onPause(durationNs);
     }
 
     /** Campaigns immediately, without PreVote, as a sole voter does at startup. Returns false if this member may not campaign. */

@@ -119,6 +119,10 @@ public final class RaftSettings {
         }
     }
 
+    public long heartbeatNs() {
+        return heartbeatNs;
+    }
+
     public long electionTimeoutMaxNs() {
         return electionTimeoutMaxNs;
     }

@@ -4,6 +4,7 @@ import io.aeron.Aeron;
 import io.cairn.engine.net.driver.TransportChannels;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
+import io.cairn.engine.raft.RunningTime;
 
 import java.util.Arrays;
 import java.util.Map;
@@ -35,6 +36,7 @@ final class PeerLinks {
     private final long[] lastConfirmedNs = new long[Membership.MEMBERS_MAX];
     /** Null while there is no media driver. */
     private Aeron aeron;
+    private final RunningTime runningTime;
     private long nowNs;
     private long resolvedNs;
     private long linkedMembers;
@@ -49,6 +51,7 @@ final class PeerLinks {
         this.channels = channels;
         this.onUnlinked = onUnlinked;
         this.nowNs = nowNs;
+        runningTime = new RunningTime(SILENCE_NS / 4, nowNs);
         resolvedNs = nowNs;
         Arrays.fill(lastHelloNs, nowNs);
         Arrays.fill(lastConfirmedNs, nowNs);
@@ -161,7 +164,7 @@ final class PeerLinks {
 
     /** Refreshes addresses and maintains the publications. Returns the amount of work done. */
     int doWork(final long timeNs) {
-        nowNs = timeNs;
+        nowNs = runningTime.advance(timeNs);
         if (nowNs - resolvedNs > RESOLVE_INTERVAL_NS) {
             resolvedNs = nowNs;
             relink();

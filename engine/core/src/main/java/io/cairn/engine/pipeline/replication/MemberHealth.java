@@ -103,8 +103,8 @@ public final class MemberHealth {
         updatedNs = new Position(member.startNs);
     }
 
-    /** Re-evaluates the member's condition. Must be called after {@link RaftCore#onTime}. */
-    public void onTime(final long nowNs) {
+    /** Re-evaluates the member's condition. Must be called after {@link RaftCore#onTime}, with the same {@code nowNs}. */
+    public void onTime(final long nowNs, final long monotonicNs) {
         final boolean isStalled = isLogStalled(nowNs);
         final long applied = positions.stateIndex();
         final boolean isSlow = applyLag.update(core.commitIndex(), applied, nowNs);
@@ -144,7 +144,7 @@ public final class MemberHealth {
         if (now != condition) {
             condition = now;
         }
-        updatedNs.set(nowNs);
+        updatedNs.set(monotonicNs);
     }
 
     private static Health health(final boolean isStalled, final boolean isNotApplying, final boolean isDegraded) {

@@ -91,17 +91,17 @@ record ClusterPeers(
     }
 
     @Override
-    public void publishStatus(final long nowNs) {
+    public void publishStatus(final long nowNs, final long runningNs) {
         final RaftCore core = member.core;
         final int selfId = member.settings.selfId();
-        transfers.exchange(core, selfId, nowNs);
-        health.onTime(nowNs);
+        transfers.exchange(core, selfId, runningNs);
+        health.onTime(runningNs, nowNs);
         long index = Long.MAX_VALUE;
         long closeIndex = Long.MAX_VALUE;
         for (long rest = core.role() == Role.LEADER ? core.membership().members() & ~(1L << selfId) : 0; rest != 0; rest &= rest - 1) {
             final PeerProgress peer = core.peer(Long.numberOfTrailingZeros(rest));
             index = Math.min(index, peer.match() + 1);
-            closeIndex = peer.hasCaughtUpSince(nowNs - FOLLOWER_LAG_MAX_NS) ? Math.min(closeIndex, peer.match() + 1) : closeIndex;
+            closeIndex = peer.hasCaughtUpSince(runningNs - FOLLOWER_LAG_MAX_NS) ? Math.min(closeIndex, peer.match() + 1) : closeIndex;
         }
         syncer.followersNeedFrom(index);
         syncer.currentFollowersNeedFrom(closeIndex);

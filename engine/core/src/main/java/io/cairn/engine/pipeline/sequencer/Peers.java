@@ -45,7 +45,7 @@ interface Peers extends ClusterControl {
     }
 
     /** Checks the health of this member, and publishes which snapshots and log entries its followers need. */
-    default void publishStatus(final long nowNs) {
+    default void publishStatus(final long nowNs, final long runningNs) {
     }
 
     /** Appends the version upgrades and the entries of the divergence check that are due. */

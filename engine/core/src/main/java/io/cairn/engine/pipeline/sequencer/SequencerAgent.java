@@ -27,6 +27,7 @@ import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.RingRewind;
 import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.raft.RaftCore;
+import io.cairn.engine.raft.RunningTime;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
@@ -83,6 +84,9 @@ public final class SequencerAgent implements Agent {
     private final ClockOffsetWriter offsetWriter;
     private final EpochClock epochClock;
     private final NanoClock nanoClock;
+    /** The time of the Raft core and of the health checks. Log time and the age of a peer's Hello include pauses. */
+    private final RunningTime runningTime;
+    private final long heartbeatNs;
     private final TickSchedule ticks;
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
@@ -158,6 +162,8 @@ public final class SequencerAgent implements Agent {
         requests = new RequestAdmission(settings, member, path, tail, ticks, upgrades, queries, reports);
         election = new ElectionSpan(selfId);
         lastPollNs = nanoClock.nanoTime() - POLL_NS;
+        heartbeatNs = member.settings.raftSettings().heartbeatNs();
+        runningTime = new RunningTime(2 * heartbeatNs, lastPollNs);
         publishHasPeers();
         // Start log time now. Otherwise a change of the wall clock before the first cycle would be mistaken for downtime.
         logClock.update(epochClock.time(), nanoClock.nanoTime() + counts.sleptNs.get(), false);
@@ -279,11 +285,11 @@ public final class SequencerAgent implements Agent {
         // Local writes may be unpublished, and the Raft core must learn of them before any entry that is appended here.
         tail.publish();
         lastPollMs = epochClock.time();
-        lastPollNs = nanoClock.nanoTime();
+        final long runningNs = advanceTime();
         tail.timestampMs(logClock.update(lastPollMs, lastPollNs + counts.sleptNs.get(), core.acceptsCommands()));
-        core.onTime(lastPollNs);
+        core.onTime(runningNs);
         int work = control.runSubmitted() + peers.onTime(lastPollNs) + hardState.doWork();
-        peers.publishStatus(lastPollNs);
+        peers.publishStatus(lastPollNs, runningNs);
         // Do not roll the segment while the Syncer may be truncating the log.
         if (!syncerRequests.isAnyPending() && log.rollIfOversized()) {
             syncerRequests.wakeup().signal();
@@ -313,6 +319,16 @@ public final class SequencerAgent implements Agent {
             work += appendTick();
         }
         return work + peers.appendDue(lastPollNs);
+    }
+
+    /** Reads the monotonic clock, and returns the running time. */
+    private long advanceTime() {
+        final long previousNs = lastPollNs;
+        lastPollNs = nanoClock.nanoTime();
+        if (lastPollNs - previousNs > heartbeatNs) {
+            core.onPause(lastPollNs - previousNs);
+        }
+        return runningTime.advance(lastPollNs);
     }
 
     private void publishHasPeers() {
@@ -364,7 +380,8 @@ public final class SequencerAgent implements Agent {
 
     /**
      * The park timeout of a member whose Sequencer is woken by messages. Some work arrives without a signal, so an active member parks for one
-     * millisecond. An idle member parks for half the time since its last activity, but wakes for its next heartbeat, election timeout or timer.
+     * millisecond. An idle member parks for half the time since its last activity, but wakes for its next heartbeat, election timeout or timer. It
+     * parks for one heartbeat interval at most, so that a park is not taken for a pause.
      */
     public long parkNs() {
         final long nowNs = nanoClock.nanoTime();
@@ -376,9 +393,9 @@ public final class SequencerAgent implements Agent {
             seenActivity = activity;
             lastActiveNs = nowNs;
         }
-        final long idleNs = Math.min(PARK_MAX_NS, (nowNs - lastActiveNs) / 2);
+        final long idleNs = Math.min(Math.min(PARK_MAX_NS, heartbeatNs), (nowNs - lastActiveNs) / 2);
         final long untilTimerNs = core.acceptsCommands() ? TimeUnit.MILLISECONDS.toNanos(ticks.parkMaxMs(tail.timestampMs())) : Long.MAX_VALUE;
-        return Math.max(PARK_MIN_NS, Math.min(Math.min(idleNs, untilTimerNs), core.deadlineNs() - nowNs + PARK_MIN_NS));
+        return Math.max(PARK_MIN_NS, Math.min(Math.min(idleNs, untilTimerNs), core.deadlineNs() + runningTime.pausedNs() - nowNs + PARK_MIN_NS));
     }
 
     /** Returns the interface for administrative requests to this member. */

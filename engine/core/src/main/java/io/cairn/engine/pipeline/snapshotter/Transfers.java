@@ -17,6 +17,7 @@ import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.raft.Membership;
+import io.cairn.engine.raft.RunningTime;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotException;
@@ -40,6 +41,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
     private static final int POLL_LIMIT = 256;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long REQUEST_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long STEP_MAX_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long CONNECTION_KEPT_NS = TimeUnit.SECONDS.toNanos(10);
     /** How long a snapshot that was verified intact is not verified again, even if a receiver keeps rejecting it. */
     private static final long REVERIFY_NS = TimeUnit.SECONDS.toNanos(60);
@@ -93,8 +95,10 @@ final class Transfers implements TransferOutlet, AutoCloseable {
     /** The snapshot that the last verification found intact, or null. It is not verified again before {@link #reverifyAtNs}. */
     private SnapshotManifest verifiedSnapshot;
     private long reverifyAtNs;
-    /** The time of the last {@link #doWork}. */
+    private final RunningTime runningTime;
+    /** The running and the monotonic time of the last {@link #doWork}. The receiver has the latter, as it also acknowledges during a long step. */
     private long nowNs;
+    private long monotonicNs;
 
     /**
      * @param mailbox tells which peers need a snapshot, and receives the outcome of each transfer.
@@ -129,6 +133,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         incrementals = new IncrementalSnapshotPreparer(
             settings, node.configuration().bool(ConfigKeys.CLUSTER_SNAPSHOT_INCREMENTS), storage, files, this, mailbox, applier, statistics);
         nowNs = node.nanoClock().nanoTime();
+        runningTime = new RunningTime(STEP_MAX_NS, nowNs);
         requestedNs = nowNs - REQUEST_INTERVAL_NS;
         // Derive transfer ids from the wall clock, so that a restarted process does not reuse them.
         transferCount = node.epochClock().time() << 16;
@@ -140,9 +145,10 @@ final class Transfers implements TransferOutlet, AutoCloseable {
      * @param needsSnapshot true while this member lacks log entries after its state, in which case it requests a snapshot from a peer.
      */
     int doWork(final long now, final boolean needsSnapshot) {
-        nowNs = now;
+        monotonicNs = now;
+        nowNs = runningTime.advance(now);
         int work = channel.poll(handler, POLL_LIMIT);
-        work += receiver.doWork(nowNs);
+        work += receiver.doWork(monotonicNs);
         counts.snapshotBytesReceived.set(receiver.receivedBytes());
         counts.incrementalBytesReceived.set(receiver.incrementalBytes());
         final long due = mailbox.snapshotDueMask();
@@ -156,7 +162,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         if (suspectSnapshot != null && host.mayPublish()) {
             work += verifySuspect();
         }
-        if (needsSnapshot && !receiver.isProgressing(nowNs) && nowNs - requestedNs >= REQUEST_INTERVAL_NS) {
+        if (needsSnapshot && !receiver.isProgressing(monotonicNs) && nowNs - requestedNs >= REQUEST_INTERVAL_NS) {
             work += requestSnapshot();
         }
         releaseConnections();
@@ -337,7 +343,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
     }
 
     private void receive(final DirectBuffer buffer) {
-        receiver.onMessage(message, buffer, codec.dataOffset(), codec.dataLength(), nowNs);
+        receiver.onMessage(message, buffer, codec.dataOffset(), codec.dataLength(), monotonicNs);
     }
 
     private void forwardToSender() {

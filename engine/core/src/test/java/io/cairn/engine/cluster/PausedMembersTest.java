@@ -1,0 +1,36 @@
+package io.cairn.engine.cluster;
+
+import io.cairn.engine.fixture.HandDrivenCluster;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.stream.IntStream;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+/** A member does not take its own pause for the silence of the others. Time is virtual, and the timeouts are the defaults. */
+@Tag("full")
+final class PausedMembersTest {
+    @Test
+    void shouldKeepTheLeaderWhenAllPauseAndReplaceItWhenItPausesAlone(@TempDir final Path dir) {
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 3, 3)) {
+            IntStream.range(0, 3).forEach(cluster::launch);
+            cluster.lead(0);
+            cluster.awaitEqualStates();
+            final long term = cluster.status(0).term();
+            for (final long pauseMs : new long[] {800, 5_000, 3_600_000}) {
+                cluster.advance(pauseMs);
+                cluster.driveFor(1_000);
+                cluster.put(1);
+                assertEquals(term, cluster.status(0).term(), "after a pause of " + pauseMs + " ms");
+            }
+
+            cluster.driveWithout(0, 650);
+            assertNotEquals(0, cluster.status(1).leader());
+            assertNotEquals(0, cluster.status(2).leader());
+        }
+    }
+}
