@@ -35,6 +35,18 @@ final class SegmentSums {
         return start;
     }
 
+    /** Estimates the bytes of the records after an index. Those of its own segment are taken to be of equal length. */
+    static long recordBytesAfter(final Segment first, final long index, final long lastIndex) {
+        long sum = 0;
+        for (Segment segment = first; segment != null; segment = segment.next()) {
+            final Segment next = segment.next();
+            final long endIndex = next == null ? lastIndex + 1 : next.baseIndex();
+            final long count = Math.max(1, endIndex - segment.baseIndex());
+            sum += segment.recordBytes() * Math.max(0, Math.min(count, endIndex - index - 1)) / count;
+        }
+        return sum;
+    }
+
     /** Returns true if the segment that has this successor, or none, ends before the index. */
     private static boolean isBefore(final Segment next, final long index) {
         return next == null ? index == WHOLE_LOG : index == WHOLE_LOG || next.baseIndex() <= index;

@@ -572,6 +572,11 @@ public final class WriteAheadLog implements AutoCloseable {
         return allocator.diskBytes();
     }
 
+    /** Estimates the bytes of the records after the given index, to within one segment. Any thread may call this. */
+    public long recordBytesAfter(final long index) {
+        return SegmentSums.recordBytesAfter(firstSegment, index, index(appendedPosition()));
+    }
+
     /** Returns the total size in bytes of the segments that lie entirely before the given index. Any thread may call this. */
     public long sizeBytesBefore(final long index) {
         return SegmentSums.before(firstSegment, index, Segment::length);

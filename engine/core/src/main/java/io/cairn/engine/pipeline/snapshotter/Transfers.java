@@ -68,6 +68,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
     /** For each peer, the earliest start of its next transfer; 0 for no limit. */
     private final long[] notBeforeNs = new long[Membership.MEMBERS_MAX];
     private final CatchUpRetention retention = new CatchUpRetention();
+    private final CatchUpChoice choice;
     /** For each peer, when a transfer message was last sent to it or received from it. */
     private final long[] lastMessageNs = new long[Membership.MEMBERS_MAX];
     private final TransferMessage message = new TransferMessage();
@@ -127,6 +128,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         counts = reports.counts();
         statistics = reports.statistics();
         store = storage.snapshots();
+        choice = new CatchUpChoice(node.configuration(), storage, positions);
         codec = new TransferCodec(positions.clusterId::get);
         final IncrementalFiles files = new IncrementalFiles(storage.storageIo(), storage.snapshotDirectory());
         receiver = new SnapshotReceiver(settings, store, files, this, host);
@@ -174,7 +176,12 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         for (long rest = mailbox.otherMembers(); rest != 0; rest &= rest - 1) {
             final int peer = Long.numberOfTrailingZeros(rest);
             if (senders[peer] == null) {
-                retention.onReplicated(peer, mailbox.matchIndex(peer), mailbox.behindNs(peer), nowNs);
+                final long matchIndex = mailbox.matchIndex(peer);
+                retention.onReplicated(peer, matchIndex, mailbox.behindNs(peer), nowNs);
+                isSnapshotWanted |= choice.onReplicated(peer, matchIndex, nowNs);
+                if (maySend(peer) && choice.isSnapshotDue(peer, matchIndex)) {
+                    sendFull(peer, 0, false);
+                }
             }
         }
     }
@@ -234,6 +241,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         incrementals.onTransferEnded(peer, isDone, sender.isRefused(), sender.isIncremental());
         notBeforeNs[peer] = nowNs + RETRY_NS;
         retention.onTransferEnded(peer, nowNs);
+        choice.onTransferEnded(peer, isDone);
         if (sender.isIncremental()) {
             endedIncrementalBytes += sender.sentBytes();
             counts.incrementalsSent.set(counts.incrementalsSent.getPlain() + (isDone ? 1 : 0));
@@ -262,13 +270,21 @@ final class Transfers implements TransferOutlet, AutoCloseable {
 
     /** Starts sending a snapshot to a peer, unless a transfer to it is running or no suitable snapshot exists. */
     private int send(final int peer, final long indexMin, final boolean onRequest) {
-        final boolean isTooSoon = nowNs - notBeforeNs[peer] < 0 && notBeforeNs[peer] != 0;
-        if (senders[peer] != null || senderCount == SENDERS_MAX || isTooSoon) {
+        if (!maySend(peer)) {
             return 0;
         }
         if (!onRequest && incrementals.isWorthTrying(peer)) {
             return incrementals.isIdle() ? incrementals.prepare(peer, ++transferCount, nowNs) : 0;
         }
+        return sendFull(peer, indexMin, onRequest);
+    }
+
+    private boolean maySend(final int peer) {
+        final boolean isTooSoon = nowNs - notBeforeNs[peer] < 0 && notBeforeNs[peer] != 0;
+        return senders[peer] == null && senderCount < SENDERS_MAX && !isTooSoon;
+    }
+
+    private int sendFull(final int peer, final long indexMin, final boolean onRequest) {
         final SnapshotManifest newest = store.newest().orElse(null);
         if (newest == null || newest.index() < indexMin || newest.index() < storage.log().firstIndex() - 1) {
             isSnapshotWanted |= positions.stateIndex() >= indexMin;
@@ -289,7 +305,9 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         senders[peer] = new SnapshotSender(settings, source, this, peer, mailbox.term(), ++transferCount, nowNs);
         wasRequested[peer] = onRequest;
         senderCount++;
-        retention.onTransferBegun(peer, source.index(), nowNs);
+        // A peer that is catching up from the log goes on with that if the transfer fails.
+        final long matchIndex = onRequest ? 0 : mailbox.matchIndex(peer);
+        retention.onTransferBegun(peer, matchIndex == 0 ? source.index() : matchIndex, nowNs);
         mailbox.onBegun(peer, source.index());
     }
 
