@@ -16,7 +16,6 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.fixture.Members;
-import io.cairn.engine.fixture.StableLeader;
 import io.cairn.engine.net.tls.TestCa;
 import io.cairn.engine.net.tls.TlsSettings;
 import io.cairn.engine.node.events.CollectedEvents;
@@ -245,10 +244,7 @@ final class TlsClusterTest {
         });
     }
 
-    /**
-     * Neither side knows the other's address, so the handshakes need temporary links. The new member gets a snapshot. Without the optimising compiler
-     * and on a busy machine, encrypting one value takes longer than the default timeouts.
-     */
+    /** Neither side knows the other's address, so the handshakes need temporary links. The new member gets a snapshot. */
     @Test
     void shouldAddAMemberAndCarryTheLongestValues() {
         final int port = Members.freePorts(20);
@@ -256,14 +252,14 @@ final class TlsClusterTest {
             final ClusterContext cluster = new ClusterContext().memberId(id).bootstrap(id == 0).member(0, "127.0.0.1:" + port)
                 .member(id, "127.0.0.1:" + (port + 10 * id));
             configure(cluster);
-            return StorageEngine.launch(StableLeader.configure(new EngineContext()).dataDirectory(dir.resolve("data-" + id)).cluster(cluster));
+            return StorageEngine.launch(new EngineContext().dataDirectory(dir.resolve("data-" + id)).cluster(cluster));
         };
         final byte[] value = new byte[1_500_000];
         new Random(1).nextBytes(value);
         final TlsSettings own = CA.issue("CN=app,OU=admin").save(dir, "client", CA);
         try (StorageEngine first = launch.apply(0);
-            CairnClient client = CairnClient.connect(new CairnClientContext().livenessTimeout(PATIENCE)
-                .cluster("127.0.0.1:" + port).tls(own.caFile(), own.certificateFile(), own.keyFile()))) {
+            CairnClient client = CairnClient.connect(
+                new CairnClientContext().cluster("127.0.0.1:" + port).tls(own.caFile(), own.certificateFile(), own.keyFile()))) {
             Members.await(first::isLeader);
             try (KeyValueStore store = first.keyValueStore()) {
                 IntStream.range(0, 4).forEach(i -> store.put(new byte[] {(byte)i}, value));

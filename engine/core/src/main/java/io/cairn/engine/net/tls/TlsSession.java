@@ -2,6 +2,7 @@ package io.cairn.engine.net.tls;
 
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
 import javax.net.ssl.SSLException;
@@ -25,6 +26,9 @@ public final class TlsSession implements AutoCloseable {
 
     /** Bounds the bytes that an unauthenticated peer can make this end store and parse. */
     private static final int HANDSHAKE_BYTES_MAX = 64 << 10;
+    /** After this much plaintext, encryption waits for the owner's next duty cycle, so that its heartbeats are on time. */
+    private static final int CYCLE_BYTES = 64 << 10;
+    private static final byte[] NOTHING = {};
 
     /** Receives decrypted messages. */
     @FunctionalInterface
@@ -45,6 +49,11 @@ public final class TlsSession implements AutoCloseable {
     private final ByteBuffer plaintext = ByteBuffer.allocate(TlsRecords.PLAINTEXT_MAX).order(LITTLE_ENDIAN);
     /** Received handshake bytes that are waiting for the next handshake step. */
     private final ExpandableArrayBuffer pendingHandshake = new ExpandableArrayBuffer();
+    /** The end of a long message, of which the bytes from {@link #remainderOffset} on are not encrypted yet; otherwise empty. */
+    private final UnsafeBuffer remainder = new UnsafeBuffer(NOTHING);
+    private int remainderOffset;
+    /** What is left of {@link #CYCLE_BYTES} until the next {@link #flush}. */
+    private int allowanceBytes = CYCLE_BYTES;
     private int pendingLength;
     private int handshakeBytes;
     private boolean needsStep;
@@ -133,27 +142,58 @@ public final class TlsSession implements AutoCloseable {
         }
     }
 
+    /** Returns true if {@link #send} would accept a message. Otherwise it takes at least one {@link #flush}. */
+    public boolean maySend() {
+        return isOpen() && isFlushed() && allowanceBytes > 0;
+    }
+
     /**
-     * Encrypts one message, given in two parts, and sends as much as the sink accepts. {@link #flush} sends the rest.
+     * Accepts one message, given in two parts. It encrypts as much as this duty cycle allows, and sends as much as the sink accepts. {@link #flush}
+     * does the rest.
      *
-     * @return false if the message was not accepted, because the session is not open or earlier ciphertext is still pending.
+     * @return false if the message was not accepted; see {@link #maySend}.
      */
     public boolean send(
         final FrameSink sink, final DirectBuffer prefix, final int prefixLength, final DirectBuffer body, final int offset, final int length) {
-        flush(sink);
-        if (!isOpen() || !isFlushed()) {
+        if (!maySend()) {
             return false;
         }
         try {
+            // Only a long message is worth a copy.
+            final int nowLength = length <= 2 * CYCLE_BYTES ? length : allowanceBytes;
+            if (nowLength < length) {
+                remainder.wrap(new byte[length - nowLength]);
+                remainder.putBytes(0, body, offset + nowLength, length - nowLength);
+            }
             plaintext.clear().putInt(prefixLength + length);
             encrypt(sink, prefix, 0, prefixLength);
-            encrypt(sink, body, offset, length);
-            records.encrypt(plaintext.flip());
+            encrypt(sink, body, offset, nowLength);
+            endRecord(sink);
         } catch (final SSLException | RuntimeException | OutOfMemoryError ex) {
             return fail(ex);
         }
-        sendFrames(sink, 1);
         return true;
+    }
+
+    private void encryptRemainder(final FrameSink sink) {
+        final int length = Math.min(allowanceBytes, remainder.capacity() - remainderOffset);
+        try {
+            plaintext.clear();
+            encrypt(sink, remainder, remainderOffset, length);
+            endRecord(sink);
+        } catch (final SSLException | RuntimeException | OutOfMemoryError ex) {
+            fail(ex);
+        }
+        remainderOffset += length;
+        if (remainderOffset == remainder.capacity()) {
+            remainder.wrap(NOTHING);
+            remainderOffset = 0;
+        }
+    }
+
+    private void endRecord(final FrameSink sink) throws SSLException {
+        records.encrypt(plaintext.flip());
+        sendFrames(sink, 1);
     }
 
     /**
@@ -161,6 +201,7 @@ public final class TlsSession implements AutoCloseable {
      * under back pressure.
      */
     private void encrypt(final FrameSink sink, final DirectBuffer source, final int offset, final int length) throws SSLException {
+        allowanceBytes -= length;
         for (int done = 0; done < length;) {
             if (!plaintext.hasRemaining()) {
                 records.encrypt(plaintext.flip());
@@ -180,12 +221,19 @@ public final class TlsSession implements AutoCloseable {
     }
 
     /**
-     * Sends pending ciphertext and returns the number of frames sent. The output of the final handshake step is held back until {@link #poll} has
-     * opened the session.
+     * Sends pending ciphertext, encrypts the next part of a long message, and returns the amount of work done. The owner calls it once in each duty
+     * cycle. The output of the final handshake step is held back until {@link #poll} has opened the session.
      */
     public int flush(final FrameSink sink) {
         final boolean mayFlush = isOpen || !handshake.isRunning() && !handshake.isFinished();
-        return mayFlush && failure() == null ? sendFrames(sink, 1) : 0;
+        final int work = mayFlush && failure() == null ? sendFrames(sink, 1) : 0;
+        final boolean wasHeldBack = allowanceBytes <= 0;
+        allowanceBytes = CYCLE_BYTES;
+        if (isOpen() && remainder.capacity() > 0 && records.unsentLength() == 0) {
+            encryptRemainder(sink);
+            return work + 1;
+        }
+        return wasHeldBack ? work + 1 : work;
     }
 
     private int sendFrames(final FrameSink sink, final int lengthMin) {
@@ -221,9 +269,9 @@ public final class TlsSession implements AutoCloseable {
         return isStepDue || handshake.isRunning();
     }
 
-    /** Returns true if the sink has accepted all ciphertext. Valid only after the session has opened. */
+    /** Returns true if the sink has accepted all messages. Valid only after the session has opened. */
     public boolean isFlushed() {
-        return records.unsentLength() == 0;
+        return records.unsentLength() == 0 && remainder.capacity() == 0;
     }
 
     /** Returns true if the handler has declined a message, which is waiting to be redelivered. */

@@ -43,7 +43,8 @@ public final class MessageWriter {
     /** Encodes and offers a message. Returns a positive value on success, otherwise an error code of {@link Publication#offer}. */
     public long offer(
         final ExclusivePublication publication, final ClientMessage message, final DirectBuffer body, final int offset, final int length) {
-        if (publication.isConnected() && publication.availableWindow() <= 0) {
+        final boolean isTlsBusy = tls != null && !tls.maySend();
+        if (publication.isConnected() && (isTlsBusy || publication.availableWindow() <= 0)) {
             // Check for back pressure first, so that a long message is not hashed again on every retry.
             return Publication.BACK_PRESSURED;
         }

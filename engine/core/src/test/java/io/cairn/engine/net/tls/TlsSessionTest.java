@@ -78,6 +78,23 @@ final class TlsSessionTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"1, 600000", "20, 30000"})
+    void shouldEncryptLittleInEachDutyCycle(final int count, final int length) {
+        try (SessionPair pair = open()) {
+            int sent = 0;
+            for (int cycle = 0; pair.server.received.size() < count; cycle++) {
+                assertTrue(cycle < 20, "each cycle makes progress");
+                pair.client.session.flush(pair.client);
+                while (sent < count && pair.client.send(new byte[length])) {
+                    sent++;
+                }
+                assertTrue(pair.client.wire.stream().mapToInt(frame -> frame.length).sum() < 128 << 10);
+                pair.doWork();
+            }
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource({"lost, INTERRUPTED", "repeated, INTERRUPTED", "modified, PROTOCOL", "long, PROTOCOL"})
     @Tag("full")
     void shouldDeliverNothingAfterABadFrame(final String fault, final TlsCause cause) {
@@ -89,7 +106,9 @@ final class TlsSessionTest {
                 case "modified" -> pair.client.wire.getFirst()[100] ^= 1;
                 default -> assertEquals("long", fault);
             }
-            assertTrue(pair.client.send(new byte[10]));
+            while (!pair.client.send(new byte[10])) {
+                assertTrue(pair.client.session.flush(pair.client) > 0);
+            }
             pair.awaitFailure();
             assertEquals(List.of(), pair.server.received);
             assertEquals(cause, pair.client.session.failure().cause());
