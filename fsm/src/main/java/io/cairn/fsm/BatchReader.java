@@ -34,6 +34,8 @@ final class BatchReader {
     private final VarDataReader reader = new VarDataReader();
     private final Bytes key = new Bytes();
     private final Bytes value = new Bytes();
+    /** Runs before each condition or operation is decoded, unless it is null. */
+    private Runnable betweenRows;
     private DirectBuffer buffer;
     private int end;
     private int conditionsOffset;
@@ -148,8 +150,19 @@ final class BatchReader {
         reader.wrap(buffer, value, end);
     }
 
+    void betweenRows(final Runnable action) {
+        betweenRows = action;
+    }
+
+    private int nextBlock(final int length) {
+        if (betweenRows != null) {
+            betweenRows.run();
+        }
+        return reader.block(length);
+    }
+
     boolean nextCondition() {
-        final int block = reader.block(conditionBlock);
+        final int block = nextBlock(conditionBlock);
         if (block < 0) {
             return false;
         }
@@ -176,7 +189,7 @@ final class BatchReader {
     }
 
     boolean nextOperation() {
-        final int block = reader.block(operationBlock);
+        final int block = nextBlock(operationBlock);
         if (block < 0) {
             return false;
         }

@@ -108,6 +108,11 @@ public final class KeyValueStateMachine implements StateMachine {
         notes.refresh();
     }
 
+    /** For the engine: sets what the applying thread runs between the rows of a batch. It may call only this machine's admission methods. */
+    public void betweenRows(final Runnable action) {
+        reader.batch().betweenRows(action);
+    }
+
     @Override
     public boolean isLookingAhead() {
         return (long)context.tables().arena().livePages() * context.tables().arena().pageSize() > CPU_CACHE_BYTES;

@@ -17,7 +17,8 @@ import org.agrona.concurrent.Agent;
  * @param isShared true if callers may append on their own threads.
  */
 record DutyCycle(
-    String roleName, SequencerAgent sequencer, SyncerAgent syncer, ApplierAgent applier, LocalWrites writes, EngineFailure failure, boolean isShared)
+    String roleName, SequencerAgent sequencer, SyncerAgent syncer, ApplierAgent applier, SequencerTurns turns, LocalWrites writes,
+    EngineFailure failure, boolean isShared)
     implements Agent {
 
     /** Returns true once the agents must not run any more. */
@@ -38,9 +39,10 @@ record DutyCycle(
                 return 0;
             }
             work += syncer == null ? sequencer.doWork() : sequencer.advanceCommit();
+            turns.beforeApplying();
             final int applied = applier.applyCommitted(ApplierAgent.NO_ENTRY);
             work += applied + applier.serveRequests(applied == 0 && !writes.areCallersApplying());
-            return applied > 0 ? work + sequencer.sendRemoteReplies() : work;
+            return applied > 0 && !failure.isFailed() ? work + sequencer.sendRemoteReplies() : work;
         } catch (final Throwable ex) {
             failure.report(ex);
             throw ex;

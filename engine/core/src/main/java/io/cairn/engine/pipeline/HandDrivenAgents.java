@@ -18,10 +18,12 @@ final class HandDrivenAgents implements Agent {
     private final int slowAgent;
     private final SimulationHooks hooks;
     private final LocalWrites localWrites;
+    private final SequencerTurns turns;
     private final Agent[] agents;
 
     /** @param settings supplies the seed, and which agents are slow or blocked. */
-    HandDrivenAgents(final NodeSettings settings, final LocalWrites localWrites, final Agent... agents) {
+    HandDrivenAgents(final NodeSettings settings, final LocalWrites localWrites, final SequencerTurns turns, final Agent... agents) {
+        this.turns = turns;
         this.localWrites = localWrites;
         random = new SplittableRandom(settings.scheduleSeed());
         slowAgent = settings.slowAgent();
@@ -33,6 +35,7 @@ final class HandDrivenAgents implements Agent {
     public int doWork() throws Exception {
         final int chosen = random.nextInt(agents.length);
         final boolean isDelayed = chosen == slowAgent && random.nextInt(SLOWDOWN_FACTOR) != 0;
+        turns.beforeApplying();
         final int work = isDelayed || hooks.isBlocked(chosen) ? 0 : agents[chosen].doWork();
         localWrites.deliverResults();
         return work;

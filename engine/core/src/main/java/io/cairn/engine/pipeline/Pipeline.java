@@ -126,7 +126,8 @@ public final class Pipeline implements AutoCloseable {
             settings, storage, syncerRequests, sequencerWakeup, statistics, syncsInline, callers == null ? () -> 0 : callers::count);
         cycle = new DutyCycle(
             threading.mode == ThreadingMode.SHARED ? "cairn-sequencer-applier" : "cairn-engine", sequencer,
-            syncsInline ? syncer : null, applier, path.localWrites(), failure, runsOnCallers() || !backgroundThreads);
+            syncsInline ? syncer : null, applier, new SequencerTurns(settings, storage, sequencer, failure), path.localWrites(), failure,
+            runsOnCallers() || !backgroundThreads);
         arbiter = new CycleArbiter(cycle, path, failure, sequencerWakeup, callers, commitsWaitForFsync());
         invokerAgent = threading.compose(path, cycle, arbiter, syncer, snapshotter, storage.log().allocator());
         final long timeoutNs = configuration.durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT);

@@ -104,7 +104,8 @@ final class Threading {
         final SequencerAgent sequencer = cycle.sequencer();
         final ApplierAgent applier = cycle.applier();
         if (!settings.backgroundThreads()) {
-            return invokerAgent(new HandDrivenAgents(settings, path.localWrites(), sequencer, applier, syncer, allocator, snapshotter));
+            return invokerAgent(
+                new HandDrivenAgents(settings, path.localWrites(), cycle.turns(), sequencer, applier, syncer, allocator, snapshotter));
         }
         addThread(Thread.MIN_PRIORITY, failStop(allocator, AgentKind.ALLOCATOR),
             new WakeupIdleStrategy(new Wakeup(true), IdleKind.PARK, allocator::parkNs));

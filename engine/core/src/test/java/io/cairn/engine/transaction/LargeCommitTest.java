@@ -5,8 +5,10 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.ChangeStream;
 import io.cairn.engine.Checkpoint;
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.KeyValueChanges;
+import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.Index;
@@ -34,18 +36,14 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -245,43 +243,60 @@ final class LargeCommitTest {
         return rig.call(client -> client.command(batch.buffer(), 0, batch.lengthBytes()));
     }
 
-    /** The leader pauses, in virtual time, for the processor time of its longest duty cycle. So the load of this machine does not count. */
+    /** The quorum needs both members. First the leader is slow, and then the follower. */
     @Test
     void shouldKeepTheLeaderThroughTheLargestCommitOfACluster() {
         final WriteBatch largest = new WriteBatch();
         new SplittableRandom(1).ints(Limits.CLUSTER_BATCH_ROWS_MAX).forEach(i -> largest.put(0, bytes(i), new byte[73], Duration.ofDays(1)));
-        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 3, 3).set("state.memory.max", "1g")) {
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 2, 2).set("state.memory.max", "1g")) {
             Stream.of("wal.record.max", "wal.segment.size", "ingress.ring.size", "reply.ring.size").forEach(key -> cluster.set(key, "auto"));
-            IntStream.range(0, 3).forEach(cluster::launch);
+            IntStream.range(0, 2).forEach(cluster::launch);
             cluster.lead(0);
             cluster.driveUntil("the level is raised", () -> cluster.status(0).configuration().featureLevel() == FeatureLevel.CURRENT);
             final long term = cluster.status(0).term();
-            // The first rounds also run the interpreter.
-            final long[] costsMs = IntStream.range(0, 5).mapToLong(round -> commitCostMs(cluster, largest)).toArray();
-            System.out.println("the longest duty cycles took  " + Arrays.toString(costsMs) + " ms of processor time");
-
-            cluster.driveWithout(0, Arrays.stream(costsMs).min().orElseThrow());
-            cluster.awaitEqualStates();
-            assertEquals(term, cluster.status(1).term());
+            for (int slow = 0; slow < 2; slow++) {
+                final long cycleMs = commitSlowly(cluster, slow, largest);
+                assertTrue(cycleMs > 1_200, "applying must outlast the election timeout, but took " + cycleMs + " ms");
+                cluster.awaitEqualStates();
+                assertEquals(term, cluster.status(1).term());
+            }
         }
     }
 
-    private static long commitCostMs(final HandDrivenCluster cluster, final WriteBatch batch) {
-        final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-        long costNs = 0;
-        try (AsyncKeyValue client = cluster.member(0).newClient()) {
-            assertTrue(client.command(batch.buffer(), 0, batch.lengthBytes()) >= 0);
-            for (int cycle = 0; client.inFlight() > 0; cycle++) {
-                assertTrue(cycle < 100_000, "no reply");
-                final long startNs = threads.getCurrentThreadCpuTime();
-                cluster.member(0).doWork();
-                client.poll((id, status, index, body, offset, length) -> assertEquals(ReplyStatus.OK, status), 1);
-                costNs = Math.max(costNs, threads.getCurrentThreadCpuTime() - startNs);
-                cluster.member(1).doWork();
-                cluster.member(2).doWork();
+    /**
+     * Whenever the slow member reads its clock, the other runs on for half a millisecond of virtual time. So the load of this machine does not count.
+     *
+     * @return the slow member's longest duty cycle, in virtual milliseconds.
+     */
+    private static long commitSlowly(final HandDrivenCluster cluster, final int slow, final WriteBatch batch) {
+        final StorageEngine leader = cluster.member(0);
+        final StorageEngine follower = cluster.member(1);
+        final long[] reads = {0};
+        final long[] committedIndex = {Long.MAX_VALUE};
+        long cycleMs = 0;
+        cluster.onClockRead(id -> {
+            if (id == slow && ++reads[0] % 2 == 0) {
+                cluster.driveWithout(slow, 1);
+                assertTrue(leader.isLeader());
+                assertEquals(0, EngineAccess.control(slow == 0 ? follower : leader).status().leader());
             }
+        });
+        try (AsyncKeyValue client = leader.newClient()) {
+            assertTrue(client.command(batch.buffer(), 0, batch.lengthBytes()) >= 0);
+            for (int cycle = 0; follower.appliedIndex() < committedIndex[0]; cycle++) {
+                assertTrue(cycle < 100_000, "no reply");
+                reads[0] = 0;
+                cluster.cycle();
+                client.poll((id, status, index, body, offset, length) -> {
+                    assertEquals(ReplyStatus.OK, status);
+                    committedIndex[0] = index;
+                }, 1);
+                cycleMs = Math.max(cycleMs, reads[0] / 2);
+            }
+        } finally {
+            cluster.onClockRead(id -> { });
         }
-        return TimeUnit.NANOSECONDS.toMillis(costNs);
+        return cycleMs;
     }
 
     @Test
