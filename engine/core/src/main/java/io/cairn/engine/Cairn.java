@@ -231,6 +231,11 @@ public final class Cairn implements KeyValueStore {
     }
 
     @Override
+    public <T> T speculativeTransaction(final Function<Transaction, T> body) {
+        return store.speculativeTransaction(body);
+    }
+
+    @Override
     public BulkLoader bulkLoader(final BulkLoader.Options options) {
         return store.bulkLoader(options);
     }

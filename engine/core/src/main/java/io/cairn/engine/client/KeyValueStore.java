@@ -127,8 +127,8 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
 
     /**
      * Runs a serializable, optimistic transaction over any keys and tables. If data that the body read has changed by commit time, the body runs
-     * again, up to 64 times, so it must have no other side effects. An attempt that will be retried may see inconsistent or uncommitted values; its
-     * result or exception is discarded. An exception from any other attempt aborts the transaction.
+     * again, up to 64 times, so it must have no other side effects. An attempt that will be retried sees only committed values, but they may be
+     * inconsistent; its result or exception is discarded. An exception from any other attempt aborts the transaction.
      *
      * <p>If the body's thread writes to the same engine or cluster through a store or table instead of the transaction, that write takes effect at
      * once, and a warning is logged. The body then never runs again: the attempt commits if it can.
@@ -146,6 +146,20 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      */
     default <T> T transaction(final Function<Transaction, T> body) {
         throw new UnsupportedOperationException("this store has no transactions");
+    }
+
+    /**
+     * Runs a {@linkplain #transaction transaction} whose body <b>may see uncommitted values</b>, so that such transactions on one key share their
+     * fsyncs. So may the codecs and index functions that it calls. If those values do not commit, the attempt's writes, result and exception are
+     * discarded, and the body runs again.
+     *
+     * <p>The body must get all stored data through its {@link Transaction}, and must hand nothing that it reads to another thread, cache or system.
+     * Those may not yet have the rows to which such a value refers, and Cairn cannot detect that.
+     *
+     * @throws IllegalStateException if the body's thread writes to any store past the transaction, or runs another body. That call has no effect.
+     */
+    default <T> T speculativeTransaction(final Function<Transaction, T> body) {
+        return transaction(body);
     }
 
     /**

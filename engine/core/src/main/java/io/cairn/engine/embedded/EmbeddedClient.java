@@ -141,7 +141,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long get(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
-        confirmGuesses(false);
+        checkSpeculation(false);
         if (localGet != null && inFlight == 0 && !isClosed && localGet.tryRead(nextCorrelationId(), tableId, key, keyOffset, keyLength)) {
             return occupySlot(0);
         }
@@ -352,19 +352,19 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     }
 
     /** A store's own client sends for other threads too, and the store has done this for each of them. */
-    private void confirmGuesses(final boolean isWrite) {
+    private void checkSpeculation(final boolean isWrite) {
         if (belongsToStore) {
             return;
         }
         if (isWrite) {
-            Guesses.beforeWrite();
+            OptimisticTransaction.checkNotSpeculative();
         } else {
-            Guesses.beforeRead();
+            OptimisticTransaction.beforeRead();
         }
     }
 
     private int claim(final int typeId, final int payloadLength) {
-        confirmGuesses(typeId == IngressDescriptor.COMMAND);
+        checkSpeculation(typeId == IngressDescriptor.COMMAND);
         if (isClosed || !isOpen.getAsBoolean()) {
             return ReplyStatus.CLOSED;
         }
@@ -477,7 +477,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         }
     }
 
-    /** Disables the stack probe and the confirmation of guesses before each request, because a store does both itself. */
+    /** Disables the stack probe and the check for a speculative body before each request, because a store does both itself. */
     void dedicateToStore() {
         belongsToStore = true;
     }

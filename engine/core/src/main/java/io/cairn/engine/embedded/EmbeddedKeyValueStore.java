@@ -240,7 +240,12 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
 
     @Override
     public <T> T transaction(final Function<Transaction, T> body) {
-        return TransactionRunner.run(this, body);
+        return TransactionRunner.run(this, body, false);
+    }
+
+    @Override
+    public <T> T speculativeTransaction(final Function<Transaction, T> body) {
+        return TransactionRunner.run(this, body, true);
     }
 
     void closeWithStore(final TimedPin pin) {

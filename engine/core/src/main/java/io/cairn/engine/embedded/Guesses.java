@@ -14,22 +14,16 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Answers the gets of one attempt from the batches in flight and from an earlier attempt, without asking the store. A guess must become a condition
- * of the attempt's batch. Before it has any other effect, the attempt must be {@linkplain #confirm confirmed}. See docs/decisions/hot-keys.md.
- * Owned by the transaction's thread.
+ * Answers the gets of a speculative attempt from the batches in flight and from an earlier attempt, without asking the store. A guess must become a
+ * condition of the attempt's batch. Before it has any other effect, the attempt must be {@linkplain #confirm confirmed}.
+ * See docs/decisions/hot-keys.md. Owned by the transaction's thread.
  */
 final class Guesses {
-    /** The guesses of the body on this thread. Unlike its attempt, they stay set during a detached task. */
-    private static final ThreadLocal<Guesses> CURRENT = new ThreadLocal<>();
-    /** The number of threads with guesses. While it is 0, calls of stores skip the thread-local lookup. */
-    private static final AtomicInteger RUNNING = new AtomicInteger();
-
     private final CommitChains chains;
     private final Collection<Key> heldKeys;
     private final EarlierReads earlier;
@@ -57,15 +51,6 @@ final class Guesses {
         }
     }
 
-    /** Of no type that the libraries over transactions handle, so that none of them repeats the write. */
-    private static final class DiscardedAttemptException extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
-        DiscardedAttemptException() {
-            super("this write was not made, because the transaction around it has conflicted; let this exception pass, and the body runs again");
-        }
-    }
-
     /** @param span the attempt's record of the versions that it has read. */
     Guesses(final CommitChains chains, final Collection<Key> heldKeys, final EarlierReads earlier, final ReadSpan span) {
         this.chains = chains;
@@ -74,42 +59,14 @@ final class Guesses {
         this.span = span;
     }
 
-    /** Returns the guesses of the body that is running on this thread, or null. */
-    static Guesses current() {
-        return RUNNING.get() == 0 ? null : CURRENT.get();
-    }
-
-    /** Every read of a store must pass here first, on its caller's thread. */
-    static void beforeRead() {
-        final Guesses guesses = current();
-        if (guesses != null && !guesses.isReading) {
-            guesses.confirm();
+    void beforeRead() {
+        if (!isReading) {
+            confirm();
         }
     }
 
-    /** Every write to a store must pass here first, on its caller's thread. Throws if it may stem from a wrong guess. */
-    static void beforeWrite() {
-        final Guesses guesses = current();
-        if (guesses != null && !guesses.confirm()) {
-            throw new DiscardedAttemptException();
-        }
-    }
-
-    /** Runs the body. No other may be {@link #current}. */
-    <T> T during(final Supplier<T> body) {
-        RUNNING.incrementAndGet();
-        try {
-            CURRENT.set(this);
-            return body.get();
-        } finally {
-            CURRENT.set(null);
-            RUNNING.decrementAndGet();
-        }
-    }
-
-    /** Returns false on any other thread than the body's, where calls past the transaction would go unnoticed. */
     boolean isGuessing() {
-        return state == State.GUESSING && current() == this;
+        return state == State.GUESSING;
     }
 
     Row row(final EmbeddedTable table, final byte[] key) {

@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -40,6 +41,8 @@ import java.util.stream.Stream;
 final class OptimisticTransaction {
     /** The attempt whose body is running on this thread. */
     private static final ThreadLocal<OptimisticTransaction> CURRENT = new ThreadLocal<>();
+    /** While no speculative body is running, reads and the allocation-free client skip the thread-local lookup. */
+    private static final AtomicInteger SPECULATIVE_BODIES = new AtomicInteger();
 
     private final EmbeddedTable defaultTable;
     /** Null if the attempt reads the live state. */
@@ -66,7 +69,8 @@ final class OptimisticTransaction {
     private boolean hasRefusedToDefer;
     /** Null until the body writes past its transaction. */
     private OutsideWrites outsideWrites;
-    /** Null unless the attempt has its turn on a contended key. */
+    private boolean isSpeculative;
+    /** Null unless the attempt is speculative, and has its turn on a contended key. */
     private Guesses guesses;
     /** What undoes the reads of the innermost tentative task; null outside such tasks. */
     private List<Runnable> discards;
@@ -96,8 +100,9 @@ final class OptimisticTransaction {
         return transaction;
     }
 
-    /** Rejects a transaction nested in another on the same engine or cluster. */
+    /** Rejects a transaction nested in another on the same engine or cluster, or in any speculative one. */
     static void checkNotNested(final EmbeddedTable table) {
+        checkNotSpeculative();
         for (OptimisticTransaction attempt = CURRENT.get(); attempt != null; attempt = attempt.outer) {
             if (table.sharesStateWith(attempt.defaultTable)) {
                 throw new IllegalStateException("a transaction was started inside the body of another, and would commit in each of its attempts; " +
@@ -106,9 +111,30 @@ final class OptimisticTransaction {
         }
     }
 
+    private static OptimisticTransaction currentSpeculative() {
+        final OptimisticTransaction attempt = SPECULATIVE_BODIES.get() == 0 ? null : CURRENT.get();
+        return attempt != null && attempt.isSpeculative ? attempt : null;
+    }
+
+    /** Throws inside any speculative body, also one that does not guess, so that a test without contention finds the mistake. */
+    static void checkNotSpeculative() {
+        if (currentSpeculative() != null) {
+            throw new IllegalStateException("the body of a speculative transaction cannot write past it or run another, so this call changed " +
+                "nothing; use table.in(tx) or tx.table(table), or make the call outside the body");
+        }
+    }
+
+    /** Every read of a store must pass here first, on its caller's thread, so that it sees all that a body on that thread has guessed. */
+    static void beforeRead() {
+        final OptimisticTransaction attempt = currentSpeculative();
+        if (attempt != null && attempt.guesses != null) {
+            attempt.guesses.beforeRead();
+        }
+    }
+
     /** Tells the attempts whose bodies are running on this thread about a write. Every command of a store must pass here, on its caller's thread. */
     static void onCommand(final StoreGroup group) {
-        Guesses.beforeWrite();
+        checkNotSpeculative();
         for (OptimisticTransaction attempt = CURRENT.get(); attempt != null; attempt = attempt.outer) {
             if (attempt.outsideWrites == null) {
                 attempt.outsideWrites = new OutsideWrites();
@@ -157,6 +183,16 @@ final class OptimisticTransaction {
             isEnded = true;
             CURRENT.set(outer);
             CloseHelper.close(pinned);
+        }
+    }
+
+    <T> T runSpeculatively(final Function<Transaction, T> body) {
+        isSpeculative = true;
+        SPECULATIVE_BODIES.incrementAndGet();
+        try {
+            return run(body);
+        } finally {
+            SPECULATIVE_BODIES.decrementAndGet();
         }
     }
 
@@ -346,6 +382,7 @@ final class OptimisticTransaction {
 
     /** Returns a source for one read that is no condition, and whose version does not matter. */
     StoredReads uncheckedReads() {
+        confirmGuesses();
         return new StoredReads(pinned);
     }
 
@@ -359,9 +396,8 @@ final class OptimisticTransaction {
         }
     }
 
-    /** A tentative read may never become a condition. */
     private boolean mayGuess() {
-        return guesses != null && guesses.isGuessing() && !isTentative();
+        return guesses != null && guesses.isGuessing();
     }
 
     Row row(final EmbeddedTable table, final byte[] key) {
@@ -397,6 +433,7 @@ final class OptimisticTransaction {
     }
 
     Page page(final EmbeddedTable table, final KeyRange range) {
+        confirmGuesses();
         return openReads == null ? stored.page(table, range) : openReads.page(table, range);
     }
 

@@ -88,13 +88,13 @@ final class StoreCalls {
 
     /** Pins a state that includes the entry at {@code leastIndex}. */
     Version version(final long leastIndex) {
-        Guesses.beforeRead();
+        OptimisticTransaction.beforeRead();
         return group.version(leastIndex);
     }
 
     /** Returns the reader of the live state, or null if there is none. A read may use it only if no {@link #pending} write concerns it. */
     LocalReads localReads() {
-        Guesses.beforeRead();
+        OptimisticTransaction.beforeRead();
         return localReads != null && !isClosed.get() && localReads.isAvailable() ? localReads : null;
     }
 
@@ -173,7 +173,7 @@ final class StoreCalls {
 
     /** @param followsWrites true if a {@link #pending} write may change the result. */
     <T> CompletableFuture<T> query(final boolean isBlocking, final boolean followsWrites, final Call.Request request, final Call.Decoder<T> decoder) {
-        Guesses.beforeRead();
+        OptimisticTransaction.beforeRead();
         final StoreConnection connection = followsWrites ? commands : group.queries();
         final Call.Kind kind = followsWrites ? Call.Kind.QUERY : Call.Kind.UNORDERED_QUERY;
         return isBlocking ? submit(connection, kind, request, decoder) : submitAsync(connection, kind, null, request, decoder);

@@ -283,7 +283,7 @@ public final class StoreGroup implements AutoCloseable {
 
     /** Must precede a read that bypasses the stores, so that it sees all that a transaction's body on this thread has seen. */
     public static void beforeDirectRead() {
-        Guesses.beforeRead();
+        OptimisticTransaction.beforeRead();
     }
 
     /** Returns the cluster's history id; 0 on a single node, and before the cluster's first reply. */

@@ -22,7 +22,8 @@ import java.util.function.Function;
  * <ul>
  * <li>An attempt with writes commits only while it holds its keys in the {@link KeyQueues}. If another transaction holds them, the attempt logs
  * nothing, waits for the keys and runs again. The body itself never waits for another's body.</li>
- * <li>An attempt that has waited may use {@link Guesses}. Unless its batch checks them, they are confirmed before its outcome is used.</li>
+ * <li>A speculative attempt that has waited may use {@link Guesses}. Unless its batch checks them, they are confirmed before its outcome is
+ * used.</li>
  * <li>The outcome of an attempt that is read-only or throws stands if it passes the {@link ReadValidation}. Otherwise the next attempt reads a pinned
  * version or, if none can be pinned, queues for its keys.</li>
  * <li>An attempt whose body wrote past the transaction is the last one, because another would repeat that write.</li>
@@ -45,17 +46,17 @@ final class TransactionRunner {
 
     private enum NextStep { LIVE, PINNED, DONE }
 
-    private TransactionRunner(final EmbeddedKeyValueStore store, final KeyQueues.Locker locker) {
+    private TransactionRunner(final EmbeddedKeyValueStore store, final KeyQueues.Locker locker, final boolean isSpeculative) {
         this.store = store;
         this.locker = locker;
-        turn = new TransactionTurn(store, locker);
+        turn = new TransactionTurn(store, locker, isSpeculative);
     }
 
-    static <T> T run(final EmbeddedKeyValueStore store, final Function<Transaction, T> body) {
+    static <T> T run(final EmbeddedKeyValueStore store, final Function<Transaction, T> body, final boolean isSpeculative) {
         Objects.requireNonNull(body, "body");
         OptimisticTransaction.checkNotNested(store);
         try (KeyQueues.Locker locker = store.group().keyQueues().newLocker()) {
-            return new TransactionRunner(store, locker).run(body);
+            return new TransactionRunner(store, locker, isSpeculative).run(body);
         }
     }
 
@@ -67,7 +68,7 @@ final class TransactionRunner {
             final T result;
             final WriteBatch batch;
             try {
-                result = guesses ? turn.runGuessing(attempt, body) : attempt.run(body);
+                result = turn.run(attempt, body, guesses);
                 batch = attempt.toBatch();
             } catch (final Throwable thrown) {
                 if (!isOutage(thrown) && !turn.confirm()) {

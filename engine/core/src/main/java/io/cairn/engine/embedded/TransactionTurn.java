@@ -16,17 +16,19 @@ import java.util.function.Function;
 
 /**
  * One transaction's dealings with the others of its engine or client: when it takes its turn in the {@link KeyQueues}, when it may guess, and when
- * it passes the turn on. See docs/decisions/hot-keys.md. Owned by the transaction's thread.
+ * it passes the turn on. One that is not speculative never guesses, and keeps its turn until its commit. See docs/decisions/hot-keys.md.
+ * Owned by the transaction's thread.
  */
 final class TransactionTurn {
     private final EmbeddedKeyValueStore store;
     private final KeyQueues.Locker locker;
+    private final boolean isSpeculative;
     /** Null if commits are never chained. */
     private final CommitChains chains;
     /** The keys of all attempts so far, so that a body whose keys vary eventually holds all that it needs. */
     private final Map<Key, Access> keysToLock = new HashMap<>();
     private EarlierReads earlier = EarlierReads.NONE;
-    private boolean mayGuess = true;
+    private boolean mayGuess;
     /** Null unless the current attempt guesses. */
     private Guesses guesses;
     /** The clock of the chains when the current attempt began. */
@@ -34,9 +36,11 @@ final class TransactionTurn {
     /** True once the batch that is being sent is in the chains. */
     private boolean isRecorded;
 
-    TransactionTurn(final EmbeddedKeyValueStore store, final KeyQueues.Locker locker) {
+    TransactionTurn(final EmbeddedKeyValueStore store, final KeyQueues.Locker locker, final boolean isSpeculative) {
         this.store = store;
         this.locker = locker;
+        this.isSpeculative = isSpeculative;
+        mayGuess = isSpeculative;
         chains = store.group().commitChains();
     }
 
@@ -57,8 +61,10 @@ final class TransactionTurn {
         guesses = null;
         boolean shouldGuess = false;
         if (hasQueued() && isChaining()) {
-            chains.pauseIfDue(keysToLock.keySet());
-            shouldGuess = readsLiveState && mayGuess && Guesses.current() == null;
+            if (isSpeculative) {
+                chains.pauseIfDue(keysToLock.keySet());
+            }
+            shouldGuess = readsLiveState && mayGuess;
             if (!shouldGuess) {
                 chains.awaitAnswers(keysToLock.keySet());
             }
@@ -67,10 +73,12 @@ final class TransactionTurn {
         return shouldGuess;
     }
 
-    <T> T runGuessing(final OptimisticTransaction attempt, final Function<Transaction, T> body) {
-        guesses = new Guesses(chains, keysToLock.keySet(), earlier, attempt.readSpan());
-        attempt.guessWith(guesses);
-        return guesses.during(() -> attempt.run(body));
+    <T> T run(final OptimisticTransaction attempt, final Function<Transaction, T> body, final boolean shouldGuess) {
+        if (shouldGuess) {
+            guesses = new Guesses(chains, keysToLock.keySet(), earlier, attempt.readSpan());
+            attempt.guessWith(guesses);
+        }
+        return isSpeculative ? attempt.runSpeculatively(body) : attempt.run(body);
     }
 
     /** Returns true if the attempt has read only committed values. May wait for other batches to find that out. */
@@ -89,7 +97,7 @@ final class TransactionTurn {
 
     /** Returns true if the attempt should send its batch: it has the turn, and is not known to be outdated. */
     boolean tryTake(final OptimisticTransaction attempt, final Map<Key, Access> written) {
-        if (isChaining()) {
+        if (isSpeculative && isChaining()) {
             locker.allowOvertaking();
             if (guesses == null && attempt.readSpan().isLocal()) {
                 locker.allowYielding();
@@ -98,7 +106,7 @@ final class TransactionTurn {
         if (locker.tryAcquire(written) && !isOutdated(written)) {
             return true;
         }
-        if (chains != null) {
+        if (isSpeculative && chains != null) {
             chains.onContention();
             if (guesses == null) {
                 earlier = new EarlierReads(attempt.readRows(), startTime);
@@ -134,12 +142,12 @@ final class TransactionTurn {
         }
     }
 
-    /** Writes the attempt's batch. Under contention, the turn passes on while it is in flight. */
+    /** Writes the attempt's batch. Under contention, a speculative transaction passes the turn on while it is in flight. */
     BatchResult write(final OptimisticTransaction attempt, final Set<Key> keys, final WriteBatch batch) {
         if (chains == null || keys.size() > CommitChains.KEYS_PER_COMMIT_MAX) {
             return store.write(batch);
         }
-        final Commit commit = chains.isActive() ? new Commit(keys, attempt.writtenRows()) : null;
+        final Commit commit = isSpeculative && chains.isActive() ? new Commit(keys, attempt.writtenRows()) : null;
         BatchResult result = null;
         isRecorded = false;
         try {
@@ -165,6 +173,6 @@ final class TransactionTurn {
     }
 
     private boolean record(final Commit commit) {
-        return chains.add(commit, guesses == null ? List.of() : guesses.sources(), hasQueued());
+        return chains.add(commit, guesses == null ? List.of() : guesses.sources(), isSpeculative && hasQueued());
     }
 }

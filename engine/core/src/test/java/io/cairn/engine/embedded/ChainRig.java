@@ -48,9 +48,9 @@ final class ChainRig {
         return sum;
     }
 
-    /** Starts a transaction, and returns once its batch is in flight. */
+    /** Starts a speculative transaction, and returns once its batch is in flight. */
     <T> Task<T> send(final Function<Transaction, T> body) {
-        return send(store.id(), () -> store.transaction(body));
+        return send(store.id(), () -> store.speculativeTransaction(body));
     }
 
     <T> Task<T> send(final int tableId, final Callable<T> call) {
@@ -63,9 +63,18 @@ final class ChainRig {
 
     /** Starts a call, and returns once it waits for the batches in flight. */
     static <T> Task<T> block(final Callable<T> call) {
+        return startUntil("awaitAnswers", call);
+    }
+
+    /** Starts a call, and returns once it waits for its turn. */
+    static <T> Task<T> queue(final Callable<T> call) {
+        return startUntil("awaitLocks", call);
+    }
+
+    private static <T> Task<T> startUntil(final String method, final Callable<T> call) {
         final Task<T> task = start(call);
         Members.await(() -> task.future.isDone() ||
-            Arrays.stream(task.thread.getStackTrace()).anyMatch(frame -> "awaitAnswers".equals(frame.getMethodName())));
+            Arrays.stream(task.thread.getStackTrace()).anyMatch(frame -> method.equals(frame.getMethodName())));
         assertFalse(task.future.isDone(), "it ended before the commit");
         return task;
     }

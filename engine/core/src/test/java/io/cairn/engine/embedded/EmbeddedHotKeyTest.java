@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -68,15 +69,65 @@ final class EmbeddedHotKeyTest extends HotKeyRules {
         final CommitChains chains = new CommitChains();
         ((EmbeddedTable)store).group().queueWith(new KeyQueues(), chains);
         disk.release();
-        store.transaction(rig::increment);
+        store.speculativeTransaction(rig::increment);
         assertEquals(0, chains.clock());
         assertFalse(chains.isActive());
 
         disk.hold();
-        final List<Task<Integer>> tasks = IntStream.range(0, 2).mapToObj(i -> ChainRig.start(() -> store.transaction(rig::increment))).toList();
+        final List<Task<Integer>> tasks =
+            IntStream.range(0, 2).mapToObj(i -> ChainRig.start(() -> store.speculativeTransaction(rig::increment))).toList();
         Members.await(chains::isActive);
         disk.release();
         assertEquals(Set.of(2, 3), Set.of(tasks.get(0).result(), tasks.get(1).result()));
+    }
+
+    @Test
+    void shouldRecordNothingWhenOnlyOrdinaryTransactionsQueue() throws Exception {
+        final CommitChains chains = new CommitChains();
+        ((EmbeddedTable)store).group().queueWith(queues(), chains);
+        disk.release();
+        final Task<Integer> task;
+        try (KeyQueues.Locker holder = queues().newLocker()) {
+            holder.acquire(reads(HOT));
+            task = ChainRig.queue(() -> store.transaction(rig::increment));
+        }
+        assertEquals(1, task.result());
+        assertEquals(0, chains.clock());
+        assertFalse(chains.isActive());
+    }
+
+    @Test
+    void shouldLetOnlyASpeculativeTransactionOvertake() throws Exception {
+        disk.release();
+        final Task<Integer> ordinary;
+        try (KeyQueues.Locker holder = queues().newLocker()) {
+            holder.acquire(reads(OTHER));
+            ChainRig.queue(() -> store.transaction(tx -> {
+                tx.put(OTHER, bytes(tx.get(OTHER) == null));
+                return rig.increment(tx);
+            }));
+            ordinary = ChainRig.queue(() -> store.transaction(rig::increment));
+            assertEquals(1, store.speculativeTransaction(rig::increment));
+        }
+        assertEquals(3, ordinary.result());
+    }
+
+    @Test
+    void shouldRefuseAWriteOrABodyOnAnotherEngine(@TempDir final Path dir) {
+        try (StoreRig second = StoreRig.embedded(dir, "auto"); KeyValueStore other = second.store()) {
+            assertThrows(IllegalStateException.class, () -> store.speculativeTransaction(tx -> other.put(HOT, HOT)));
+            assertThrows(IllegalStateException.class, () -> store.speculativeTransaction(tx -> other.transaction(rig::increment)));
+            assertThrows(IllegalStateException.class, () -> other.speculativeTransaction(tx -> other.put(HOT, HOT)));
+            assertNull(other.get(HOT));
+        }
+    }
+
+    private KeyQueues queues() {
+        return ((EmbeddedTable)store).group().keyQueues();
+    }
+
+    private Map<KeyQueues.Key, KeyQueues.Access> reads(final byte[] key) {
+        return Map.of(new KeyQueues.Key(store.id(), key, null), KeyQueues.Access.READ);
     }
 
     @Test
@@ -113,7 +164,7 @@ final class EmbeddedHotKeyTest extends HotKeyRules {
                 full.release();
             }
             assertTrue(second.result());
-            assertEquals(ReplyStatus.NO_SPACE, assertThrows(KeyValueException.class, () -> own.transaction(toggle)).status());
+            assertEquals(ReplyStatus.NO_SPACE, assertThrows(KeyValueException.class, () -> own.speculativeTransaction(toggle)).status());
             full.isFull = false;
         }
     }

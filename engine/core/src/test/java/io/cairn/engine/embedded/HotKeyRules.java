@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -34,14 +35,18 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import static io.cairn.engine.fixture.StoreRig.bytes;
 import static io.cairn.engine.fixture.StoreRig.number;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -100,7 +105,7 @@ abstract class HotKeyRules {
 
     /** Runs a transaction that queues for the key, then meets the value in flight and must wait. Releases the fsync after that. */
     private <T> Task<T> follow(final BiFunction<Transaction, Integer, T> onValue) {
-        final Task<T> task = ChainRig.block(() -> store.transaction(tx -> {
+        final Task<T> task = ChainRig.block(() -> store.speculativeTransaction(tx -> {
             if (tx.get(HOT) != null) {
                 return onValue.apply(tx, number(tx.get(HOT)));
             }
@@ -136,6 +141,7 @@ abstract class HotKeyRules {
         sendOne(false);
         assertNull(store.get(HOT));
         assertNull(store.transaction(tx -> tx.get(HOT)));
+        assertNull(store.speculativeTransaction(tx -> tx.get(HOT)));
         try (OpenTransaction tx = store.begin()) {
             assertNull(tx.get(HOT));
         }
@@ -158,33 +164,103 @@ abstract class HotKeyRules {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void shouldWritePastTheTransactionOnceAndWithACommittedValueEvenIfTheBodyCatchesAll(final boolean fails) throws Exception {
-        sendOne(fails);
-        final Task<Integer> task = follow((tx, value) -> {
-            try {
-                store.increment(OTHER, value);
-            } catch (final RuntimeException ex) {
-                assertThrows(ex.getClass(), () -> store.put(OTHER, bytes(100)));
+    @ValueSource(strings = {"body", "map", "index"})
+    void shouldShowNoUncommittedValueToCodeThatDidNotAsk(final String code) throws Exception {
+        final Set<String> seen = ConcurrentHashMap.newKeySet();
+        final UnaryOperator<String> record = value -> {
+            seen.add(value);
+            return value;
+        };
+        final List<Index<String, ?>> indexes = "index".equals(code) ? List.of(Index.of("value", KeyCodec.STRING, record)) : List.of();
+        final TypedTable<String, String> table = prepare(() -> store.table(code, KeyCodec.STRING, Codec.STRING, indexes));
+        prepare(() -> table.put("hot", "committed"));
+        rival.putAsync(OTHER, bytes(1));
+        final Task<Object> failing = rig.send(table.raw().id(), () -> store.speculativeTransaction(tx -> {
+            if (tx.get(OTHER) == null) {
+                tx.table(table.raw()).put(HOT, bytes("uncommitted"));
             }
-            return rig.increment(tx);
+            return null;
+        }));
+        final Task<Object> task = ChainRig.block(() -> switch (code) {
+            case "map" -> table.asMap().compute("hot", (key, value) -> record.apply(value) + "!");
+            case "index" -> table.put("hot", "committed");
+            default -> store.transaction(tx -> {
+                table.in(tx).put("hot", record.apply(table.in(tx).get("hot")));
+                return null;
+            });
         });
-        assertEquals(fails ? 8 : 2, task.result());
-        assertEquals(fails ? 7 : 1, number(store.get(OTHER)));
+        disk.release();
+        failing.result();
+        task.result();
+        assertEquals(Set.of("committed"), seen);
     }
 
     @Test
-    void shouldSendOnlyACommittedValueThroughTheAllocationFreeClient() throws Exception {
-        final List<Integer> sent = new ArrayList<>();
-        try (AsyncKeyValue client = engine().newClient()) {
-            sendOne(true);
-            follow((tx, value) -> {
-                assertTrue(client.put(store.id(), new UnsafeBuffer(OTHER), 0, OTHER.length, new UnsafeBuffer(bytes(value)), 0, 1) >= 0);
-                return sent.add(value);
-            }).result();
-            Members.await(() -> store.get(OTHER) != null);
+    void shouldRefuseWritesPastASpeculativeBodyEvenWithoutContention() {
+        disk.release();
+        final Map<String, String> map = new TypedTable<>(store, KeyCodec.STRING, Codec.STRING).asMap();
+        final UnsafeBuffer other = new UnsafeBuffer(OTHER);
+        try (AsyncKeyValue client = engine().newClient(); OpenTransaction open = store.begin()) {
+            open.put(OTHER, OTHER);
+            final List<Executable> writes = List.of(() -> store.put(OTHER, OTHER), () -> rival.putAsync(OTHER, OTHER), () -> map.put("other", ""),
+                open::commit, () -> client.put(store.id(), other, 0, OTHER.length, other, 0, 1));
+            store.speculativeTransaction(tx -> {
+                writes.forEach(write -> assertTrue(assertThrows(IllegalStateException.class, write).getMessage().contains("speculative")));
+                CompletableFuture.runAsync(() -> store.put(bytes("of another thread"), OTHER)).join();
+                return rig.increment(tx);
+            });
         }
-        assertEquals(List.of(7), sent);
+        assertEquals(1, number(store.get(HOT)));
+        assertNull(store.get(OTHER));
+    }
+
+    @Test
+    void shouldWaitForTheCommitBeforeAReadView() throws Exception {
+        sendOne(false);
+        follow((tx, value) -> {
+            engine().readView().close();
+            return rig.increment(tx);
+        }).result();
+    }
+
+    @Test
+    void shouldWaitForTheCommitBeforeAReadOfTheAllocationFreeClient() throws Exception {
+        try (AsyncKeyValue client = engine().newClient()) {
+            sendOne(false);
+            follow((tx, value) -> {
+                client.get(store.id(), new UnsafeBuffer(OTHER), 0, OTHER.length);
+                return rig.increment(tx);
+            }).result();
+        }
+    }
+
+    @Test
+    void shouldNotReturnAGuessedExpiryWhenOnlyTheValueCameTrue() throws Exception {
+        rival.putAsync(HOT, bytes(1), Duration.ofHours(1));
+        sendOne(false);
+        final long expiryMs = follow((tx, value) -> tx.getRow(HOT).expiryMs()).result();
+        assertEquals(store.getRow(HOT).expiryMs(), expiryMs);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"scan", "unchecked"})
+    void shouldSeeTheWholeBatchWhenAnotherThreadUsesTheTransaction(final String way) throws Exception {
+        rig.send(tx -> {
+            tx.put(OTHER, bytes(5));
+            return rig.increment(tx);
+        });
+        assertEquals(5, store.<Integer>speculativeTransaction(tx -> {
+            if (rig.increment(tx) == 1) {
+                return 0;
+            }
+            final Task<byte[]> read;
+            try {
+                read = ChainRig.block(() -> readOther(tx, way));
+            } finally {
+                disk.release();
+            }
+            return number(assertDoesNotThrow(read::result));
+        }));
     }
 
     @ParameterizedTest
@@ -321,13 +397,19 @@ abstract class HotKeyRules {
     }
 
     @Test
-    void shouldChainUpdatesOfAMapAndKeepItsIndexRight() throws Exception {
+    void shouldChainUpdatesOfAnIndexedRowAndLookItUp() throws Exception {
         final Index<String, String> byValue = Index.of("value", KeyCodec.STRING, value -> value);
         final TypedTable<String, String> table = prepare(() -> store.table("indexed", KeyCodec.STRING, Codec.STRING, List.of(byValue)));
         prepare(() -> table.asMap().put("hot", ""));
-        final List<Task<String>> tasks =
-            Stream.of("a", "b", "c").map(letter -> rig.send(table.raw().id(), () -> table.asMap().merge("hot", letter, String::concat))).toList();
-        disk.release();
+        final List<Task<String>> tasks = Stream.of("a", "b", "c").map(letter -> rig.send(table.raw().id(), () -> store.speculativeTransaction(tx -> {
+            table.in(tx).put("hot", table.in(tx).get("hot") + letter);
+            return table.in(tx).get("hot");
+        }))).toList();
+        sendOne(false);
+        assertEquals(List.of(Map.entry("hot", "abc")), follow((tx, value) -> {
+            rig.increment(tx);
+            return table.by(byValue).in(tx).findAll(table.in(tx).get("hot"));
+        }).result());
         assertEquals(List.of("a", "ab", "abc"), List.of(tasks.get(0).result(), tasks.get(1).result(), tasks.get(2).result()));
         assertEquals(List.of(0, 0, 1), Stream.of("a", "ab", "abc").map(value -> table.by(byValue).scan(byValue.equalTo(value)).size()).toList());
     }

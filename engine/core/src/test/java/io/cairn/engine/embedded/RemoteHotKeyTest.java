@@ -71,7 +71,7 @@ final class RemoteHotKeyTest extends HotKeyRules {
                 // All read first, because a cluster whose fsyncs hang may stop answering reads.
                 final Semaphore reads = new Semaphore(0);
                 final CompletableFuture<Void> held = new CompletableFuture<>();
-                final List<Task<Integer>> tasks = IntStream.range(0, 8).mapToObj(i -> ChainRig.start(() -> own.transaction(tx -> {
+                final List<Task<Integer>> tasks = IntStream.range(0, 8).mapToObj(i -> ChainRig.start(() -> own.speculativeTransaction(tx -> {
                     final int sum = chain.increment(tx);
                     reads.release();
                     held.join();

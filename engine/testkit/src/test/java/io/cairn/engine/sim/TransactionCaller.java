@@ -23,7 +23,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Makes random calls on one table, and records what an application would learn from each. For one thread. */
@@ -39,6 +41,8 @@ final class TransactionCaller {
     private final Map<Long, Long> map;
     private final TransactionLog log;
     private final SplittableRandom random;
+    /** The choice of the current call, if it runs a body. */
+    private boolean isSpeculative;
     /** The latest attempt of the current call. */
     private Observation seen;
 
@@ -69,6 +73,7 @@ final class TransactionCaller {
 
     void call() {
         seen = new Observation("plain", log.next());
+        isSpeculative = random.nextInt(3) > 0;
         try {
             switch (random.nextInt(16)) {
                 case 0, 1, 2, 3 -> updateHotKey();
@@ -107,15 +112,21 @@ final class TransactionCaller {
     }
 
     private void transact(final KeyValueStore through, final Consumer<Transaction> body) {
-        seen = through.transaction(tx -> {
+        final Function<Transaction, Observation> attempt = tx -> {
             if ("lambda".equals(seen.form)) {
                 log.add(Event.LAMBDA_RETRY);
             }
             seen = new Observation("lambda", seen.start);
             body.accept(tx.table(table));
             return seen;
-        });
-        end(seen.writes.isEmpty() ? Event.LAMBDA_READ_ONLY : Event.LAMBDA_COMMIT);
+        };
+        if (isSpeculative) {
+            seen = through.speculativeTransaction(attempt);
+            end(seen.writes.isEmpty() ? Event.SPECULATIVE_READ_ONLY : Event.SPECULATIVE_COMMIT);
+        } else {
+            seen = through.transaction(attempt);
+            end(seen.writes.isEmpty() ? Event.LAMBDA_READ_ONLY : Event.LAMBDA_COMMIT);
+        }
     }
 
     /** Each attempt chooses anew, as a body does that depends on what it reads. So one that has queued for the key may end without a write. */
@@ -123,7 +134,11 @@ final class TransactionCaller {
         final boolean isHurried = random.nextInt(10) == 0 && log.timeoutsLeft.getAndDecrement() > 0;
         transact(isHurried ? store.withTimeout(Duration.ofMillis(1)) : store, tx -> {
             get(tx, HOT);
-            log.onInput(seen.reads.get(HOT));
+            if (isSpeculative) {
+                log.onInput(seen.reads.get(HOT));
+            } else {
+                recordRead(Event.ORDINARY_INPUT, HOT, seen.reads.get(HOT));
+            }
             get(tx, anyKey());
             switch (random.nextInt(8)) {
                 case 0 -> throw new Abort(seen);
@@ -152,7 +167,10 @@ final class TransactionCaller {
         try {
             transact(store, tx -> {
                 get(tx, HOT);
-                if (random.nextBoolean()) {
+                if (isSpeculative) {
+                    assertThrows(IllegalStateException.class, () -> table.put(key(HOT), Codec.DECIMAL.encode(log.next())));
+                    log.add(Event.REFUSED_WRITE_PAST_TX);
+                } else if (random.nextBoolean()) {
                     store.put(key(HOT), Codec.DECIMAL.encode(seen.reads.get(HOT)));
                     recordRead(Event.WRITE_PAST_TX, HOT, seen.reads.get(HOT));
                 }
@@ -208,6 +226,7 @@ final class TransactionCaller {
             default -> {
                 final Long result = map.compute((long)key, (same, old) -> {
                     seen = new Observation("map", seen.start).read(key, orAbsent(old));
+                    recordRead(Event.ORDINARY_INPUT, key, orAbsent(old));
                     if (random.nextInt(5) == 0) {
                         throw new Abort(seen);
                     }

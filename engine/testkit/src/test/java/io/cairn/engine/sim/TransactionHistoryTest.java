@@ -36,6 +36,11 @@ final class TransactionHistoryTest {
     }
 
     @Test
+    void shouldCatchAGuessThatNobodyAskedFor() throws Exception {
+        expectCaught(new Defect("guess-in-every-transaction", EMBEDDED + "TransactionTurn.java", "mayGuess = isSpeculative;", "mayGuess = true;", 1));
+    }
+
+    @Test
     void shouldCatchAPhantom() throws Exception {
         expectCaught(new Defect("leave-ranges-out-of-the-conditions", EMBEDDED + "ReadSet.java", "batch.ifCount(", "new WriteBatch().ifCount(", 1));
     }

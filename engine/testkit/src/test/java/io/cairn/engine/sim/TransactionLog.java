@@ -22,6 +22,7 @@ final class TransactionLog {
     enum Event {
         WRITE, LAMBDA_COMMIT, LAMBDA_RETRY, LAMBDA_READ_ONLY, LAMBDA_THROW, WRITE_PAST_TX, MAP_UPDATE, MAP_THROW,
         OPEN_COMMIT, OPEN_READ_ONLY, OPEN_CONFLICT, OPEN_ROLLBACK, SCAN, ITERATOR, SEEK, UNCHECKED_READ, PLAIN_WRITE, PLAIN_READ, PINNED_READ,
+        SPECULATIVE_COMMIT, SPECULATIVE_READ_ONLY, REFUSED_WRITE_PAST_TX, ORDINARY_INPUT,
         UNCOMMITTED_INPUT, UNKNOWN, UNKNOWN_SEEN, NO_SPACE, KILL, FAILOVER
     }
 
@@ -34,7 +35,7 @@ final class TransactionLog {
         counts.merge(event, 1L, Long::sum);
     }
 
-    /** Notes a value that any attempt of a lambda has read, even one that is discarded. */
+    /** Notes a value that any attempt of a speculative lambda has read, even one that is discarded. */
     void onInput(final long value) {
         inputs.add(value);
     }
