@@ -40,6 +40,7 @@ public final class CommandLines {
             SnapshotCommand.class,
             RecoveryCommand.class,
             ClusterCommand.class,
+            HotKeyCommand.class,
             YcsbCommand.class,
             YcsbClientCommand.class,
             WalCommand.class,
