@@ -137,6 +137,9 @@ public final class TableIndex<K, V, I> {
      * @throws IllegalArgumentException if the range is from another index's {@link Index#equalTo}.
      */
     public long deleteRange(final KeyRange range) {
+        if (transaction instanceof UncheckedView<?> view) {
+            return in((Transaction)view.checked()).deleteRange(range);
+        }
         final String madeBy = range.encoding() == null ? null : range.encoding().indexName();
         if (madeBy != null && !madeBy.equals(index.name())) {
             throw new IllegalArgumentException(catalog.describe(index.name()) + " was given a range of the index '" + madeBy +

@@ -27,6 +27,9 @@ import static io.cairn.engine.embedded.WriteSet.NEVER;
 
 /** The read set and write set of one transaction attempt on one table. */
 final class TransactionTable implements Transaction, AttemptTable {
+    /** The value of {@code Leases.LOCKS_TABLE}, whose package depends on this one. */
+    private static final String LOCKS_TABLE = "cairn.locks";
+
     private final OptimisticTransaction transaction;
     private final EmbeddedTable table;
     private final ReadSet reads;
@@ -282,6 +285,10 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     boolean holdsIndexes() {
         return IndexKeys.TABLE_NAME.equals(table.name());
+    }
+
+    boolean holdsLocks() {
+        return LOCKS_TABLE.equals(table.name());
     }
 
     private byte[] copy(final byte[] bytes, final String name) {

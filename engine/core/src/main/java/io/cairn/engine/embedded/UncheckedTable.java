@@ -33,11 +33,11 @@ final class UncheckedTable implements TransactionView, UncheckedView<Transaction
         return checked;
     }
 
-    /** Index entries stay checked, so that an index stays unique even if the application's wrapper hides that this view is unchecked. */
+    /** Index entries and locks stay checked, so that uniqueness and fences hold even if the application's wrapper hides this view. */
     @Override
     public Transaction table(final KeyValueTable other) {
         final TransactionTable found = transaction.table(other);
-        return found.holdsIndexes() ? found : found.unchecked();
+        return found.holdsIndexes() || found.holdsLocks() ? found : found.unchecked();
     }
 
     @Override

@@ -8,6 +8,8 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.LeaseLostException;
+import io.cairn.engine.client.OpenTransaction;
+import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.lease.queue.QueueEntry;
@@ -205,6 +207,24 @@ final class LeasesTest {
         leases.revoke(lease.id());
         assertEquals(Lease.State.LOST, ofLock.take());
         assertEquals(Lease.State.LOST, ofLease.take());
+    }
+
+    @Test
+    void shouldFenceThroughTheUncheckedView() throws InterruptedException {
+        final FencedLock former = leases.grant(LONG).lock("job");
+        try (OpenTransaction late = cairn.begin()) {
+            former.fence(late.unchecked());
+            late.put(bytes("k"), bytes(1));
+            former.close();
+            final FencedLock current = leases.grant(LONG).lock("job");
+            cairn.speculativeTransaction(tx -> {
+                current.fence(tx.unchecked());
+                tx.put(bytes("k"), bytes(2));
+                return null;
+            });
+            assertThrows(TransactionConflictException.class, late::commit);
+        }
+        assertArrayEquals(bytes(2), cairn.get(bytes("k")));
     }
 
     @Test

@@ -158,6 +158,19 @@ final class OpenTransactionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    void shouldDeleteARangeOfAnIndexAtomicallyEvenThroughTheUncheckedView(final boolean isRemote) {
+        use(isRemote);
+        users.put(1L, "ann");
+        try (OpenTransaction tx = store.begin()) {
+            assertEquals(1, users.by(BY_MAIL).in(tx.unchecked()).deleteRange(KeyRange.all()));
+            users.put(2L, "bob");
+            assertThrows(TransactionConflictException.class, tx::commit);
+        }
+        assertEquals(2, (long)store.transaction(tx -> users.by(BY_MAIL).in(tx.unchecked()).deleteRange(KeyRange.all())));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     void shouldConflictOnlyWithARawWriteThatChangesACheckedLookup(final boolean isRemote) {
         use(isRemote);
         try (OpenTransaction writer = store.begin(); OpenTransaction reader = store.begin(); OpenTransaction other = store.begin()) {
