@@ -1,6 +1,8 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
+import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;
@@ -126,6 +128,19 @@ public final class EntryCursor {
     public DirectBuffer payload() {
         payload.wrap(batch, offset + HEADER_LENGTH, payloadLength());
         return payload;
+    }
+
+    /** Returns the feature level to which the current entry raises its log, or the base level. */
+    public int featureLevel() {
+        return switch (type()) {
+            case RecordDescriptor.CONFIGURATION -> ConfigurationCodec.decode(payload(), 0, payloadLength()).featureLevel();
+            case RecordDescriptor.NO_OP, RecordDescriptor.TICK -> hasRules() ? EntryDescriptor.featureLevel(payload(), 0) : FeatureLevel.BASE;
+            default -> FeatureLevel.BASE;
+        };
+    }
+
+    private boolean hasRules() {
+        return (flags() & EntryDescriptor.FLAG_RULES) != 0 && payloadLength() == EntryDescriptor.RULES_LENGTH;
     }
 
     /** Copies the current entry to offset {@code at}, and returns the offset after it. */

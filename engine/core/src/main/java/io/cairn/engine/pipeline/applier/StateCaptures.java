@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.mailbox.ApplierRequests;
@@ -10,6 +11,7 @@ import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.pipeline.mailbox.ViewMailbox;
 import io.cairn.engine.pipeline.report.Invariants;
 import io.cairn.engine.pipeline.report.MachineGuard;
+import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
@@ -40,6 +42,9 @@ final class StateCaptures {
     private long frozenIndex;
     /** When the state was last frozen for a read view. */
     private long lastViewNs;
+    /** The encoded configuration that {@link #raiseSingleNodeLevel} last left, and the state's level then. */
+    private byte[] raisedConfiguration;
+    private int raisedLevel;
 
     StateCaptures(
         final NodeSettings settings,
@@ -71,6 +76,19 @@ final class StateCaptures {
         }
     }
 
+    /** A single node raises its level without a configuration entry. Its snapshots must name that level, so that older programs refuse them. */
+    private void raiseSingleNodeLevel() {
+        final int level = state.sessions.featureLevel();
+        if (state.configuration != raisedConfiguration || level != raisedLevel) {
+            final ClusterConfiguration configuration = ConfigurationCodec.decode(state.configuration);
+            if (configuration.clusterId() == 0 && level > configuration.featureLevel()) {
+                state.configuration = ConfigurationCodec.encode(configuration.withFeatureLevel(level));
+            }
+            raisedConfiguration = state.configuration;
+            raisedLevel = level;
+        }
+    }
+
     /** Freezes the state for a snapshot, between two entries. A failure of the state machine's snapshot fails only this request. */
     void captureSnapshot(final SnapshotHandover to) {
         // The bootstrap configuration holds until an entry replaces it. It was stored before this member first voted, so it is visible here.
@@ -85,6 +103,7 @@ final class StateCaptures {
         freeze();
         final Pin pin = state.tables.newPin();
         try {
+            raiseSingleNodeLevel();
             if (!pin.acquire()) {
                 throw new EngineException("the state that was just frozen cannot be pinned");
             }

@@ -39,6 +39,10 @@ public final class MemberCore {
         final ClusterConfiguration stored = ofSnapshot == null ? settings.initial() : ofSnapshot;
         restoredConfiguration = settings.transport() == null ? withSingleNodeSettings(stored) : stored;
         configurations = new Configurations(log, restoredConfiguration, ofSnapshot == null ? 0 : storage.appliedIndex());
+        if (settings.transport() == null) {
+            // The log of a member's checkpoint ends with a configuration at the level of its source.
+            configurations.adopt(configurations.index(), withSingleNodeSettings(configurations.current()));
+        }
         if (storage.needsSnapshot()) {
             configurations.onGap();
         }

@@ -12,6 +12,7 @@ import io.cairn.engine.raft.Membership;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;
@@ -37,6 +38,8 @@ public final class NewLog implements AutoCloseable {
     private long syncedBytes;
     /** The newest configuration entry that was appended, or null. */
     private ClusterConfiguration configuration;
+    /** The highest level that an appended entry has set. */
+    private int featureLevel = FeatureLevel.BASE;
 
     /** @param logId the id of the source's log, which its snapshots carry too. */
     public NewLog(final NodeSettings settings, final Path dir, final long logId, final SnapshotCopy.Progress progress) {
@@ -64,6 +67,7 @@ public final class NewLog implements AutoCloseable {
         if (entry.type() == RecordDescriptor.CONFIGURATION) {
             configuration = ConfigurationCodec.decode(entry.payload(), 0, entry.payloadLength());
         }
+        featureLevel = Math.max(featureLevel, entry.featureLevel());
         appendedBytes += RecordDescriptor.alignedLength(entry.payloadLength());
         if (appendedBytes - syncedBytes >= FSYNC_BYTES || entry.index() == endIndex) {
             sync();
@@ -81,10 +85,17 @@ public final class NewLog implements AutoCloseable {
         return configuration;
     }
 
-    /** Appends a configuration that replaces the members and the history id of earlier ones, so that a single node can open the log. */
-    public void appendSingleNode(final LogPoint last, final long historyId) {
+    /**
+     * Appends a configuration that replaces the members and the history id of earlier ones, so that a single node can open the log. It keeps the
+     * feature level, so that the source's release can open it too.
+     *
+     * @param snapshot the one that the log continues, or null.
+     */
+    public void appendSingleNode(final SnapshotManifest snapshot, final LogPoint last, final long historyId) {
+        final boolean hasState = snapshot != null && snapshot.index() > 0;
+        final int level = Math.max(featureLevel, hasState ? ConfigurationCodec.decode(snapshot.configuration()).featureLevel() : FeatureLevel.BASE);
         final UnsafeBuffer payload = new UnsafeBuffer(ConfigurationCodec.encode(
-            ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(FeatureLevel.CURRENT).withSingleHistoryId(historyId)));
+            ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(level).withSingleHistoryId(historyId)));
         final int length = payload.capacity();
         final int crc = Crc32c.compute(payload, 0, length);
         log.stableStore().store(last.term() + 1, 0);

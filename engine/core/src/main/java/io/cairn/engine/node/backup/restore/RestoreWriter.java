@@ -84,7 +84,7 @@ public final class RestoreWriter {
             }
             // The log of a member's checkpoint names that checkpoint's history.
             if (log.configuration() != null && log.configuration().clusterId() == 0) {
-                log.appendSingleNode(entries.point(), historyId);
+                log.appendSingleNode(plan.snapshot(), entries.point(), historyId);
             }
             if (log.appendedBytes() > limitRoomBytes) {
                 options.onWarning().accept(target.dir() + ": exceeds disk.max until a node has applied its log and cleaned its files");

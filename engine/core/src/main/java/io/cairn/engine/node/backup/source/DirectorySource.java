@@ -16,6 +16,7 @@ import io.cairn.engine.storage.LogLocation;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.storage.StoreDirectories;
+import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotCopy.Holds;
@@ -24,6 +25,7 @@ import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.DirectBuffer;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -113,17 +115,38 @@ public final class DirectorySource implements AutoCloseable {
     }
 
     /** Writes this store's {@link EmptySnapshot}. */
-    public void writeEmptySnapshot(final StorageIo targetIo, final Path target) {
+    public void writeEmptySnapshot(final StorageIo targetIo, final Path target, final ReadPace pace) {
         final EntryCursor first = new EntryCursor(LogPoint.ORIGIN);
         final String machineName = MachineIdentity.nameOf(io, dir);
         if (machineName == null || !first.wrap(log.read(1, 1)).next()) {
             throw new UnreadableTailException(dir + " has no snapshot, and lacks its first entry or the file " + MachineIdentity.FILE_NAME);
         }
         final long historyId = History.recordedIn(io, dir);
-        final ClusterConfiguration single = ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(FeatureLevel.CURRENT);
+        final ClusterConfiguration single = ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(featureLevelOfLog(pace));
         final SnapshotContext context = new SnapshotContext().storageIo(targetIo).dir(target).machineName(machineName)
             .clusterId(WriteAheadLog.clusterIdOf(io, logDirectory));
         EmptySnapshot.write(context, isMember() ? single.withClusterId(historyId) : single.withSingleHistoryId(historyId), first.timestampMs());
+    }
+
+    /** Returns the highest level in the readable part of a log that starts at entry 1. Later entries that raise it refuse older programs too. */
+    private int featureLevelOfLog(final ReadPace pace) {
+        final EntryCursor entries = new EntryCursor(LogPoint.ORIGIN);
+        int level = FeatureLevel.BASE;
+        while (level < FeatureLevel.CURRENT) {
+            final DirectBuffer batch = log.read(entries.index() + 1, Long.MAX_VALUE);
+            entries.wrap(batch);
+            final long indexBefore = entries.index();
+            while (entries.next()) {
+                level = Math.max(level, entries.featureLevel());
+            }
+            pace.onRead(batch.capacity());
+            // A short batch has reached the end, which a running node keeps moving.
+            if (entries.index() == indexBefore || batch.capacity() < SegmentLogSource.BATCH_BYTES) {
+                break;
+            }
+        }
+        log.close();
+        return level;
     }
 
     public Path logDirectory() {

@@ -23,7 +23,8 @@ import java.util.List;
  * thread-safe.
  */
 public final class SegmentLogSource implements LogSource, AutoCloseable {
-    private static final int BATCH_BYTES = 256 << 10;
+    static final int BATCH_BYTES = 256 << 10;
+
     /** Reads are retried because a running node renames its newest segment once, which makes the file vanish for a reader that listed it earlier. */
     private static final int ATTEMPTS = 3;
 

@@ -154,7 +154,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private SnapshotCopy.Result copyEmptySnapshot() {
         final Path snapshots = Path.of("/", NodeStorage.SNAPSHOT_DIRECTORY);
         try (SimulatedStorageIo memory = new SimulatedStorageIo(0)) {
-            source.directory().writeEmptySnapshot(memory, snapshots);
+            source.directory().writeEmptySnapshot(memory, snapshots, logPace());
             return copyNewest(copyFrom(memory, snapshots));
         }
     }

@@ -144,7 +144,7 @@ public final class CheckpointWriter {
             }
             final boolean isOfCluster = snapshot != null && ConfigurationCodec.decode(snapshot.configuration()).clusterId() != 0;
             if (isOfCluster || log.configuration() != null) {
-                log.appendSingleNode(end, historyId);
+                log.appendSingleNode(snapshot, end, historyId);
             }
         }
     }
