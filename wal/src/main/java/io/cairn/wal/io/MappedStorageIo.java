@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * The {@link StorageIo} of the real file system, which behaves the same on every supported operating system. Thread-safe; all instances are
@@ -26,9 +27,25 @@ public final class MappedStorageIo extends ForwardingStorageIo {
     /** Shared by all instances, because on Windows it must track every file that the process has open. */
     private static final StorageIo FILES = OperatingSystem.CURRENT.renamesFilesInUse() ? SYSTEM : new WindowsStorageIo(SYSTEM);
 
+    private final StorageIo files;
+
     /** Creates a handle to the real file system. Native code is loaded on first use. */
     public MappedStorageIo() {
-        super(FILES);
+        this(FILES);
+    }
+
+    private MappedStorageIo(final StorageIo files) {
+        super(files);
+        this.files = files;
+    }
+
+    /**
+     * Returns a handle that shows each path to a guard before it looks it up or changes it. The guard refuses with a {@link StorageException}.
+     *
+     * @hidden
+     */
+    public MappedStorageIo guardedBy(final Consumer<Path> guard) {
+        return new MappedStorageIo(new GuardedStorageIo(files, guard));
     }
 
     @Override
@@ -43,13 +60,13 @@ public final class MappedStorageIo extends ForwardingStorageIo {
 
     @Override
     public List<String> list(final Path dir) {
-        return PendingRename.visibleNames(dir, FILES.list(dir));
+        return PendingRename.visibleNames(dir, files.list(dir));
     }
 
     @Override
     public StorageFile open(final Path path, final OpenMode mode) {
         try {
-            return FILES.open(path, mode);
+            return files.open(path, mode);
         } catch (final StorageException failure) {
             if (failure.kind() != StorageException.Kind.NOT_FOUND || mode != OpenMode.READ) {
                 throw failure;

@@ -9,6 +9,7 @@ import io.cairn.engine.storage.StateFactory;
 import io.cairn.fsm.Limits;
 import io.cairn.snapshot.sort.ExternalSort;
 import io.cairn.snapshot.sort.SpillSpace;
+import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.platform.Volumes;
 
 import java.io.IOException;
@@ -23,10 +24,11 @@ import java.util.stream.Stream;
  * @param rowBytesMax no key and value that are longer together can be written.
  * @param directory the engine's snapshot directory; null if there is none in this machine's file system.
  * @param disk the account of that directory's volume; null if there is no such directory.
+ * @param io the engine's access to that directory; null likewise.
  */
-public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, DiskHolders disk) {
+public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, DiskHolders disk, StorageIo io) {
     /** A cluster, whose own limits a client does not know. */
-    public static final LoadTarget REMOTE = new LoadTarget(Limits.VALUE_BYTES_CAP, Long.MAX_VALUE, null, null);
+    public static final LoadTarget REMOTE = new LoadTarget(Limits.VALUE_BYTES_CAP, Long.MAX_VALUE, null, null, null);
 
     private static final Set<String> MEMORY_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
 
@@ -35,10 +37,10 @@ public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, Di
         final int valueBytesMax = StateFactory.valueBytesMax(configuration);
         final long rowBytesMax = configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX);
         if (!storage.storageIo().isSystem()) {
-            return new LoadTarget(valueBytesMax, rowBytesMax, null, null);
+            return new LoadTarget(valueBytesMax, rowBytesMax, null, null, null);
         }
         ExternalSort.removeLeftovers(storage.storageIo(), storage.snapshotDirectory());
-        return new LoadTarget(valueBytesMax, rowBytesMax, storage.snapshotDirectory(), disk);
+        return new LoadTarget(valueBytesMax, rowBytesMax, storage.snapshotDirectory(), disk, storage.storageIo());
     }
 
     /** @param chosen the directory that the user has chosen, or null. */
@@ -49,7 +51,12 @@ public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, Di
 
             @Override
             public Path directory() {
-                return chosen != null ? chosen : directory != null ? directory : temporaryDirectory();
+                if (chosen != null || directory == null) {
+                    return chosen != null ? chosen : temporaryDirectory();
+                }
+                // This fails while the volume is detached.
+                io.createDirectories(directory);
+                return directory;
             }
 
             @Override

@@ -52,6 +52,11 @@ public record NodeSettings(
     /** The name under which the built-in key-value state machine is recorded in data directories and snapshots. */
     public static final String KEY_VALUE_NAME = "key-value";
 
+    NodeSettings withStorageIo(final StorageIo io) {
+        return new NodeSettings(dataDirectory, configuration, stateMachineName, stateMachineSupplier, io, epochClock, nanoClock, hooks, threadFactory,
+            failureHandler, backgroundThreads, scheduleSeed, slowAgent, newClusterId, member, shortLived);
+    }
+
     /** Returns true if the state has the format of the built-in key-value state machine. */
     public boolean isKeyValue() {
         return KEY_VALUE_NAME.equals(stateMachineName);

@@ -23,6 +23,7 @@ import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.GradualRemoval;
+import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.CloseHelper;
 
@@ -86,17 +87,21 @@ public final class NodeStorage implements AutoCloseable {
     /** Opens and recovers a data directory, or formats it if it is empty. */
     public static NodeStorage open(final NodeSettings settings) {
         ForeignFiles.check(settings);
+        StoreDirectories.of(settings).mounts().check();
+        final MountGuard guard = new MountGuard(settings);
+        final NodeSettings guarded = settings.storageIo() instanceof MappedStorageIo io ? settings.withStorageIo(io.guardedBy(guard)) : settings;
         final List<String> damage = new ArrayList<>();
         final List<String> notes = new ArrayList<>();
         NodeRecovery previous = null;
         for (boolean isFirst = true; ; isFirst = false) {
-            final NodeStorage storage = new NodeStorage(settings, damage);
+            final NodeStorage storage = new NodeStorage(guarded, damage);
             storage.recovery.continueAfter(previous);
             previous = storage.recovery;
             try {
                 final List<String> takenBack = storage.openFiles(isFirst);
                 if (takenBack.isEmpty()) {
                     storage.openState();
+                    guard.acceptRemountIf(() -> storage.snapshotLocation.hasOwnFiles(settings.storageIo(), storage.snapshots.newestIndex()));
                     notes.forEach(storage::warn);
                     return storage;
                 }
@@ -371,6 +376,7 @@ public final class NodeStorage implements AutoCloseable {
         return settings.stateMachineName();
     }
 
+    /** Returns the file system for the node's own directories, which refuses their paths while their volume is detached. */
     public StorageIo storageIo() {
         return storageIo;
     }

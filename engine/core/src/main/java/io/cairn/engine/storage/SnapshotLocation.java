@@ -1,5 +1,7 @@
 package io.cairn.engine.storage;
 
+import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
@@ -8,6 +10,7 @@ import java.nio.file.Path;
 /** A running node's snapshot directory as it was at the start, so that it can be created again after another program deletes it. Thread-safe. */
 public final class SnapshotLocation {
     private final StorageIo io;
+    private final Path configured;
     /** The directory itself, even if the settings name a symbolic link. */
     private final Path directory;
     /** Null if the store does not mark its directories. */
@@ -17,7 +20,8 @@ public final class SnapshotLocation {
 
     SnapshotLocation(final NodeSettings settings) {
         io = settings.storageIo();
-        directory = io.realPath(NodeStorage.snapshotDirectory(settings));
+        configured = NodeStorage.snapshotDirectory(settings);
+        directory = io.realPath(configured);
         owner = OwnerFile.read(io, directory);
         final Path dir = settings.dataDirectory();
         dataDirectory = io.isSystem() ? new DirectoryWatch(dir, NodeStorage.walDirectory(settings)) : null;
@@ -28,20 +32,27 @@ public final class SnapshotLocation {
         return dataDirectory != null && dataDirectory.check() != null;
     }
 
-    /** Returns true if the directory or its {@link OwnerFile} is known to be missing. */
+    /**
+     * Returns true if the directory or its {@link OwnerFile} is missing.
+     *
+     * @throws StorageException if that is unknown, as while its volume is detached.
+     */
     public boolean isMissing() {
-        try {
-            return !io.exists(owner == null ? directory : directory.resolve(OwnerFile.NAME));
-        } catch (final StorageException unknown) {
-            return false;
-        }
+        return !io.exists(owner == null ? configured : configured.resolve(OwnerFile.NAME));
+    }
+
+    /** Returns true if the directory names this store and has its newest snapshot, if any, so that it is neither empty nor an older copy. */
+    boolean hasOwnFiles(final StorageIo unguarded, final long newestIndex) {
+        return owner != null && owner.equals(OwnerFile.read(unguarded, configured)) && (newestIndex == 0 ||
+            new SnapshotVerifier(unguarded).names(configured).stream().anyMatch(name -> SnapshotNames.index(name) == newestIndex));
     }
 
     /** Durably creates the directory and its {@link OwnerFile}. */
     public void create() {
         io.createDirectories(directory);
         if (owner != null) {
-            owner.write(io, directory);
+            io.createDirectories(configured);
+            owner.write(io, configured);
         }
     }
 }

@@ -46,6 +46,10 @@ public final class StoreDirectories {
             settings.storageIo(), settings.dataDirectory(), NodeStorage.walDirectory(settings), NodeStorage.snapshotDirectory(settings));
     }
 
+    MountsFile mounts() {
+        return new MountsFile(io, dir, wal, snapshots);
+    }
+
     /** Throws if the log or the snapshots belong to another store, or the log is an older copy. It changes nothing, and needs no lock. */
     public void check() {
         check(wal, NodeStorage.WAL_DIRECTORY, "wal.dir");
@@ -208,15 +212,17 @@ public final class StoreDirectories {
         }
     }
 
-    /** Records the owner, the present paths and the log's {@link LogSerial}, once the store has been checked and opened. */
+    /** Records the owner, the present paths and mounts, and the log's {@link LogSerial}, once the store has been checked and opened. */
     void bind(final WriteAheadLog log) {
         final boolean isMarked = io.exists(dir.resolve(OwnerFile.NAME)) || io.exists(dir.resolve(History.FILE_NAME));
-        if (isMarked || isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || isElsewhere(snapshots, NodeStorage.SNAPSHOT_DIRECTORY)) {
+        final String mounts = mounts().describe();
+        if (isMarked || !mounts.isEmpty() || isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || isElsewhere(snapshots, NodeStorage.SNAPSHOT_DIRECTORY)) {
             try {
                 if (hasLogEverMoved()) {
                     new LogSerial(LogFormat.fingerprint(io, wal), LogFormat.raiseSerial(log)).write(io, dir);
                 }
                 storeId(dir).ifPresent(this::bind);
+                mounts().write(mounts);
             } catch (final StorageException failure) {
                 // A full disk must not prevent the node from starting. The next start writes the files.
                 if (failure.kind() != StorageException.Kind.NO_SPACE) {

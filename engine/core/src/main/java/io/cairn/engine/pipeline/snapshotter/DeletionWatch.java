@@ -7,6 +7,7 @@ import io.cairn.snapshot.SnapshotDamage;
 import io.cairn.wal.io.StorageException;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** Looks for snapshot files that another program has deleted, every few seconds and on request, and has them replaced. Runs on the Snapshotter. */
 final class DeletionWatch {
@@ -31,8 +32,17 @@ final class DeletionWatch {
 
     /** Any thread may call this. */
     boolean isAnythingMissing() {
-        final boolean isMissing = location.isMissing() || damage.hasMissingFiles();
-        return isMissing && !location.isStoreGone();
+        return isAnythingMissing(unknown -> { });
+    }
+
+    private boolean isAnythingMissing(final Consumer<StorageException> onUnknown) {
+        boolean isMissing = false;
+        try {
+            isMissing = location.isMissing();
+        } catch (final StorageException unknown) {
+            onUnknown.accept(unknown);
+        }
+        return (isMissing || damage.hasMissingFiles()) && !location.isStoreGone();
     }
 
     /** @param maySetAside false while a snapshot is being written, received or restored. */
@@ -46,7 +56,7 @@ final class DeletionWatch {
     void check(final long nowNs, final boolean maySetAside) {
         checkedNs = nowNs;
         requests.accept();
-        isPending = isAnythingMissing() && !replace(maySetAside);
+        isPending = isAnythingMissing(statistics::onError) && !replace(maySetAside);
         if (!isPending) {
             requests.complete(null);
         }

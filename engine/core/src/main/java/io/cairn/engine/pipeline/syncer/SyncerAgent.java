@@ -84,7 +84,7 @@ public final class SyncerAgent implements Agent {
         repairs = log.repairs();
         stableStore = log.stableStore();
         bootstrapFile = storage.bootstrapFile();
-        clockFile = new ClockFile(settings.storageIo(), settings.dataDirectory());
+        clockFile = new ClockFile(storage.storageIo(), settings.dataDirectory());
         clock = settings.nanoClock();
         lastSyncNs = clock.nanoTime();
         final EffectiveConfiguration configuration = settings.configuration();

@@ -1,0 +1,89 @@
+package io.cairn.engine.storage;
+
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * The mount that holds a path of the operating system, or would hold it if it were created. Device numbers alone cannot tell: a bind mount has that
+ * of its source, and a subvolume has one of its own without being mounted.
+ *
+ * @param point where it is mounted, with white space escaped as in Linux's table of mounts.
+ * @param root the directory of the file system that appears there, escaped likewise.
+ * @param device may differ after a remount.
+ */
+record Mount(String point, String root, String device) {
+    private static final String TABLE = "/proc/self/mountinfo";
+    private static final int DEVICE_FIELD = 2;
+    private static final int ROOT_FIELD = 3;
+    private static final int POINT_FIELD = 4;
+    private static final int LINKS_MAX = 40;
+    /** A system that does not tell has all paths on this mount. */
+    private static final Mount UNKNOWN = new Mount("/", "/", "");
+
+    static Mount of(final Path path) {
+        try {
+            final Path existing = nearestExisting(path);
+            final Mount listed = find(readTable(), RecordedPath.textOf(existing));
+            return listed != null ? listed : ofDevice(existing);
+        } catch (final IOException | UnsupportedOperationException unknown) {
+            return UNKNOWN;
+        }
+    }
+
+    /** Returns true if the two differ at most as a remount makes them. */
+    boolean isInPlaceOf(final Mount other) {
+        return point.equals(other.point) && root.equals(other.root);
+    }
+
+    /** Also follows the symbolic links whose target is missing. */
+    private static Path nearestExisting(final Path path) throws IOException {
+        Path at = path.toAbsolutePath();
+        int links = 0;
+        while (at.getParent() != null && !Files.exists(at)) {
+            at = Files.isSymbolicLink(at) && links++ < LINKS_MAX ? at.resolveSibling(Files.readSymbolicLink(at)) : at.getParent();
+        }
+        return at.toRealPath();
+    }
+
+    private static String readTable() {
+        try (InputStream table = new FileInputStream(TABLE)) {
+            return new String(table.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (final IOException none) {
+            return "";
+        }
+    }
+
+    /** Returns the last of the deepest mounts at or above a real path, or null if the table has none. */
+    static Mount find(final String table, final String path) {
+        final String below = escape(path).concat("/");
+        Mount found = null;
+        for (final String line : table.split("\n")) {
+            final String[] fields = line.split(" ", POINT_FIELD + 2);
+            if (fields.length > POINT_FIELD) {
+                final String point = fields[POINT_FIELD];
+                final boolean isAbove = "/".equals(point) || below.startsWith(point.concat("/"));
+                if (isAbove && (found == null || point.length() >= found.point.length())) {
+                    found = new Mount(point, fields[ROOT_FIELD], fields[DEVICE_FIELD]);
+                }
+            }
+        }
+        return found;
+    }
+
+    private static Mount ofDevice(final Path path) throws IOException {
+        final Object device = Files.getAttribute(path, "unix:dev");
+        Path point = path;
+        while (point.getParent() != null && device.equals(Files.getAttribute(point.getParent(), "unix:dev"))) {
+            point = point.getParent();
+        }
+        return new Mount(escape(RecordedPath.textOf(point)), "/", device.toString());
+    }
+
+    private static String escape(final String path) {
+        return path.replace("\\", "\\134").replace(" ", "\\040").replace("\t", "\\011").replace("\n", "\\012");
+    }
+}
