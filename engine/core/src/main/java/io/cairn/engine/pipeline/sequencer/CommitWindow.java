@@ -13,6 +13,7 @@ final class CommitWindow {
     private static final int EXEMPT_BYTES = 4 << 10;
     /** About what a record takes beside its payload. */
     private static final int OVERHEAD_BYTES = 48;
+    private static final long NO_INDEX = Long.MAX_VALUE;
 
     private final InFlightLimit limit = new InFlightLimit();
     private final ClientTurns turns = new ClientTurns(limit);
@@ -30,6 +31,9 @@ final class CommitWindow {
     private long totalBytes;
     /** The time of the current duty cycle. */
     private long nowNs;
+    /** The command of {@link #term} whose wait for the leader's own sync is being timed, and when it was logged. */
+    private long timedIndex = NO_INDEX;
+    private long timedNs;
 
     /** @param capacity the most commands that can be uncommitted; a power of two. */
     CommitWindow(final int capacity) {
@@ -50,8 +54,17 @@ final class CommitWindow {
             term = currentTerm;
             removeUpTo(Long.MAX_VALUE);
             limit.reset();
+            timedIndex = NO_INDEX;
         }
         turns.beginCycle(wasFull, nowNs);
+    }
+
+    /** Takes the last entry that the leader itself has synced, or 0 if commits wait for no sync. Call it after {@link #beginCycle}. */
+    void onDurable(final long durableIndex) {
+        if (durableIndex >= timedIndex) {
+            limit.onSynced(nowNs - timedNs);
+            timedIndex = NO_INDEX;
+        }
     }
 
     private void removeUpTo(final long index) {
@@ -83,5 +96,9 @@ final class CommitWindow {
         clientBytes[slot] += bytes;
         limit.onAdded(bytes, nowNs);
         turns.onServed(slot, bytes);
+        if (timedIndex == NO_INDEX) {
+            timedIndex = index;
+            timedNs = nowNs;
+        }
     }
 }

@@ -65,6 +65,11 @@ final class LogTail {
         return lastIndex;
     }
 
+    /** Returns the last entry that this member has fsynced, or 0 if commits wait for no fsync. */
+    long syncedIndex() {
+        return durability == Durability.GROUP ? WriteAheadLog.index(log.durablePosition()) : 0;
+    }
+
     /** Rereads the last index after replication, truncation or an installed snapshot may have changed it. */
     void refresh() {
         lastIndex = core.lastIndex();

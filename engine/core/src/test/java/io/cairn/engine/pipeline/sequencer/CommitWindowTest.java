@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.sequencer;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,6 +30,12 @@ final class CommitWindowTest {
     private long term = 1;
     /** The clients other than the first present their next command this long after one was taken. */
     private double pauseMs;
+    /** The follower syncs all that has arrived, in this time. If the leader's disk is as slow, the window is told of its syncs. */
+    private double syncMs;
+    private double syncStartMs;
+    private boolean isLeaderSlow;
+    private long syncingIndex;
+    private long durableIndex;
 
     @ParameterizedTest
     @CsvSource({"2500, 2, 1000", "2500, 50, 16000", "2500, 50, 1572864", "1000, 50, 16000", "20000, 400, 64000", "500000, 1, 1572864"})
@@ -38,6 +45,51 @@ final class CommitWindowTest {
         load(10_000, length);
         assertTrue(load(20_000, length)[0] > 0.88 * 20_000 * rate);
         assertTrue(queueMaxMs < 500 + length / bytesPerMs, "queued " + queueMaxMs + " ms");
+    }
+
+    /** Raft itself carries 2 MiB for each sync. */
+    @Tag("full")
+    @ParameterizedTest
+    @CsvSource({"100, 10000, false", "400, 1000, false", "400, 100000, false", "1000, 10000, false", "400, 300000, true", "2000, 1000000, true"})
+    void shouldCommitLargeBatchesWhenSyncsBecomeSlow(final int durationMs, final int length, final boolean isSlowOnLeader) {
+        bytesPerMs = 100_000;
+        roundTripMs = 1;
+        load(100, length);
+        load(3_000);
+        syncMs = durationMs;
+        isLeaderSlow = isSlowOnLeader;
+        load(20 * durationMs, length);
+        final long bytesPerSync = load(10 * durationMs, length)[0] / 10;
+        assertTrue(bytesPerSync >= 2 << 20, bytesPerSync + " bytes for each sync");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2500, 16000", "2500, 1572864", "250, 16000"})
+    void shouldFillANarrowPathWithSlowSyncsAndBoundItsQueue(final int rate, final int length) {
+        bytesPerMs = rate;
+        syncMs = 400;
+        isLeaderSlow = true;
+        load(10_000, length);
+        assertTrue(load(20_000, length)[0] > 0.88 * 20_000 * rate);
+        assertTrue(queueMaxMs < 2_000 + length / bytesPerMs, "queued " + queueMaxMs + " ms");
+    }
+
+    @Test
+    void shouldShortenTheQueueAgainAfterAStall() {
+        load(5_000, 16_000);
+        linkFreeMs += 1_000;
+        load(5_000, 16_000);
+        load(2_000, 16_000);
+        assertTrue(queueMaxMs < 300, "queued " + queueMaxMs + " ms");
+    }
+
+    /** A sync frees room for many commands at once, and the first client could take all of it before the second has reassembled its next one. */
+    @Test
+    void shouldKeepTheTurnOfAClientThatNeedsSeveralCyclesForACommand() {
+        syncMs = 200;
+        pauseMs = 1;
+        load(5_000, 64_000, 64_000);
+        assertEquals(0.5, load(30_000, 64_000, 64_000)[1] / (30_000 * bytesPerMs), 0.1);
     }
 
     @Test
@@ -120,13 +172,19 @@ final class CommitWindowTest {
                 commitTimesMs.remove();
             }
             window.beginCycle(term, lastIndex - commitTimesMs.size(), (long)(nowMs * 1e6));
+            if (!isLeaderSlow || nowMs % syncMs == 0) {
+                durableIndex = syncingIndex;
+                syncingIndex = lastIndex;
+            }
+            window.onDurable(durableIndex);
             for (int client = 0; client < lengths.length; client++) {
                 for (int i = 0; i < OFFERS_PER_CYCLE && nowMs >= readyMs[client] && window.admits(client, lengths[client]); i++) {
                     window.onLogged(client, lengths[client], ++lastIndex);
                     readyMs[client] = client == 0 ? 0 : nowMs + pauseMs;
                     bytes[client] += lengths[client];
                     linkFreeMs = Math.max(linkFreeMs, nowMs) + lengths[client] / bytesPerMs;
-                    commitTimesMs.add(linkFreeMs + roundTripMs);
+                    syncStartMs = linkFreeMs <= syncStartMs ? syncStartMs : Math.max(linkFreeMs, syncStartMs + syncMs);
+                    commitTimesMs.add(syncStartMs + syncMs + roundTripMs);
                     queueMaxMs = Math.max(queueMaxMs, linkFreeMs - nowMs);
                 }
             }
