@@ -38,7 +38,8 @@ final class InboundStream implements CongestionControl {
     private Consumer<InboundStream> onStarted;
     private long measuredNs;
     private long reorderedNs;
-    private long unmeasuredBytes;
+    /** Not 0 at first, so that the first measurement does not queue behind the stream's own first window. */
+    private long unmeasuredBytes = 1;
     private volatile int windowLength;
     private volatile int missingBytes;
     private volatile boolean isClosed;
