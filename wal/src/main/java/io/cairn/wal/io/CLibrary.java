@@ -26,7 +26,7 @@ final class CLibrary {
     private final Function fallocate = function("fallocate", true, Type.SINT, Type.SINT, Type.SINT, Type.SINT64, Type.SINT64);
     private final Function mmap = function("mmap", Type.POINTER, Type.POINTER, Type.UINT64, Type.SINT, Type.SINT, Type.SINT, Type.SINT64);
     private final Function munmap = function("munmap", Type.SINT, Type.POINTER, Type.UINT64);
-    private final Function madvise = function("madvise", Type.SINT, Type.POINTER, Type.UINT64, Type.SINT);
+    private final Function madvise = function("madvise", true, Type.SINT, Type.POINTER, Type.UINT64, Type.SINT);
     private final Function fadvise = function("posix_fadvise", Type.SINT, Type.SINT, Type.SINT64, Type.SINT64, Type.SINT);
     private final Function ftruncate = function("ftruncate", Type.SINT, Type.SINT, Type.SINT64);
     private final Function fcntl = function("fcntl", true, Type.SINT, Type.SINT, Type.SINT, Type.SINT);
@@ -93,8 +93,9 @@ final class CLibrary {
         invoker.invokeN2(munmap.context, munmap.address, address, lengthBytes);
     }
 
+    /** Returns 0 on success, and otherwise the errno value. */
     int madvise(final long address, final long lengthBytes, final int advice) {
-        return (int)invoker.invokeN3(madvise.context, madvise.address, address, lengthBytes, advice);
+        return (int)invoker.invokeN3(madvise.context, madvise.address, address, lengthBytes, advice) == 0 ? 0 : LastError.getInstance().get();
     }
 
     void fadvise(final int fd, final long position, final long lengthBytes, final int advice) {

@@ -23,6 +23,8 @@ public final class PosixMemory {
 
     /** jffi loads this class by name, so tools that minimize a jar remove it. */
     private static final String STUB_LOADER = "com.kenai.jffi.internal.StubLoader";
+    private static final int EFAULT = 14;
+    private static final int EHWPOISON = 133;
     private static final int O_RDONLY = 0;
     private static final int O_RDWR = 2;
     private static final int O_CLOEXEC = 0x80000;
@@ -182,10 +184,13 @@ public final class PosixMemory {
         return POSIX != null && POSIX.madvise(address, lengthBytes, MADV_POPULATE_WRITE) == 0;
     }
 
-    /** Faults in a page-aligned range for reading, and returns false if that fails. Returns true where it cannot be tried, as before Linux 5.14. */
+    /**
+     * Faults in a page-aligned range for reading. Returns false only for the two errors by which madvise(2) says that an access would raise SIGBUS.
+     * Any other, from a kernel or sandbox without this advice or from a lack of memory, says nothing about the file.
+     */
     static boolean tryLoad(final long address, final long lengthBytes) {
-        // For an empty range, the call fails only if the kernel does not know the advice.
-        return POSIX == null || POSIX.madvise(address, lengthBytes, MADV_POPULATE_READ) == 0 || POSIX.madvise(address, 0, MADV_POPULATE_READ) != 0;
+        final int error = POSIX == null ? 0 : POSIX.madvise(address, lengthBytes, MADV_POPULATE_READ);
+        return error != EFAULT && error != EHWPOISON;
     }
 
     /** Calls {@code madvise} on a page-aligned range. Returns false if the call fails or is unavailable. */

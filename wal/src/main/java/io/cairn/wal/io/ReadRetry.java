@@ -98,22 +98,35 @@ public final class ReadRetry {
      * @return false if the read fails.
      */
     public static boolean isReadable(final StorageFile file, final long position) {
-        final ByteBuffer page = ByteBuffer.allocate(PAGE_LENGTH);
-        try {
-            file.read(position, page);
-        } catch (final StorageException failure) {
+        if (!tryRead(file, position)) {
             return false;
         }
         if (file instanceof ChannelStorageFile && OperatingSystem.CURRENT.hasLinuxInterfaces()) {
             try (FileChannel direct = FileChannel.open(file.path(), StandardOpenOption.READ, DirectAccess.directOption())) {
                 InterruptedChannels.makeUninterruptible(direct).read(PROBE_BUFFER.duplicate().limit(PAGE_LENGTH), position);
             } catch (final IOException failure) {
-                return !isMediaError(failure);
+                return !isMediaError(failure) && isReadableAfterEviction(file, position);
             } catch (final ReflectiveOperationException | UnsupportedOperationException noDirectIo) {
-                return true;
+                return isReadableAfterEviction(file, position);
             }
         }
         return true;
+    }
+
+    /** Without direct I/O, a cached page would vouch for a device that is gone, and its outage would count as damage. */
+    private static boolean isReadableAfterEviction(final StorageFile file, final long position) {
+        final long folioMax = SystemPages.CURRENT.hugeSizeBytes();
+        PosixMemory.evict(file.path(), position & -folioMax, folioMax);
+        return tryRead(file, position);
+    }
+
+    private static boolean tryRead(final StorageFile file, final long position) {
+        try {
+            file.read(position, ByteBuffer.allocate(PAGE_LENGTH));
+            return true;
+        } catch (final StorageException failure) {
+            return false;
+        }
     }
 
     /** Returns true if a file can be opened and its start can be read. */
