@@ -70,7 +70,7 @@ groups:
         expr: cairn_pages_lost > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has lost pages and refuses writes; restore a backup, or salvage its rows"
+          summary: "{{ $labels.instance }} has lost pages and refuses writes; check its disk, and if that lasts, restore a backup or salvage its rows"
       - alert: CairnWritesStalled
         expr: rate(cairn_write_stall_seconds_total[5m]) > 0.25
         for: 15m

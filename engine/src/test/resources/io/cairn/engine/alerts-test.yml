@@ -94,7 +94,7 @@ tests:
         eval_time: 8m
         exp_alerts:
           - exp_labels: {severity: critical, instance: a0}
-            exp_annotations: {summary: "a0 has lost pages and refuses writes; restore a backup, or salvage its rows"}
+            exp_annotations: {summary: "a0 has lost pages and refuses writes; check its disk, and if that lasts, restore a backup or salvage its rows"}
   - name: one certificate is about to expire, one is not, and one member has none
     interval: 1m
     input_series:

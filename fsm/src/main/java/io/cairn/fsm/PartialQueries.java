@@ -31,7 +31,8 @@ final class PartialQueries {
 
     static DamagedPageException unavailable(final String what) {
         return new DamagedPageException(
-            "the store has lost pages, so it cannot read " + what + "; save the other rows with 'cairn export --salvage', or restore a backup");
+            "the store has lost pages, so it cannot read " + what +
+                "; check the disk; if the damage lasts, save the other rows with 'cairn export --salvage', or restore a backup");
     }
 
     void query(final DirectBuffer request, final int offset, final int length, final long timeMs, final Reply reply) {

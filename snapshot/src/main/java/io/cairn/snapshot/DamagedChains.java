@@ -37,6 +37,15 @@ final class DamagedChains {
         return catalog.withParts().stream().sorted(Comparator.comparing(SnapshotManifest::name).reversed()).toList();
     }
 
+    /** Returns a snapshot and its bases, newest first, or null if one of them has no manifest. */
+    List<SnapshotManifest> chain(final SnapshotManifest top) {
+        return catalog.chain(top);
+    }
+
+    Path directory(final SnapshotManifest manifest) {
+        return directories.get(manifest.name());
+    }
+
     StoredTrees open(final SnapshotManifest top) {
         final List<SnapshotManifest> whole = catalog.chain(top);
         final List<SnapshotManifest> chain = whole != null ? whole : catalog.namesWithBases(top).stream().map(catalog::get).toList();

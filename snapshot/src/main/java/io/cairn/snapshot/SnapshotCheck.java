@@ -20,11 +20,17 @@ final class SnapshotCheck implements AutoCloseable {
 
     /** @param dir the snapshot's own directory. */
     SnapshotCheck(final StorageIo io, final Path dir, final SnapshotManifest manifest, final Findings findings, final ReadPace pace) {
+        this(io, dir, manifest, findings, pace, -1);
+    }
+
+    /** @param failedPage the page of an earlier check's first finding, to continue there, or -1. The machine's files precede all pages. */
+    SnapshotCheck(
+        final StorageIo io, final Path dir, final SnapshotManifest manifest, final Findings findings, final ReadPace pace, final int failedPage) {
         this.pace = pace;
         element = ChainElement.open(io, dir, manifest.layout(), findings);
         try {
-            machine = new MachineCheck(io, dir, manifest.layout(), findings);
-            pages = element == null ? null : PageCheck.ofAllPages(element, pace::onRead);
+            machine = failedPage >= 0 ? null : new MachineCheck(io, dir, manifest.layout(), findings);
+            pages = element == null ? null : PageCheck.ofPagesFrom(element, Math.max(0, failedPage), pace::onRead);
         } catch (final RuntimeException e) {
             close();
             throw e;
@@ -33,8 +39,8 @@ final class SnapshotCheck implements AutoCloseable {
 
     /** Returns false, and does nothing, once everything is checked. */
     boolean checkSlice() {
-        final long before = machine.bytesRead();
-        if (machine.checkSlice()) {
+        final long before = machine == null ? 0 : machine.bytesRead();
+        if (machine != null && machine.checkSlice()) {
             pace.onRead(machine.bytesRead() - before);
             return true;
         }

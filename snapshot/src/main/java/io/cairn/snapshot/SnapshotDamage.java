@@ -188,7 +188,7 @@ public final class SnapshotDamage {
         final List<String> taken = new ArrayList<>();
         try {
             for (final SnapshotManifest manifest : intact.stream().filter(needed::contains).toList()) {
-                takeBack(manifest);
+                inventory.reinstate(manifest, true);
                 taken.add(manifest.name());
             }
         } catch (final StorageException e) {
@@ -198,27 +198,19 @@ public final class SnapshotDamage {
         return taken;
     }
 
-    private void takeBack(final SnapshotManifest manifest) {
-        final String name = manifest.name();
-        if (inventory.catalog.chain(manifest) == null) {
-            // Mark the snapshot as a base only, so that its incomplete chain does not look like damage if we crash before its dependant is
-            // reinstated.
-            inventory.directory.markPart(name + SnapshotNames.DAMAGED);
-            inventory.catalog.markReceivedPart(name);
-        }
-        inventory.directory.unquarantine(name);
-        inventory.damaged.remove(name + SnapshotNames.DAMAGED);
-        inventory.add(manifest);
+    /** Begins to do for a running store what {@link #takeBack} does at a start, for the newest chain that {@code fits}. */
+    public ChainRecheck recheck(final Predicate<SnapshotManifest> fits) {
+        return new ChainRecheck(context, inventory, manifest -> isOwn(manifest) && fits.test(manifest));
+    }
+
+    private boolean isOwn(final SnapshotManifest manifest) {
+        return (context.anyCluster() || manifest.clusterId() == context.clusterId()) && manifest.machineName().equals(context.machineName());
     }
 
     private SnapshotManifest readIfIntact(final String name, final Path dir, final Predicate<SnapshotManifest> fits) {
         final Findings findings = new Findings(name, repair -> { });
         final SnapshotManifest manifest = SnapshotVerifier.readManifest(context.storageIo(), dir, findings);
-        if (manifest == null || !fits.test(manifest)) {
-            return null;
-        }
-        final boolean isFromOtherCluster = !context.anyCluster() && manifest.clusterId() != context.clusterId();
-        if (isFromOtherCluster || !manifest.machineName().equals(context.machineName())) {
+        if (manifest == null || !fits.test(manifest) || !isOwn(manifest)) {
             return null;
         }
         new SnapshotVerifier(context.storageIo()).checkFiles(context.dir(), dir, manifest, findings, true);

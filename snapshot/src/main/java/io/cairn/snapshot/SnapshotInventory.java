@@ -148,6 +148,27 @@ final class SnapshotInventory {
         damagedCount++;
     }
 
+    /**
+     * Returns a rejected snapshot to the catalog, after its bases.
+     *
+     * @param isQuarantined true if its directory was renamed.
+     */
+    void reinstate(final SnapshotManifest manifest, final boolean isQuarantined) {
+        final String name = manifest.name();
+        if (isQuarantined) {
+            if (catalog.chain(manifest) == null) {
+                // Mark the snapshot as a base only, so that its incomplete chain does not look like damage if we crash before its dependant is
+                // reinstated.
+                directory.markPart(name + SnapshotNames.DAMAGED);
+                catalog.markReceivedPart(name);
+            }
+            directory.unquarantine(name);
+        }
+        damaged.remove(name + SnapshotNames.DAMAGED);
+        rejected.removeIf(name::equals);
+        add(manifest);
+    }
+
     boolean isKnownDamaged(final String name) {
         return rejected.contains(name) || damaged.contains(name + SnapshotNames.DAMAGED);
     }

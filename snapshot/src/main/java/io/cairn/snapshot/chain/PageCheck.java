@@ -43,11 +43,18 @@ public final class PageCheck implements AutoCloseable {
 
     /** Begins to verify every byte after the header, which must belong to a checksummed page or be zero. {@code pace} is told of each read. */
     public static PageCheck ofAllPages(final ChainElement element, final LongConsumer pace) {
+        return ofPagesFrom(element, 0, pace);
+    }
+
+    /** Like {@link #ofAllPages}, but skips the pages with ids below {@code firstPage}. */
+    public static PageCheck ofPagesFrom(final ChainElement element, final int firstPage, final LongConsumer pace) {
         if (element.header().hasRecords()) {
             element.checkRecords();
         }
         element.assign(element.index().stored().copy());
-        return new PageCheck(element, new StoredPages(element, 0, element.header().pageCount()), READ_LENGTH, pace);
+        final PageCheck check = new PageCheck(element, new StoredPages(element, firstPage, element.header().pageCount()), READ_LENGTH, pace);
+        check.slot = firstPage;
+        return check;
     }
 
     /** Reads and checks one stored page. */

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.salvage;
 
+import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.FrozenRoot;
 import io.cairn.fsm.salvage.PageSource;
 import io.cairn.snapshot.format.Findings;
@@ -48,7 +49,7 @@ public final class SurvivingPages implements PageSource {
     @Override
     public byte[] read(final int pageId) {
         if (files.isEmpty()) {
-            throw new IllegalStateException("the store is closed");
+            throw new DamagedPageException("this view is of a state with lost pages, which has since been closed or recovered; open a new view");
         }
         for (int i = 0; i < elements.size() && pageId >= 0; i++) {
             if (elements.get(i).claims(pageId)) {

@@ -79,7 +79,8 @@ public final class ReplyStatus {
             case MACHINE_FAILED -> "the state machine threw an exception at this request, nothing was done; the error log of the node has it";
             case UNSUPPORTED -> "not every member is known to understand this command, nothing was done; upgrade and start all members";
             case PERMISSION_DENIED -> "the client's certificate lacks the role for this, nothing was done; commands need OU=write or OU=admin";
-            case DAMAGED -> "the store has lost pages, so it refuses writes and some reads; restore a backup, or use 'cairn export --salvage'";
+            case DAMAGED -> "the store has lost pages, so it refuses writes and some reads until it can read them again; " +
+                "check the disk; if the damage lasts, restore a backup, or use 'cairn export --salvage'";
             default -> status <= ApplyStatus.USER_ERROR_FIRST ? "the state machine refused it, with a status of its own" :
                 ApplyStatus.explain(status);
         };

@@ -10,7 +10,7 @@ import io.cairn.wal.layout.RecordDescriptor;
  * Compares an open log with a snapshot by the chain value of the snapshot's last entry, as replays and backups do with a closed one. Terms are not
  * enough, because two copies of a store go through the same terms with different entries.
  */
-final class LogContinuity {
+public final class LogContinuity {
     /** The first release could leave this in a snapshot that it took before it had applied an entry. */
     private static final int NO_CHAIN = 0;
 
@@ -27,7 +27,7 @@ final class LogContinuity {
     }
 
     /** Returns true if the entry after the snapshot follows another history. A missing or damaged one cannot be applied anyway. Thread-safe. */
-    static boolean nextEntryContradicts(final WriteAheadLog log, final SnapshotManifest snapshot) {
+    public static boolean nextEntryContradicts(final WriteAheadLog log, final SnapshotManifest snapshot) {
         try (LogCursor next = log.newCursor()) {
             if (!next.seek(snapshot.index() + 1) || !next.next()) {
                 return false;

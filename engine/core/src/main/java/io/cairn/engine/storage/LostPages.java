@@ -37,7 +37,8 @@ record LostPages(NodeSettings settings, StateFactory states, WriteAheadLog log) 
             if (isContinued && top.machineName().equals(settings.stateMachineName()) && isAlone(top)) {
                 final NodeState state = settings.isKeyValue() ? restoreRows(archive, top) : restoreMachine(archive, top);
                 if (state != null) {
-                    state.onPagesLost("the store has lost pages (" + damage + "); it refuses writes, and reads that need them: " +
+                    state.onPagesLost("the store has lost pages (" + damage + "); it refuses writes, and reads that need them, " +
+                        "until it can read them again: check the disk; if the damage lasts, " +
                         (settings.isKeyValue() ? "restore a backup, or save the other rows with 'cairn export --salvage'" : "restore a backup"));
                     return state;
                 }

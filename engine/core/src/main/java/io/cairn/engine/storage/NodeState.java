@@ -1,10 +1,12 @@
 package io.cairn.engine.storage;
 
+import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.ReadViews;
 import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.salvage.PartialState;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
@@ -60,6 +62,11 @@ public final class NodeState implements AutoCloseable {
     /** Returns true if this state only serves reads; see {@link LostPages}. */
     public boolean hasLostPages() {
         return loss != null;
+    }
+
+    /** Returns true for the key-value machine, also while another stands in for it because pages are lost. */
+    public boolean isKeyValue() {
+        return machine instanceof KeyValueStateMachine || machine instanceof PartialState;
     }
 
     /** Returns the damage and the remedy, if pages are lost. */

@@ -20,6 +20,8 @@ import java.nio.file.attribute.BasicFileAttributes;
 final class BadSectors {
     final StorageIo io;
 
+    /** If true, no page file can be created. */
+    volatile boolean isFull;
     private volatile Range range;
 
     private record Range(Object fileKey, long from, long to) {
@@ -28,6 +30,9 @@ final class BadSectors {
     BadSectors() {
         final StorageIo real = new MappedStorageIo();
         io = proxy(StorageIo.class, (self, method, arguments) -> {
+            if (isFull && "open".equals(method.getName()) && arguments[1] != OpenMode.READ && ((Path)arguments[0]).endsWith("pages.dat")) {
+                throw new StorageException(StorageException.Kind.NO_SPACE, (Path)arguments[0], "No space left on device");
+            }
             final Object result = call(real, method, arguments);
             return result instanceof StorageFile file && arguments[1] == OpenMode.READ ? watched(file) : result;
         });
@@ -36,6 +41,10 @@ final class BadSectors {
     /** @param link is made a hard link to the file, so that no new file takes its inode. */
     void add(final Path file, final long from, final long to, final Path link) throws IOException {
         range = new Range(keyOf(Files.createLink(link, file)), from, to);
+    }
+
+    void clear() {
+        range = null;
     }
 
     private StorageFile watched(final StorageFile file) {

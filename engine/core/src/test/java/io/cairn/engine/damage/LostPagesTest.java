@@ -355,7 +355,7 @@ final class LostPagesTest {
     }
 
     /** Takes a row that it cannot read for an absent one. */
-    private static final class CarelessMachine implements StateMachine {
+    static final class CarelessMachine implements StateMachine {
         private final KeyValueStateMachine rows = new KeyValueStateMachine();
 
         @Override

@@ -155,8 +155,8 @@ public final class ApplierAgent implements Agent {
         body = RingMemory.allocate(replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name(), false);
         queries = new QueryServer(path, replies, reports, divergence, reply, body);
         state.use(storage.state(), positions.applied.get());
-        throttle.useCache(storage.cache());
         useState(storage.state());
+        throttle.useCache(storage.cache());
         try {
             enableLocalReads();
             publishTimers();
@@ -250,7 +250,8 @@ public final class ApplierAgent implements Agent {
             throw ex;
         }
         if (state.hasLostPages) {
-            throw new EngineException("entry " + (state.index + 1) + " needs a lost page (" + ex.getMessage() + "): restore a backup", ex);
+            throw new EngineException("entry " + (state.index + 1) + " needs a lost page (" + ex.getMessage() +
+                "): check the disk and start the node again, or restore a backup", ex);
         }
     }
 
@@ -265,6 +266,9 @@ public final class ApplierAgent implements Agent {
     }
 
     private int serve(final boolean isIdle) {
+        if (replacement.rebuildIfOffered() > 0) {
+            return 1;
+        }
         int work = state.hasLostPages ? 0 : space.takeCensusIfWanted();
         if (isIdle && (!state.views.hasBufferedPuts() || !throttle.hasMissedLately())) {
             cursor.releaseIfDone();
@@ -323,9 +327,7 @@ public final class ApplierAgent implements Agent {
     }
 
     private void useState(final NodeState next) {
-        if (next.hasLostPages()) {
-            throttle.disable();
-        }
+        throttle.setDisabled(next.hasLostPages());
         space.useState(next);
         application.useState(state.machine, state.sessions, state.tables.arena());
         divergence.useState(next);

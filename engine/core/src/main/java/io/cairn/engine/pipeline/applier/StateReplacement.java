@@ -71,7 +71,7 @@ final class StateReplacement {
         return 1;
     }
 
-    /** Switches from a damaged state to an older one, if one is waiting. */
+    /** Switches to a state restored from a local snapshot, if one is waiting. */
     int rebuildIfOffered() {
         if (rebuild.state() != RebuildHandover.OFFERED) {
             return 0;
@@ -88,9 +88,9 @@ final class StateReplacement {
         final NodeState previous = storage.adopt(next);
         state.use(next, next.index());
         state.configuration = next.manifest() == null ? state.configuration : next.manifest().configuration();
+        useState.accept(next);
         // A state that is rebuilt from an empty one is not snapshotted, so throttling it until the next snapshot would be pointless.
         throttle.useCache(isRebuilding && next.manifest() == null ? null : storage.cache());
-        useState.accept(next);
         storage.applierCursor().release();
         state.isCursorPositioned = false;
         positions.rebuiltIndex.set(state.isCatchingUp() ? state.index : -1);

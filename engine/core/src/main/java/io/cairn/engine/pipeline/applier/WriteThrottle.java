@@ -38,7 +38,7 @@ final class WriteThrottle {
     private final Span stallSpan = new Span(Operation.WRITE_STALL);
     /** Null while the state is rebuilt from an empty one, which no snapshot can relieve. */
     private PageCache cache;
-    /** Never cleared. */
+    /** True while the state has lost pages. */
     private boolean isDisabled;
     /** The cache's dirty bytes when the current batch began. */
     private long dirtyBytesBefore;
@@ -80,11 +80,9 @@ final class WriteThrottle {
         isPacing = false;
     }
 
-    /** Ends all waiting for snapshots, because the node will take none. */
-    void disable() {
-        isDisabled = true;
-        positions.writeLimit.isDisabled = true;
-        useCache(null);
+    /** Suspends all waiting for snapshots while the node takes none. Call {@link #useCache} afterwards. */
+    void setDisabled(final boolean value) {
+        isDisabled = value;
     }
 
     /**
@@ -121,7 +119,7 @@ final class WriteThrottle {
 
     private boolean isWithinLimit(final WriteLimit limit, final long logBytes) {
         logBytesBefore = logBytes;
-        logBytesMax = limit.isDisabled ? Long.MAX_VALUE : limit.fromBytes;
+        logBytesMax = isDisabled || limit.isDisabled ? Long.MAX_VALUE : limit.fromBytes;
         if (logBytes < logBytesMax) {
             isLimited = false;
             return true;

@@ -401,7 +401,7 @@ final class MembershipController {
 
     private String additionRefusal(final PendingChange.Edit edit, final PendingChange change) {
         if (storage.state().hasLostPages()) {
-            return "the store has lost pages, so it has no snapshot for a new member: restore a backup or salvage it first";
+            return "the store has lost pages, so it has no snapshot for a new member: if the damage lasts, restore a backup or salvage it first";
         }
         final String unfit = machines.incompatibility(edit.id(), nowNs);
         if (unfit != null) {

@@ -37,6 +37,7 @@ import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.codec.BatchDecoder;
+import io.cairn.fsm.salvage.PartialState;
 import io.cairn.snapshot.PageCache;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -261,7 +262,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (payloadLength < headerLength) {
             return ApplyStatus.MALFORMED;
         }
-        if (storage.state().hasLostPages()) {
+        // The whole state comes back a moment before its machine is used here.
+        if (storage.state().hasLostPages() || machine instanceof PartialState) {
             return ReplyStatus.DAMAGED;
         }
         if (upgrades.isPending()) {

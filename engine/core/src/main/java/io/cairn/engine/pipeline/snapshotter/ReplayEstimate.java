@@ -3,7 +3,6 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.snapshot.SnapshotManifest;
 
 /**
@@ -63,7 +62,7 @@ final class ReplayEstimate {
         lastIndexAtStart = positions.appended.get();
         mayBeCrashLoop = storage.log().lastTerm() - storage.state().term() > 1;
         isRecovering = positions.applied.get() < lastIndexAtStart;
-        pagesPerTouchedPage = storage.state().machine() instanceof KeyValueStateMachine ? PAGES_PER_TOUCHED_PAGE : PAGES_PER_TOUCHED_CUSTOM_PAGE;
+        pagesPerTouchedPage = storage.state().isKeyValue() ? PAGES_PER_TOUCHED_PAGE : PAGES_PER_TOUCHED_CUSTOM_PAGE;
         onRestored();
     }
 

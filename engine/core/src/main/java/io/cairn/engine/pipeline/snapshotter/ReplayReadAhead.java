@@ -54,7 +54,6 @@ final class ReplayReadAhead implements AutoCloseable {
     private final PipelinePositions positions;
     private final ReplayEstimate replay;
     private final Consumer<Throwable> errors;
-    private final PrefetchThread prefetch;
     private final long entriesMin;
     private final int groupKeys;
     private final int keysAheadMax;
@@ -71,8 +70,11 @@ final class ReplayReadAhead implements AutoCloseable {
     /** Opened on demand, and null after {@link #releaseCursor}. */
     private LogCursor cursor;
 
-    /** Set by {@link #close} or by a reader's failure, and never cleared. */
+    /** Set by {@link #close} or by a reader's failure. Cleared only after {@link #suspend}, when no reader runs. */
     private volatile boolean isClosed;
+    /** Owned by the Snapshotter, like {@link #isSuspended}. */
+    private PrefetchThread prefetch;
+    private boolean isSuspended;
 
     /** @param errors receives an unexpected failure of a reader, after which nothing more is read ahead. */
     ReplayReadAhead(
@@ -100,6 +102,11 @@ final class ReplayReadAhead implements AutoCloseable {
 
     /** Starts the readers, and the prefetch of the page files, if they are needed. Runs on the Snapshotter. */
     int doWork() {
+        if (isSuspended) {
+            isSuspended = false;
+            isClosed = false;
+            prefetch = new PrefetchThread(settings.threadFactory(), errors);
+        }
         if (settings.backgroundThreads() && !settings.shortLived() && replay.isWorthWarming()) {
             prefetch.startIfNeeded(storage.state().tables().arena().memory());
         }
@@ -247,6 +254,12 @@ final class ReplayReadAhead implements AutoCloseable {
     private synchronized void releaseCursor() {
         CloseHelper.close(cursor);
         cursor = null;
+    }
+
+    /** Stops all reading until the next {@link #doWork}. */
+    void suspend() {
+        close();
+        isSuspended = true;
     }
 
     /** Stops the readers and waits for them, because the log and the state are closed next. Runs on the Snapshotter. */

@@ -21,7 +21,6 @@ import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
@@ -76,6 +75,7 @@ public final class SnapshotterAgent implements Agent {
     private final Compaction compaction;
     private final LocalSnapshots localSnapshots;
     private final StateRebuild rebuild;
+    private final DamageRetry damageRetry;
     private final Pacer backgroundPacer;
     private final ReaderPriority readerPriority;
     private final BackgroundPark park;
@@ -90,8 +90,6 @@ public final class SnapshotterAgent implements Agent {
     /** Null unless the node runs on the system clock. */
     private final SuspendDetector suspendDetector;
 
-    /** True from offering a rebuilt state until the Applier and the Sequencer have both switched to it. */
-    private boolean isRebuilding;
     /** True if a transfer has done work since the last {@link #parkNs}. */
     private boolean hasTransferred;
     /** When compaction and retention are polled next. */
@@ -132,9 +130,9 @@ public final class SnapshotterAgent implements Agent {
         store = storage.snapshots();
         log = storage.log();
         nanoClock = settings.nanoClock();
-        hasCustomMachine = !(storage.state().machine() instanceof KeyValueStateMachine);
+        hasCustomMachine = !storage.state().isKeyValue();
         final long transferBytesPerSecond = configuration.sizeBytes(ConfigKeys.CLUSTER_SNAPSHOT_RATE);
-        outcomes = new OutcomeWriter(settings.storageIo(), settings.dataDirectory(), positions.outcomes, statistics::onError);
+        outcomes = new OutcomeWriter(storage.storageIo(), settings.dataDirectory(), positions.outcomes, statistics::onError);
         hasLogGap = storage.needsSnapshot();
         nextMaintenanceNs = nanoClock.nanoTime();
         scrubber = new Scrubber(log, store, statistics, configuration.durationNs(ConfigKeys.SCRUB_INTERVAL), transport != null,
@@ -156,6 +154,7 @@ public final class SnapshotterAgent implements Agent {
         store.damage().reportRepairsTo(statistics::onRepair, statistics::onSnapshotNotice);
         store.damage().reportDeadDataTo(this::onDeadDataDamaged);
         rebuild = new StateRebuild(storage, positions, syncer, applier, statistics);
+        damageRetry = new DamageRetry(store, rebuild, statistics, nanoClock);
         localSnapshots = new LocalSnapshots(
             settings, storage, positions, syncer, applier, statistics, schedule, outcomes, compaction, this::onPublished);
         readerPriority = new ReaderPriority(nanoClock);
@@ -309,22 +308,19 @@ public final class SnapshotterAgent implements Agent {
     }
 
     /** Leaves the snapshots and the log as they are, because a salvage needs them. */
-    private int workWithLostPages() {
-        if (isRebuilding) {
-            readAhead.close();
-            isRebuilding = !rebuild.tryFinish();
-        }
+    private int workWithLostPages(final String loss, final long nowNs) {
+        readAhead.suspend();
         deletions.requests.accept();
         deletions.requests.complete(null);
         localSnapshots.requests.accept();
         compaction.requests.accept();
         if (localSnapshots.requests.isWaiting() || compaction.requests.isWaiting()) {
-            final SnapshotException refusal = new SnapshotException(storage.state().describeLoss());
+            final SnapshotException refusal = new SnapshotException(loss);
             localSnapshots.requests.fail(refusal);
             compaction.fail(refusal);
             compaction.requests.fail(refusal);
         }
-        return outcomes.doWork(log.firstIndex());
+        return outcomes.doWork(log.firstIndex()) + (rebuild.isActive() ? awaitRebuild(nowNs) : retryDamaged(nowNs));
     }
 
     @Override
@@ -333,8 +329,9 @@ public final class SnapshotterAgent implements Agent {
         if (suspendDetector != null) {
             suspendDetector.doWork(nowNs);
         }
-        if (hasLostPages()) {
-            return workWithLostPages();
+        final NodeState state = storage.state();
+        if (state.hasLostPages()) {
+            return workWithLostPages(state.describeLoss(), nowNs);
         }
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, hasLogGap || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
@@ -360,17 +357,27 @@ public final class SnapshotterAgent implements Agent {
         if (localSnapshots.isActive()) {
             return localSnapshots.doWork(nowNs, backgroundPacer);
         }
-        if (isRebuilding) {
+        if (rebuild.isActive()) {
             return awaitRebuild(nowNs);
         }
         if (received.isActive()) {
             return received.doWork(nowNs, backgroundPacer);
         }
-        return rebuild.begin(nowNs) ? awaitRebuild(nowNs) : executePlan(nowNs);
+        final int retried = rebuild.begin(nowNs) ? 0 : retryDamaged(nowNs);
+        return retried + (rebuild.isActive() ? awaitRebuild(nowNs) : executePlan(nowNs));
+    }
+
+    private int retryDamaged(final long nowNs) {
+        final boolean lacksSnapshot = hasLostPages() || hasLogGap || log.firstIndex() > store.newestIndex() + 1;
+        if (lacksSnapshot && !isClosing && !isReceiving()) {
+            return damageRetry.doWork(nowNs);
+        }
+        damageRetry.close();
+        return 0;
     }
 
     private boolean isIdle() {
-        return !localSnapshots.isActive() && !isRebuilding;
+        return !localSnapshots.isActive() && !rebuild.isActive();
     }
 
     private void replan(final long nowNs) {
@@ -424,7 +431,6 @@ public final class SnapshotterAgent implements Agent {
         if (isOver) {
             schedule.onRestored(storage.state(), nowNs);
         }
-        isRebuilding = !isOver;
         hasLogGap = rebuild.hasLogGap();
         return isOver ? 1 : 0;
     }
@@ -525,6 +531,7 @@ public final class SnapshotterAgent implements Agent {
         isClosed = true;
         try {
             readAhead.close();
+            damageRetry.close();
             scrubber.close();
             outcomes.close();
             CloseHelper.close(suspendDetector);

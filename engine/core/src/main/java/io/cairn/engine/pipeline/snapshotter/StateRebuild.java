@@ -6,14 +6,19 @@ import io.cairn.engine.pipeline.mailbox.ApplierRequests;
 import io.cairn.engine.pipeline.mailbox.RebuildHandover;
 import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.pipeline.report.EngineStatistics;
+import io.cairn.engine.storage.LogContinuity;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.SnapshotFinding;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
@@ -22,7 +27,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>To rebuild, it quarantines the damaged snapshot and restores the newest remaining one. The Applier then replays the log without sending replies.
  * A member whose log does not reach back far enough requests a snapshot from its peers. After a transient read error nothing is quarantined, and the
- * same snapshot is restored once it is readable. A node without peers whose log does not reach back goes on with a state that only serves reads.
+ * same snapshot is restored once it is readable. A node without peers whose log does not reach back goes on with a state that only serves reads,
+ * until {@link DamageRetry} finds the snapshot intact.
  *
  * <p>A crash during a rebuild is harmless, because the quarantine is the only change on disk and a restart would make it too. Runs on the
  * Snapshotter.
@@ -87,8 +93,7 @@ final class StateRebuild {
             return false;
         }
         try {
-            rebuild(unreadablePage);
-            unreadablePage = null;
+            rebuild(unreadablePage, nowNs - unreadableSinceNs < REBUILD_TIMEOUT_NS);
             return true;
         } catch (final RuntimeException ex) {
             if (!isReadFailure(ex)) {
@@ -111,24 +116,22 @@ final class StateRebuild {
         return failure.getCause() != null && isReadFailure(failure.getCause());
     }
 
-    private void rebuild(final SnapshotFinding finding) {
-        final boolean isDamage = store.damage().isConfirmed(finding);
-        final long firstIndex = Math.max(storage.log().firstIndex(), syncer.compactBelow());
+    private void rebuild(final SnapshotFinding finding, final boolean mayWait) {
         final boolean hasPeers = positions.hasPeers.get() != 0;
+        final StorageException readError = mayWait && !hasPeers ? readErrorAt(finding) : null;
+        final boolean isDamage = store.damage().isConfirmed(finding);
         if (isDamage && !hasPeers && store.newestIndexWithout(finding.snapshot()) + 1 < storage.log().firstIndex()) {
-            continueWithLostPages(finding);
+            continueWithLostPages(finding, readError);
             return;
         }
         if (isDamage) {
             store.setAside(finding);
         }
         final NodeState restored = storage.restoreAtMost(positions.applied.get());
-        // A log compaction may be pending. A member assumes that it completes, because peers can send a snapshot; a single node must try the log that
-        // it has.
-        final boolean isContinued = restored.index() + 1 >= (hasPeers ? firstIndex : storage.log().firstIndex());
+        final boolean isContinued = isContinued(restored.index());
         if (!isContinued && !hasPeers) {
             restored.close();
-            continueWithLostPages(finding);
+            continueWithLostPages(finding, readError);
             return;
         }
         final String outcome = ", and the state is rebuilt from " +
@@ -138,8 +141,45 @@ final class StateRebuild {
         } else {
             statistics.onError(new EngineException("a read has failed: " + finding + "; nothing was set aside" + outcome));
         }
-        applier.rebuild().offer(restored, isContinued);
+        offer(restored, isContinued);
+    }
+
+    /**
+     * A log compaction may be pending. A member assumes that it completes, because peers can send a snapshot; a single node must try the log that it
+     * has.
+     */
+    private boolean isContinued(final long index) {
+        return index + 1 >= Math.max(storage.log().firstIndex(), positions.hasPeers.get() != 0 ? syncer.compactBelow() : 0);
+    }
+
+    /** Returns true if the log leads from a snapshot to the applied state. */
+    boolean canStartFrom(final SnapshotManifest snapshot) {
+        return isContinued(snapshot.index()) && snapshot.index() <= positions.applied.get() &&
+            !LogContinuity.nextEntryContradicts(storage.log(), snapshot);
+    }
+
+    /** Starts a rebuild from a snapshot that has proved intact after all. Returns false if it has failed again. */
+    boolean beginFromReinstated() {
+        final NodeState restored = storage.restoreAtMost(positions.applied.get());
+        if (!isContinued(restored.index())) {
+            restored.close();
+            return false;
+        }
+        statistics.onSnapshotNotice("the snapshot of entry " + restored.index() + " can be read again and is intact, so nothing is lost; " +
+            "the state is rebuilt from it and the log");
+        offer(restored, true);
+        return true;
+    }
+
+    private void offer(final NodeState state, final boolean isContinued) {
+        unreadablePage = null;
+        applier.rebuild().offer(state, isContinued);
         applier.wakeup().signal();
+    }
+
+    /** Returns true from offering a state until {@link #tryFinish} succeeds. */
+    boolean isActive() {
+        return applier.rebuild().state() != RebuildHandover.IDLE;
     }
 
     /** Returns true once the Applier has switched to the rebuilt state. */
@@ -164,16 +204,34 @@ final class StateRebuild {
         applier.rebuild().finish();
     }
 
-    private void continueWithLostPages(final SnapshotFinding finding) {
-        final Path file = storage.snapshotDirectory().resolve(finding.snapshot()).resolve(finding.file());
+    private Path fileOf(final SnapshotFinding finding) {
+        return storage.snapshotDirectory().resolve(finding.snapshot()).resolve(finding.file());
+    }
+
+    /** Returns the device's error for a page, or null if the page's bytes are wrong or missing instead, which waiting does not cure. */
+    private StorageException readErrorAt(final SnapshotFinding finding) {
+        try (StorageFile file = storage.storageIo().open(fileOf(finding), OpenMode.READ)) {
+            file.read(finding.offset(), ByteBuffer.allocate(storage.cache().pageSize()));
+            return null;
+        } catch (final StorageException ex) {
+            return ex.kind() == StorageException.Kind.IO ? ex : null;
+        }
+    }
+
+    /** @param readError if not null, it is thrown, and so retried, where going on could stop the node. */
+    private void continueWithLostPages(final SnapshotFinding finding, final StorageException readError) {
+        // A custom machine cannot skip an entry that needs a lost page.
+        if (readError != null && !storage.state().isKeyValue()) {
+            throw readError;
+        }
+        final Path file = fileOf(finding);
         final String damage = "page " + finding.page() + " in " + file + " is damaged";
         final NodeState partial = storage.restoreWithLostPages(positions.applied.get(), damage + ": " + finding.message());
         if (partial == null) {
-            throw new EngineException(
-                damage + " (" + finding.message() + "), and the log does not reach back to an intact snapshot: restore a backup");
+            throw readError != null ? readError : new EngineException(damage + " (" + finding.message() +
+                "), and the log does not reach back to an intact snapshot: check the disk and start the node again, or restore a backup");
         }
         statistics.onDamage(new EngineException(partial.describeLoss()));
-        applier.rebuild().offer(partial, true);
-        applier.wakeup().signal();
+        offer(partial, true);
     }
 }

@@ -1,7 +1,6 @@
 package io.cairn.engine.pipeline.space;
 
 import io.cairn.engine.storage.NodeState;
-import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.space.DirtyPageBound;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -22,7 +21,7 @@ public final class EntryCost {
         this.ledger = ledger;
         pageSize = state.tables().arena().pageSize();
         bound = new DirtyPageBound(pageSize, tableId -> ledger.mayNote.test(tableId));
-        isKeyValue = state.machine() instanceof KeyValueStateMachine;
+        isKeyValue = state.isKeyValue();
     }
 
     /** Returns what is charged for a record, whatever it does to the pages. */
