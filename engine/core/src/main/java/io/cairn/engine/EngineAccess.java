@@ -138,9 +138,9 @@ public final class EngineAccess {
         return engine.storage().state().hasLostPages();
     }
 
-    /** Returns true from the detection of a damaged page until the rebuilt state has caught up. */
+    /** Returns true from the detection of a damaged page until a whole state has caught up. */
     public static boolean isRebuilding(final StorageEngine engine) {
-        return engine.storage().state().tables().arena().memory().isDamaged() || engine.positions().rebuiltIndex.get() >= 0;
+        return engine.storage().state().tables().arena().memory().isDamaged() || hasLostPages(engine) || engine.positions().rebuiltIndex.get() >= 0;
     }
 
     /**

@@ -39,6 +39,7 @@ final class SimulatedClient implements ReplyHandler {
     private final long sessionTimeoutMs;
     private final boolean writesOnOwnThread;
     private final boolean hasTransientErrors;
+    private final List<SimulatedMember> members;
     private final int ignoreLeaderPercent;
     private final int reconnectPercent;
     private long replyTimeoutNs;
@@ -80,6 +81,7 @@ final class SimulatedClient implements ReplyHandler {
         this.workload = workload;
         clock = shared.timeline()::readClock;
         coverage = shared.coverage();
+        members = shared.members();
         sessionTimeoutMs = mix.sessionTimeoutMs();
         writesOnOwnThread = id % 2 == 1 && shared.machine().isKeyValue() && mix.variant().hasCallerClients();
         hasTransientErrors = mix.variant().passingErrorMeanNs() > 0;
@@ -261,7 +263,7 @@ final class SimulatedClient implements ReplyHandler {
 
     private boolean isRetryable(final int status) {
         if (status == ReplyStatus.DAMAGED) {
-            return hasTransientErrors && EngineAccess.hasLostPages(engine);
+            return hasTransientErrors && EngineAccess.hasLostPages(engine) || members.stream().anyMatch(one -> one.errors().hasCausedLostPages());
         }
         return status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED || status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL;
     }

@@ -114,7 +114,7 @@ final class SimulatedCluster {
             final int work = member.doWork();
             timeline.record(7 * id + work);
             if (!member.isUp()) {
-                onStopped(id, engine, "stops: " + (engine.failure() == null ? "it has lost pages" : engine.failure().getMessage()));
+                onStopped(id, engine, "stops: " + engine.failure().getMessage());
             } else {
                 onWork(id);
                 if (volume != null && work > 0) {

@@ -404,6 +404,7 @@ final class SimulatedMember {
             // The engine has failed; the cause is examined below.
         }
         errors.setEnabled(false);
+        errors.onDutyCycle(EngineAccess.hasLostPages(engine));
         if (work > 0) {
             countRebuilds();
             checkDivergence();
@@ -420,9 +421,6 @@ final class SimulatedMember {
                 coverage.add(Coverage.Event.DAMAGE_STOPPED_A_MEMBER);
                 replaceWithEmptyDisk();
             }
-        } else if (errors.hasHitProcess() && EngineAccess.hasLostPages(engine)) {
-            // A read error that outlasts its retries looks like a bad sector. The operator restarts the node, which must then have all data.
-            crashNow();
         }
         return work;
     }

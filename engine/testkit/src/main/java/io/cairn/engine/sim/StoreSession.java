@@ -148,7 +148,8 @@ final class StoreSession implements AutoCloseable, CycleArbiter.Scheduler {
     private boolean isExplained(final Throwable thrown) {
         if (thrown instanceof KeyValueException refusal) {
             final int status = refusal.status();
-            if (status == ReplyStatus.DAMAGED && member.errors().hasHitProcess() && EngineAccess.hasLostPages(engine)) {
+            final boolean hasLostPages = member.errors().hasHitProcess() && EngineAccess.hasLostPages(engine);
+            if (status == ReplyStatus.DAMAGED && (hasLostPages || member.errors().hasCausedLostPages())) {
                 return true;
             }
             if (status == ReplyStatus.NOT_LEADER || status == ReplyStatus.UNKNOWN || status == ReplyStatus.NO_SPACE ||

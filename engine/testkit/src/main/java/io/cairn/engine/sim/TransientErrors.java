@@ -74,6 +74,7 @@ final class TransientErrors implements FaultPlan {
     private boolean isEnabled;
     private boolean hasHitProcess;
     private boolean hasHitDisk;
+    private boolean hasCausedLostPages;
 
     TransientErrors(final LongSupplier clock, final Coverage coverage) {
         this.clock = clock;
@@ -106,6 +107,15 @@ final class TransientErrors implements FaultPlan {
     /** Returns true if an error was ever injected for this member. */
     boolean hasHitDisk() {
         return hasHitDisk;
+    }
+
+    void onDutyCycle(final boolean hasLostPages) {
+        hasCausedLostPages |= hasLostPages && hasHitProcess;
+    }
+
+    /** Returns true if the member has ever reported lost pages after an injected error. Its refusals can arrive after it has recovered. */
+    boolean hasCausedLostPages() {
+        return hasCausedLostPages;
     }
 
     /** Returns true if injected errors explain this failure: the process hit one, and the root cause is one of Cairn's own exception types. */
