@@ -27,6 +27,8 @@ final class WriteThrottle {
     private static final int BATCH_SHARE_DIVISOR = 64;
     /** The most cache misses in one batch. The Sequencer may share this thread and must send heartbeats on time. */
     private static final int MISSES_PER_BATCH = 32;
+    /** For the same reason, a member's batch ends after this time. */
+    private static final long BATCH_NS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long READ_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /** Shorter pauses are accumulated, because a thread cannot sleep accurately for less than this. */
@@ -45,6 +47,9 @@ final class WriteThrottle {
     /** The batch ends once the cache's dirty bytes or its miss count exceed these. */
     private long dirtyBytesMax;
     private long missesMax;
+    /** True if the current batch ends at {@link #batchEndNs}. A node without peers reads no clock for that. */
+    private boolean isTimed;
+    private long batchEndNs;
     /** True if, at the last check, so little of the cache was left for dirty pages that a pause follows each batch. */
     private boolean isPacing;
     /** True if the cache had a miss between the starts of the last two batches. */
@@ -106,6 +111,8 @@ final class WriteThrottle {
                 stallSpan.commit(limit.stallReason == Reason.NONE ? "events wait for the disk" : limit.stallReason.text());
             }
         }
+        isTimed = positions.hasPeers.get() != 0;
+        batchEndNs = isTimed ? clock.nanoTime() + BATCH_NS : 0;
         return reason == null;
     }
 
@@ -180,8 +187,11 @@ final class WriteThrottle {
         return isPacing;
     }
 
-    /** Returns true if the batch has reached its limit of log bytes, events, dirty pages or cache misses. Called after each entry. */
+    /** Returns true if the batch has reached its limit of time, log bytes, events, dirty pages or cache misses. Called after each entry. */
     boolean isBatchFull(final long logBytes) {
+        if (isTimed && clock.nanoTime() - batchEndNs >= 0) {
+            return true;
+        }
         if (logBytes > logBytesMax || events.mustWait()) {
             return true;
         }
