@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 public final class LogRetention {
     /** Unless settings ask for less, only a user's compaction or a shortage of space deletes any of these newest bytes of records. */
     private static final long RECENT_BYTES = 16 << 20;
+    /** They take at most this share of the free space, because a closed store cannot give them up when its neighbours need the room. */
+    private static final int FREE_SPACE_DIVISOR = 64;
     /** A log of mostly empty segments goes back only this many of them, so that starts alone do not grow it. Each holds 64 terms. */
     private static final int NEARLY_EMPTY_SEGMENTS_MAX = 2;
 
@@ -33,7 +35,7 @@ public final class LogRetention {
         final EffectiveConfiguration configuration, final WriteAheadLog log, final long coveredIndex, final long newestIndex) {
         final long entriesIndex = Math.max(0, coveredIndex - configuration.integer(ConfigKeys.LOG_TRAILING_ENTRIES));
         final boolean areEntriesExplicit = isSetByUser(configuration, ConfigKeys.LOG_TRAILING_ENTRIES);
-        final long byEntries = areEntriesExplicit ? entriesIndex : Math.min(entriesIndex, firstRecentIndex(log));
+        final long byEntries = areEntriesExplicit ? entriesIndex : Math.min(entriesIndex, log.firstIndexKeepingRecords(RECENT_BYTES));
 
         // A long segment that was rolled early can use up the byte limit with a few records.
         final long bytesMax = configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES_MAX);
@@ -47,8 +49,8 @@ public final class LogRetention {
     }
 
     /** Returns the index from which even an idle or closing node keeps its log, for subscribers and backups that are not connected. */
-    public static long firstRecentIndex(final WriteAheadLog log) {
-        return log.firstIndexKeepingRecords(RECENT_BYTES);
+    public static long firstRecentIndex(final WriteAheadLog log, final long freeBytes) {
+        return log.firstIndexKeepingRecords(Math.min(RECENT_BYTES, freeBytes / FREE_SPACE_DIVISOR));
     }
 
     /**

@@ -8,6 +8,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.fixture.Members;
+import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,7 +18,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
+import static io.cairn.engine.fixture.VolumeRig.DATA;
 import static io.cairn.engine.fixture.VolumeRig.key;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -90,6 +93,28 @@ final class RecentLogTest {
             assertResumes(store);
             store.engine().compact().join();
             assertTrue(store.engine().firstIndex() > resumeIndex + RECENT_ROWS / 2);
+        }
+    }
+
+    @Test
+    void shouldKeepOnlyAShareOfASmallVolume() {
+        final long volumeBytes = 256 << 20;
+        final AtomicLong nowMs = new AtomicLong(1);
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1).capacityBytes(volumeBytes)) {
+            final EngineContext context = new EngineContext().dataDirectory(DATA).storageIo(disk).handDriven(1)
+                .clocks(nowMs::get, () -> nowMs.get() * 1_000_000).set("threading.mode", "invoker").set("durability", "os")
+                .set("wal.segment.size", "1m").set("wal.record.max", "64k").set("snapshot.trigger.idle", "1s");
+            try (Cairn store = Cairn.open(context)) {
+                for (int i = 0; i < RECENT_ROWS; i++) {
+                    store.put(key(0), VALUE);
+                }
+                resumeIndex = store.engine().appliedIndex() + 1;
+                while (nowMs.addAndGet(10) < 30_000) {
+                    store.engine().doWork();
+                }
+                final long keptBytes = (resumeIndex - store.engine().firstIndex()) * VALUE.length;
+                assertTrue(keptBytes > volumeBytes / 100 && keptBytes < volumeBytes / 32, () -> keptBytes + " bytes of log");
+            }
         }
     }
 

@@ -157,6 +157,7 @@ final class DiskSpace {
     }
 
     private void publishToLog() {
+        compaction.ofLog.onFreeSpace(use.logFreeBytes);
         // A follower is probably as short of space as its leader and could not store a snapshot. So keep the log that it needs, and let writers wait.
         compaction.ofLog.retainForFollowers(budget.state().isShort() && !use.isLogFull);
         // The log may be under a quota, or on a smaller volume that was not recognized as another one. It still gets its share of the spare space.

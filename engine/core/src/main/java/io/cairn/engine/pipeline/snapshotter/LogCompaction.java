@@ -34,6 +34,8 @@ final class LogCompaction {
     private long retainedIndex = Long.MAX_VALUE;
     /** A peer that needs an entry before this index has been given up for lack of space. It never decreases. */
     private long givenUpIndex;
+    /** The free space of the log's volume, as last measured. */
+    private long freeBytes = Long.MAX_VALUE;
 
     /** @param neededFrom gives the lowest index, not below its argument, from which an advancing peer needs the log. */
     LogCompaction(final NodeSettings settings, final NodeStorage storage, final SyncerRequests syncer, final LongUnaryOperator neededFrom) {
@@ -60,6 +62,10 @@ final class LogCompaction {
         isShrinking = value;
         isShrinkingForUser = isForUser;
         log.allocator().shrink(value);
+    }
+
+    void onFreeSpace(final long bytes) {
+        freeBytes = bytes;
     }
 
     /** Sets whether the entries that followers need now are kept, until the next call. */
@@ -134,7 +140,7 @@ final class LogCompaction {
             return 0;
         }
         final long index = Math.min(coveredIndex + 1, Math.min(syncer.followersNeedFrom(), log.firstUnreadIndex()));
-        return isShrinkingForUser || store.upkeep().isShortOfSpace() ? index : Math.min(index, LogRetention.firstRecentIndex(log));
+        return isShrinkingForUser || store.upkeep().isShortOfSpace() ? index : Math.min(index, LogRetention.firstRecentIndex(log, freeBytes));
     }
 
     /** Returns true if the Syncer has completed all requested log compaction. */
