@@ -152,6 +152,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     void beginCycle(final long nowNs) {
         if (isMember) {
             window.beginCycle(core.term(), core.commitIndex(), nowNs);
+            window.onDurable(tail.syncedIndex());
         }
     }
 
