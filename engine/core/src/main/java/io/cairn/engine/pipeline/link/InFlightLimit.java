@@ -28,6 +28,8 @@ public final class InFlightLimit {
     private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(2);
     /** Half of the longest message that Raft makes of several entries. */
     private static final int HALF_MESSAGE_BYTES = 32 << 10;
+    /** A byte takes this long at 0.5 Mbit/s. */
+    private static final long NARROWEST_NS_PER_BYTE = 16_000;
     private static final long NO_MARK = Long.MAX_VALUE;
 
     /** Never below {@link #BYTES_MIN}. */
@@ -101,6 +103,7 @@ public final class InFlightLimit {
         final long measuredBytes = (long)(bytesPerNs * targetNs + BATCHES * Math.min(BATCH_BYTES_MAX, bytesPerNs * batchNs));
         // A quick round, or one that was mostly a pause, may have had little to carry, so it lowers the limit only a little.
         limitBytes = Math.max(measuredBytes, decayedLimit(roundNs, targetNs + BATCHES * Math.min(PAUSE_MAX_NS, pauseNs)));
+        limitBytes = Math.max(limitBytes, startingBytes(nowNs - markNs));
         beginRound(nowNs);
     }
 
@@ -117,6 +120,15 @@ public final class InFlightLimit {
         final int messageBytes = Math.max(2 * HALF_MESSAGE_BYTES, Math.max(lengthMax, previousLengthMax));
         final long carryingNs = (long)((messageBytes - HALF_MESSAGE_BYTES) / bytesPerNs);
         return Math.min(PAUSE_MAX_NS, Math.max(Math.min(pauseNs, syncNs), pauseNs - carryingNs));
+    }
+
+    /**
+     * Returns the limit to grow from after a round that has measured only latency, or else 0. Such rounds are long, and say nothing of the rate. This
+     * assumes the rate that {@link #BYTES_MIN} does, for two waits.
+     */
+    private long startingBytes(final long delayNs) {
+        final long waitNs = Math.max(Math.min(pauseNs, syncNs), pauseNs - (deliveredBytes - roundStartBytes) * NARROWEST_NS_PER_BYTE);
+        return waitNs > QUEUE_NS && delayNs < 2 * waitNs + QUEUE_NS ? BYTES_MIN * 2 * Math.min(PAUSE_MAX_NS, waitNs) / QUEUE_NS : 0;
     }
 
     /** Forgets the queue and the path. */

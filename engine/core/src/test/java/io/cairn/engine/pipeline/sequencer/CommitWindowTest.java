@@ -75,6 +75,14 @@ final class CommitWindowTest {
     }
 
     @Test
+    void shouldOpenAfterTheFirstSlowSync() {
+        bytesPerMs = 100_000;
+        syncMs = 400;
+        load(1_000);
+        assertTrue(load(600, 1_000)[0] > 400_000);
+    }
+
+    @Test
     void shouldShortenTheQueueAgainAfterAStall() {
         load(5_000, 16_000);
         linkFreeMs += 1_000;
