@@ -1,7 +1,7 @@
 package io.cairn.engine.storage;
 
-import io.cairn.snapshot.SnapshotVerifier;
-import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.SnapshotArchive;
+import io.cairn.snapshot.SnapshotContext;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
@@ -43,8 +43,11 @@ public final class SnapshotLocation {
 
     /** Returns true if the directory names this store and has its newest snapshot, if any, so that it is neither empty nor an older copy. */
     boolean hasOwnFiles(final StorageIo unguarded, final long newestIndex) {
-        return owner != null && owner.equals(OwnerFile.read(unguarded, configured)) && (newestIndex == 0 ||
-            new SnapshotVerifier(unguarded).names(configured).stream().anyMatch(name -> SnapshotNames.index(name) == newestIndex));
+        if (owner == null || !owner.equals(OwnerFile.read(unguarded, configured))) {
+            return false;
+        }
+        final SnapshotContext context = new SnapshotContext().dir(configured).storageIo(unguarded).conclude();
+        return newestIndex == 0 || new SnapshotArchive(context).list().stream().anyMatch(manifest -> manifest.index() == newestIndex);
     }
 
     /** Durably creates the directory and its {@link OwnerFile}. */
