@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.chain.Recheck;
 import io.cairn.snapshot.format.Findings;
 import org.agrona.CloseHelper;
 
@@ -16,15 +17,8 @@ import java.util.function.Predicate;
  * page where the last one failed, so lasting damage costs only a few reads each time.
  *
  * <p>Crash safety: it changes the disk only as {@link SnapshotDamage#takeBack} does, so the next start continues. Runs on the store's thread.
- *
- * @hidden
  */
-public final class ChainRecheck implements AutoCloseable {
-    /** The state of an attempt. */
-    public enum Outcome {
-        READING, FAILED, INTACT
-    }
-
+final class ChainRecheck implements Recheck {
     private final SnapshotContext context;
     private final SnapshotInventory inventory;
     private final Predicate<SnapshotManifest> fits;
@@ -43,7 +37,7 @@ public final class ChainRecheck implements AutoCloseable {
         this.fits = fits;
     }
 
-    /** Does one slice of an attempt. After a failure or an exception, the next call begins another. */
+    @Override
     public Outcome doWork() {
         Outcome outcome = Outcome.FAILED;
         try {
@@ -103,7 +97,6 @@ public final class ChainRecheck implements AutoCloseable {
         return Outcome.INTACT;
     }
 
-    /** Ends the current attempt, and closes its files. */
     @Override
     public void close() {
         CloseHelper.close(check);

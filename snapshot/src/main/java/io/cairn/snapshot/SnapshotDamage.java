@@ -2,6 +2,7 @@ package io.cairn.snapshot;
 
 import io.cairn.snapshot.chain.ChainElement;
 import io.cairn.snapshot.chain.PageCheck;
+import io.cairn.snapshot.chain.Recheck;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.parity.Repair;
@@ -199,7 +200,7 @@ public final class SnapshotDamage {
     }
 
     /** Begins to do for a running store what {@link #takeBack} does at a start, for the newest chain that {@code fits}. */
-    public ChainRecheck recheck(final Predicate<SnapshotManifest> fits) {
+    public Recheck recheck(final Predicate<SnapshotManifest> fits) {
         return new ChainRecheck(context, inventory, manifest -> isOwn(manifest) && fits.test(manifest));
     }
 

@@ -2,8 +2,8 @@ package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.pipeline.report.EngineStatistics;
-import io.cairn.snapshot.ChainRecheck;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.chain.Recheck;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.NanoClock;
 
@@ -22,7 +22,7 @@ final class DamageRetry implements AutoCloseable {
     private final EngineStatistics statistics;
     private final NanoClock clock;
     /** Null unless a snapshot is being retried. The times below are valid only then. */
-    private ChainRecheck recheck;
+    private Recheck recheck;
     private long pauseNs;
     private long nextAttemptNs;
 
@@ -43,11 +43,11 @@ final class DamageRetry implements AutoCloseable {
             return 0;
         }
         try {
-            final ChainRecheck.Outcome outcome = recheck.doWork();
-            if (outcome == ChainRecheck.Outcome.READING) {
+            final Recheck.Outcome outcome = recheck.doWork();
+            if (outcome == Recheck.Outcome.READING) {
                 return 1;
             }
-            if (outcome == ChainRecheck.Outcome.INTACT && rebuild.beginFromReinstated()) {
+            if (outcome == Recheck.Outcome.INTACT && rebuild.beginFromReinstated()) {
                 close();
                 return 1;
             }
