@@ -1,7 +1,7 @@
 package io.cairn.snapshot;
 
-import io.cairn.snapshot.chain.Recheck;
 import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.pace.Recheck;
 import org.agrona.CloseHelper;
 
 import java.util.HashMap;

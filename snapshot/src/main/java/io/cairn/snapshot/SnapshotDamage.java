@@ -2,9 +2,9 @@ package io.cairn.snapshot;
 
 import io.cairn.snapshot.chain.ChainElement;
 import io.cairn.snapshot.chain.PageCheck;
-import io.cairn.snapshot.chain.Recheck;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Findings;
+import io.cairn.snapshot.pace.Recheck;
 import io.cairn.snapshot.parity.Repair;
 import io.cairn.wal.io.StorageException;
 

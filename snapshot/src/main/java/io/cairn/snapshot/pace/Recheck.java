@@ -1,6 +1,6 @@
-package io.cairn.snapshot.chain;
+package io.cairn.snapshot.pace;
 
-/** Repeated attempts to verify a chain that was found damaged, and to return it to its store. Runs on the store's thread. */
+/** Attempts, paced by the caller, to verify a chain that was found damaged, and to return it to its store. Runs on the store's thread. */
 public interface Recheck extends AutoCloseable {
     /** The state of an attempt. */
     enum Outcome {
