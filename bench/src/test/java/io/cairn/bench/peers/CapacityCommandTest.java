@@ -51,6 +51,7 @@ final class CapacityCommandTest {
         assertTrue(text.toString().contains(reason), text::toString);
     }
 
+    @Tag("soak")
     @Test
     void shouldMeasureEveryRowOfEveryProductAndLeaveNoFiles() throws IOException {
         final Path json = directory.resolve("capacity.json");
@@ -75,6 +76,7 @@ final class CapacityCommandTest {
         assertEquals(0, data.toFile().list().length);
     }
 
+    @Tag("soak")
     @Test
     void shouldMeasureDiskAndSpeedWithJsonOnAnotherClassPath() throws IOException {
         final Path json = directory.resolve("capacity.json");

@@ -88,6 +88,7 @@ final class PeersCommandTest {
         assertTrue(out.toString().contains("rocksdb after sustained puts: "), out.toString());
     }
 
+    @Tag("soak")
     @Test
     @Timeout(240)
     void shouldRunTheServiceWorkloadAgainstMemberProcesses() {

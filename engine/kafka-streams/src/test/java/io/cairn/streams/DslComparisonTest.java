@@ -61,6 +61,7 @@ class DslComparisonTest {
         DslComparison.compare(directory, operator, SEED + 2, Map.of(StreamsConfig.DSL_STORE_FORMAT_CONFIG, "HEADERS"));
     }
 
+    @Tag("soak")
     @Test
     void shouldEqualRocksDbOnTheOldestKafka() throws IOException, InterruptedException {
         try (JavaProcess comparison = JavaProcess.start(directory.resolve("output.txt"), OldKafka.classPath(), "512m",

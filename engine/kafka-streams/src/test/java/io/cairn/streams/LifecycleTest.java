@@ -23,6 +23,7 @@ class LifecycleTest {
         run(JavaProcess.ownClassPath());
     }
 
+    @Tag("soak")
     @Test
     void shouldEqualRocksDbOnTheOldestKafka() throws IOException, InterruptedException {
         run(OldKafka.classPath());

@@ -73,6 +73,7 @@ class MemoryBoundTest {
         assertTrue(usedBytes <= BOUND, () -> "the cache takes " + usedBytes + " bytes");
     }
 
+    @Tag("soak")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldKeepHundredsOfStoresWithFourTimesTheBoundWithinIt(final boolean isTransactional) {

@@ -195,6 +195,7 @@ final class ExamplesTest {
         assertPrints("", "from-rocksdb");
     }
 
+    @Tag("soak")
     @Test
     void shouldPassAPartOfTheSuitesOfJanusGraph() throws IOException, InterruptedException {
         assertPrints("", "janusgraph");

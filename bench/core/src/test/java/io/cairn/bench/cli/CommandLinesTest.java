@@ -209,7 +209,7 @@ final class CommandLinesTest {
 
     /** The command fails if a store's counter does not match its acknowledged increments. */
     @Test
-    @Tag("full")
+    @Tag("soak")
     @Timeout(240)
     void shouldTimeAFailoverAfterTheLeaderFreezes() {
         assertEquals(0, run("election", "--kills", "1", "--signal", "stop", "--stores", "1,20", "--profile", "small"), err::toString);

@@ -137,6 +137,7 @@ final class EmbeddedRunTest {
         }
     }
 
+    @Tag("soak")
     @Test
     void shouldRunEveryCoreWorkloadWithTheClientOfYcsb() throws IOException {
         final Document document = run("ycsb-client --profile small --keys 200 --operations 400");
@@ -234,6 +235,7 @@ final class EmbeddedRunTest {
     }
 
     /** A single voter cannot lose an election, however slow the machine is. */
+    @Tag("soak")
     @Test
     void shouldMeasureBulkWorkAcrossAPath() throws IOException {
         final Document document = run("cluster --bulk --members 1 --delay 10ms --bandwidth 200m --queue 4m --profile small --duration 100ms "

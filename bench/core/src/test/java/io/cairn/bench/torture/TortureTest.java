@@ -70,6 +70,7 @@ final class TortureTest {
         torture("group", 3, 3, 7, 3, EnumSet.of(FaultKind.KILL, FaultKind.PARTITION));
     }
 
+    @Tag("soak")
     @Test
     @Timeout(600)
     void shouldKeepClientsAndAWatchRunningWhileMembersAndCertificatesAreReplaced() {

@@ -91,6 +91,7 @@ final class BookTest {
         }
     }
 
+    @Tag("soak")
     @Test
     void shouldTimeOrdersEventsAndTimersOfBothProducts() throws IOException {
         final StringWriter text = new StringWriter();

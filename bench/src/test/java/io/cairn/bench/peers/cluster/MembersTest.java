@@ -62,6 +62,7 @@ class MembersTest {
         }
     }
 
+    @Tag("soak")
     @Test
     void shouldAnswerAndWriteSnapshotsWithAeronClusterAsThreeProcesses() {
         final long before = ProcessHandle.current().children().count();

@@ -138,6 +138,7 @@ final class NetworkTest {
     }
 
     /** Runs the command and the probes of the StatefulSet. Member 2 loses its volume, and later all members do, after the permission has expired. */
+    @Tag("soak")
     @Test
     void shouldRunTheStatefulSetWhileItsPodsChangeAddresses() throws IOException, InterruptedException {
         final String manifest = Files.readString(Path.of("src", "archive", "service", "kubernetes.yaml"));

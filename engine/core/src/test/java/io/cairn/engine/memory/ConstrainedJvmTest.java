@@ -44,6 +44,7 @@ final class ConstrainedJvmTest {
     }
 
     /** Frame sizes depend on the JDK and on the compiler, both for the stack probe and for the code that it protects. */
+    @Tag("soak")
     @ParameterizedTest
     @CsvSource({"false, -Xint", "false, -XX:TieredStopAtLevel=1", "false, -XX:-TieredCompilation",
         "true, -Xint", "true, -XX:TieredStopAtLevel=1", "true, -XX:-TieredCompilation"})

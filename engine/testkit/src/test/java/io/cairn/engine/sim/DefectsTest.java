@@ -54,7 +54,7 @@ final class DefectsTest {
         assertEquals("fails without the defect too: another bug", caught.failure());
     }
 
-    @Tag("full")
+    @Tag("soak")
     @Test
     void shouldCatchTheDefectsOfLeaseClients() {
         final List<Defect> hunted = Defect.all().stream().filter(defect -> OF_LEASE_CLIENTS.contains(defect.name())).toList();

@@ -78,7 +78,7 @@ final class ShrinkerTest {
 
     /** A real one: a machine whose snapshot is not whole is caught where a member restores it, and nothing else is needed. */
     @Test
-    @Tag("full")
+    @Tag("soak")
     void shouldReduceTheFaultsAroundAMistakeOfAMachine() {
         long seed = 1;
         while (seed < SEEDS_MAX && forgetful(seed, Reduction.NONE).failure() == null) {

@@ -113,7 +113,7 @@ final class SimulationTest {
     }
 
     /** Each of these seeds once found a bug. Most bugs have a test of their own too, because a change to the faults makes a seed another run. */
-    @Tag("full")
+    @Tag("soak")
     @Test
     void shouldHoldEveryInvariantWhereOneOnceDidNot() {
         runAll(Reduction.WITHOUT_VARIANTS,
@@ -123,7 +123,7 @@ final class SimulationTest {
     }
 
     /** As above, for seeds that need their variants. */
-    @Tag("full")
+    @Tag("soak")
     @Test
     void shouldHoldEveryInvariantWhereAVariantOnceBrokeOne() {
         runAll(Reduction.NONE,
