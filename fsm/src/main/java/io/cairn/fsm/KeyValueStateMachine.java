@@ -108,7 +108,11 @@ public final class KeyValueStateMachine implements StateMachine {
         notes.refresh();
     }
 
-    /** For the engine: sets what the applying thread runs between the rows of a batch. It may call only this machine's admission methods. */
+    /**
+     * Sets what the applying thread runs between the rows of a batch. It may call only this machine's admission methods.
+     *
+     * @hidden
+     */
     public void betweenRows(final Runnable action) {
         reader.batch().betweenRows(action);
     }
