@@ -39,6 +39,17 @@ record Mount(String point, String root, String device) {
         return point.equals(other.point) && root.equals(other.root);
     }
 
+    /**
+     * Returns true if this is what detaching the other would leave at a path. A container still has a mount there, but of the host's bare mount
+     * point, whose path then precedes the old root. Any other mount in that place or inside it is a replacement, such as a new scratch volume.
+     */
+    boolean isLeftByDetaching(final Mount other) {
+        if (point.equals(other.point)) {
+            return !root.equals(other.root) && ("/".equals(other.root) || root.endsWith(other.root));
+        }
+        return !"/".equals(other.point) && !point.startsWith(other.point.concat("/"));
+    }
+
     /** Also follows the symbolic links whose target is missing. */
     private static Path nearestExisting(final Path path) throws IOException {
         Path at = path.toAbsolutePath();

@@ -23,7 +23,7 @@ record MountsFile(StorageIo io, Path dir, Path wal, Path snapshots) {
     private static final String NAME = "cairn.mounts";
     private static final int FIELDS = 3;
 
-    /** Throws if a directory has none of the store's files, and is not on the mount where the last start found it. It changes nothing. */
+    /** Throws if a directory has none of the store's files, and the mount where the last start found it is detached. It changes nothing. */
     void check() {
         final String text = io.isSystem() ? line().read() : null;
         final String[] fields = text == null ? new String[0] : text.split("\t");
@@ -31,7 +31,7 @@ record MountsFile(StorageIo io, Path dir, Path wal, Path snapshots) {
             final Path place = RecordedPath.parse(fields[i]);
             final Mount last = new Mount(fields[i + 1], fields[i + 2], "");
             final boolean isUsed = io.isSameFile(place, dir) || io.isSameFile(place, snapshots);
-            if (isUsed && !hasFiles(place) && !Mount.of(place).isInPlaceOf(last)) {
+            if (isUsed && !hasFiles(place) && Mount.of(place).isLeftByDetaching(last)) {
                 throw new EngineException(place + ": has no files of this store, and was last on a volume mounted at " + last.point() +
                     ": mount its disk; if it is permanently lost, move aside " + wal.resolve(NAME));
             }

@@ -62,6 +62,10 @@ final class DetachedVolumeProgram {
         run("other device", OWN_DEVICE, "volume", DetachedVolumeProgram::shouldAcceptAnotherDeviceOnlyWithTheNewestSnapshot);
         run("covered copy", OWN_DEVICE, "volume", DetachedVolumeProgram::shouldNotUseACopyBelowTheMountPoint);
         run("start", OWN_DEVICE, "volume/a/b", DetachedVolumeProgram::shouldRefuseAStartUntilTheLossIsAccepted);
+        run("scratch", SAME_DEVICE, "snapshots", DetachedVolumeProgram::shouldStartWithANewScratchVolume);
+        for (final String source : List.of("host", "host/a")) {
+            run("container", OWN_DEVICE, "volume", each -> each.shouldRefuseAStartOnTheBareMountPointOfAHost(source));
+        }
         run("moved", OWN_DEVICE, "volume/a", DetachedVolumeProgram::shouldStartAfterADeletionAndAMove);
         run("log", OWN_DEVICE, "data/snapshots", each -> each.shouldGuardTheOtherDirectories("data", "volume"));
         run("data", OWN_DEVICE, "volume/data/snapshots", each -> each.shouldGuardTheOtherDirectories("volume/data", "log"));
@@ -178,6 +182,30 @@ final class DetachedVolumeProgram {
         assertRefused(EngineException.class, "move aside " + dir.resolve("data/wal/cairn.mounts"), this::open);
         shell(IS_BARE, "rm data/wal/cairn.mounts");
         open();
+    }
+
+    /** The log and the snapshots are on a lasting volume. */
+    private void shouldStartWithANewScratchVolume() {
+        data = "volume/data";
+        places.put("wal.dir", "log");
+        open();
+        putAndSnapshot();
+        store.close();
+        shell(DETACH, "mkdir second", "mount --bind second volume");
+        open();
+        store.close();
+        shell("mkdir third", "mount --bind third volume/data");
+        open();
+    }
+
+    private void shouldRefuseAStartOnTheBareMountPointOfAHost(final String source) {
+        final String bind = "mkdir -p " + source + "; mount --bind " + source + " volume";
+        shell(DETACH, "mkdir host", "mount --bind disk host", bind);
+        open();
+        store.close();
+        shell(DETACH, "umount host", bind);
+        assertRefused(EngineException.class, "mount its disk", this::open);
+        shell(IS_BARE);
     }
 
     private void shouldStartAfterADeletionAndAMove() {
