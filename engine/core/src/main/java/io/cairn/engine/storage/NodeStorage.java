@@ -87,7 +87,7 @@ public final class NodeStorage implements AutoCloseable {
     /** Opens and recovers a data directory, or formats it if it is empty. */
     public static NodeStorage open(final NodeSettings settings) {
         ForeignFiles.check(settings);
-        StoreDirectories.of(settings).mounts().check();
+        StoreDirectories.of(settings).checkMounts();
         final MountGuard guard = new MountGuard(settings);
         final NodeSettings guarded = settings.storageIo() instanceof MappedStorageIo io ? settings.withStorageIo(io.guardedBy(guard)) : settings;
         final List<String> damage = new ArrayList<>();

@@ -46,8 +46,13 @@ public final class StoreDirectories {
             settings.storageIo(), settings.dataDirectory(), NodeStorage.walDirectory(settings), NodeStorage.snapshotDirectory(settings));
     }
 
-    MountsFile mounts() {
+    private MountsFile mounts() {
         return new MountsFile(io, dir, wal, snapshots);
+    }
+
+    /** Throws if the volume of the snapshots or of the data directory is detached. It changes nothing, and needs no lock. */
+    public void checkMounts() {
+        mounts().check();
     }
 
     /** Throws if the log or the snapshots belong to another store, or the log is an older copy. It changes nothing, and needs no lock. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.damage;
 
+import io.cairn.engine.Backup;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
@@ -66,6 +67,7 @@ final class DetachedVolumeProgram {
         for (final String source : List.of("host", "host/a")) {
             run("container", OWN_DEVICE, "volume", each -> each.shouldRefuseAStartOnTheBareMountPointOfAHost(source));
         }
+        run("backup", OWN_DEVICE, "data/snapshots", DetachedVolumeProgram::shouldBackUpOnlyACompleteLogWhileDetached);
         run("moved", OWN_DEVICE, "volume/a", DetachedVolumeProgram::shouldStartAfterADeletionAndAMove);
         run("log", OWN_DEVICE, "data/snapshots", each -> each.shouldGuardTheOtherDirectories("data", "volume"));
         run("data", OWN_DEVICE, "volume/data/snapshots", each -> each.shouldGuardTheOtherDirectories("volume/data", "log"));
@@ -206,6 +208,19 @@ final class DetachedVolumeProgram {
         shell(DETACH, "umount host", bind);
         assertRefused(EngineException.class, "mount its disk", this::open);
         shell(IS_BARE);
+    }
+
+    private void shouldBackUpOnlyACompleteLogWhileDetached() {
+        shell("mkdir data; ln -s ../volume data/snapshots");
+        open();
+        put();
+        shell(DETACH);
+        new Backup(dir.resolve("first")).take(dir.resolve(data));
+        shell(ATTACH);
+        store.engine().compact().join();
+        store.close();
+        shell(DETACH);
+        assertRefused(EngineException.class, "mount its disk", () -> new Backup(dir.resolve("second")).take(dir.resolve(data)));
     }
 
     private void shouldStartAfterADeletionAndAMove() {

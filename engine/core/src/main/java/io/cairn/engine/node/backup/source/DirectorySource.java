@@ -65,7 +65,8 @@ public final class DirectorySource implements AutoCloseable {
      * other members have committed.
      */
     public BackupSource open(final Path snapshots, final boolean isStaleAllowed, final long nowMs) {
-        new StoreDirectories(io, dir, logDirectory, snapshots).check();
+        final StoreDirectories directories = new StoreDirectories(io, dir, logDirectory, snapshots);
+        directories.check();
         if (isLogNamed) {
             LogLocation.check(io, dir, logDirectory, snapshots);
         }
@@ -73,6 +74,7 @@ public final class DirectorySource implements AutoCloseable {
         archive = new SnapshotArchive(snapshotContext);
         final long offsetMs = new ClockFile(io, dir).read();
         if (WriteAheadLog.isFormatted(io, logDirectory)) {
+            checkMounts(directories);
             return new BackupSource(io, snapshots, log, this, 0, isMember() ? 0 : nowMs, offsetMs, Holds.NONE, dir, SourceId.ofDirectory(io, dir));
         }
         if (!isStaleAllowed) {
@@ -80,6 +82,17 @@ public final class DirectorySource implements AutoCloseable {
                 "or copy only the newest snapshot with --allow-stale");
         }
         return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs, Holds.NONE, dir, SourceId.ofDirectory(io, dir));
+    }
+
+    /** Refuses a detached volume only if there is neither a snapshot nor a complete log to copy. */
+    private void checkMounts(final StoreDirectories directories) {
+        try {
+            directories.checkMounts();
+        } catch (final EngineException detached) {
+            if (archive.list().isEmpty() && !hasOnlyLog()) {
+                throw detached;
+            }
+        }
     }
 
     /**
