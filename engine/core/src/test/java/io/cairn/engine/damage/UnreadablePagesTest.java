@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.snapshot.pace.Recheck;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,6 +80,24 @@ final class UnreadablePagesTest {
                 assertArrayEquals(value(round), store.get(key(-1)));
                 assertWhole(store);
             }
+        }
+    }
+
+    @Test
+    void shouldNotRecoverWhileALaterSliceOfTheSnapshotIsUnreadable() throws IOException {
+        create(1).launchAlone(0);
+        await(node()::isLeader);
+        try (KeyValueStore store = node().keyValueStore()) {
+            IntStream.range(0, 4 * ROWS).forEach(row -> store.put(key(row), value(row)));
+            compact(node());
+            fail(0, BAD_FROM + (1 << 20), BAD_TO + (1 << 20));
+            assertTrue(refusals(row -> store.get(key(4 * row))) > 0);
+            try (Recheck recheck = EngineAccess.snapshots(node()).damage().recheck(any -> true)) {
+                assertEquals(Recheck.Outcome.FAILED,
+                    Stream.generate(recheck::doWork).limit(100).filter(outcome -> outcome != Recheck.Outcome.READING).findFirst().orElseThrow());
+            }
+            recover();
+            assertEquals(0, refusals(row -> assertArrayEquals(value(4 * row), store.get(key(4 * row)))));
         }
     }
 

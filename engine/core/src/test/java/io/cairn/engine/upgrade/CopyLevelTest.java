@@ -57,15 +57,17 @@ final class CopyLevelTest {
         return level;
     }
 
-    /** Writes what the first start of a single node at this level leaves. */
+    /** Writes the log of a single node at this level. It is longer than one batch of a reader. */
     private static void createStore(final Path store, final int level) {
         final MappedStorageIo io = new MappedStorageIo();
-        final WalContext context = new WalContext().dir(store.resolve("wal")).storageIo(io).segmentBytes(64 << 10).recordBytesMax(4 << 10);
+        final WalContext context = new WalContext().dir(store.resolve("wal")).storageIo(io).segmentBytes(1 << 20).recordBytesMax(4 << 10);
         try (WriteAheadLog log = new WriteAheadLog(context.singleMember(true).conclude())) {
             final UnsafeBuffer rules = new UnsafeBuffer(new byte[EntryDescriptor.RULES_LENGTH]);
             final int length = EntryDescriptor.encodeRules(rules, level, 0);
             log.stableStore().store(1, 0);
-            log.append(RecordDescriptor.NO_OP, EntryDescriptor.FLAG_RULES, 1, 1, 1, Crc32c.compute(rules, 0, length), rules, 0, length);
+            for (int index = 1; index <= 8_000; index++) {
+                log.append(RecordDescriptor.NO_OP, EntryDescriptor.FLAG_RULES, index, 1, 1, Crc32c.compute(rules, 0, length), rules, 0, length);
+            }
             log.publish();
             log.force();
         }

@@ -89,6 +89,7 @@ final class TlsSessionTest {
                     sent++;
                 }
                 assertTrue(pair.client.wire.stream().mapToInt(frame -> frame.length).sum() < 128 << 10);
+                assertTrue(cycle > 0 || count > 1 || !pair.client.session.isFlushed(), "the rest of the long message is still to be sent");
                 pair.doWork();
             }
         }
