@@ -3,6 +3,7 @@ package compatibility;
 import compatibility.ClassFiles.Member;
 import compatibility.ClassFiles.References;
 import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.tree.AnnotationNode;
 import org.objectweb.asm.tree.ClassNode;
 import org.objectweb.asm.tree.MethodNode;
@@ -77,6 +78,9 @@ final class Selection {
     }
 
     private String decide(final ClassNode type, final MethodNode test) {
+        if ((type.access & Opcodes.ACC_ABSTRACT) != 0) {
+            return "only inherited";
+        }
         final List<MethodNode> entries =
             type.methods.stream().filter(method -> method == test || method.name.endsWith("init>") || isAnnotated(method, LIFECYCLE)).toList();
         final References own = tests.reach(entries, name -> outermost(name).equals(outermost(type.name)));
