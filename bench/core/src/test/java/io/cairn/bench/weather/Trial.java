@@ -73,7 +73,8 @@ final class Trial {
         workload.probe(deployment.store());
         log("the store serves");
         fault.begin(deployment, workload);
-        final long term = setup.highest(EngineCounter.TERM);
+        // The counter may not show the first election yet.
+        final long term = Math.max(1, setup.highest(EngineCounter.TERM));
         log("the load begins");
         workload.start(deployment.store());
         Threads.sleep(WARM_UP_NS);
