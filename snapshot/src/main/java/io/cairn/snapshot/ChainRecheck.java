@@ -1,7 +1,6 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.format.Findings;
-import io.cairn.snapshot.pace.Recheck;
 import org.agrona.CloseHelper;
 
 import java.util.HashMap;
@@ -18,7 +17,7 @@ import java.util.function.Predicate;
  *
  * <p>Crash safety: it changes the disk only as {@link SnapshotDamage#takeBack} does, so the next start continues. Runs on the store's thread.
  */
-final class ChainRecheck implements Recheck {
+final class ChainRecheck implements SnapshotDamage.Recheck {
     private final SnapshotContext context;
     private final SnapshotInventory inventory;
     private final Predicate<SnapshotManifest> fits;

@@ -4,7 +4,6 @@ import io.cairn.snapshot.chain.ChainElement;
 import io.cairn.snapshot.chain.PageCheck;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Findings;
-import io.cairn.snapshot.pace.Recheck;
 import io.cairn.snapshot.parity.Repair;
 import io.cairn.wal.io.StorageException;
 
@@ -25,6 +24,21 @@ import java.util.function.Predicate;
  * @hidden
  */
 public final class SnapshotDamage {
+    /** Attempts, paced by the caller, to verify a chain that was found damaged, and to return it to its store. Runs on the store's thread. */
+    public interface Recheck extends AutoCloseable {
+        /** The state of an attempt. */
+        enum Outcome {
+            READING, FAILED, INTACT
+        }
+
+        /** Does one slice of an attempt. After a failure or an exception, the next call begins another. */
+        Outcome doWork();
+
+        /** Ends the current attempt, and closes its files. */
+        @Override
+        void close();
+    }
+
     private static final long CLOSING_BYTES_MAX = 512L << 20;
 
     private final SnapshotContext context;
