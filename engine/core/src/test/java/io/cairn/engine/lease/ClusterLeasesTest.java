@@ -90,22 +90,34 @@ final class ClusterLeasesTest {
         }
     }
 
-    /** The member is down while the requests are made, so that all puts are queued before the renewal. */
+    /**
+     * The member stands still in its clock while the requests are made, so that all puts are queued before the renewal. After a restart, their order
+     * would depend on which of the client's connections returned first.
+     */
     @Test
     void shouldRenewAheadOfTheClientsOwnLargePuts() throws Exception {
-        try (StoreRig rig = StoreRig.remote(dir, 1); CairnClient client = CairnClient.connect(rig.members.context().bufferLength(2 << 20));
-            KeyValueStore store = client.keyValueStore(); Leases leases = Leases.of(client)) {
-            Members.await(() -> isServing(leases));
-            store.put(bytes("large"), new byte[200_000]);
-            final Lease lease = leases.grant(Duration.ofHours(1));
-            rig.members.stop(0);
-            final List<Future<Long>> puts = new ArrayList<>();
-            for (int i = 0; i < 60; i++) {
-                puts.add(startUntilParked(() -> store.put(bytes("large"), new byte[200_000])));
+        final Object pause = new Object();
+        try (Members members = new Members().engine(context -> context.clocks(() -> {
+            synchronized (pause) {
+                return System.currentTimeMillis();
             }
-            final Future<Long> renewal = startUntilParked(() -> leases.backend().urgent().command(LeaseCommands.renew(lease.id())).index());
-            rig.members.restart(0);
-            assertTrue(renewal.get() < puts.get(puts.size() / 2).get());
+        }, System::nanoTime))) {
+            members.launch(dir, false, 1);
+            try (CairnClient client = CairnClient.connect(members.context().bufferLength(2 << 20).livenessTimeout(Duration.ofSeconds(20)));
+                KeyValueStore store = client.keyValueStore(); Leases leases = Leases.of(client)) {
+                Members.await(() -> isServing(leases));
+                store.put(bytes("large"), new byte[200_000]);
+                final Lease lease = leases.grant(Duration.ofHours(1));
+                final List<Future<Long>> puts = new ArrayList<>();
+                final Future<Long> renewal;
+                synchronized (pause) {
+                    for (int i = 0; i < 60; i++) {
+                        puts.add(startUntilParked(() -> store.put(bytes("large"), new byte[200_000])));
+                    }
+                    renewal = startUntilParked(() -> leases.backend().urgent().command(LeaseCommands.renew(lease.id())).index());
+                }
+                assertTrue(renewal.get() < puts.get(puts.size() / 2).get());
+            }
         }
     }
 
