@@ -25,7 +25,6 @@ import io.cairn.engine.node.backup.source.NodeSource;
 import io.cairn.engine.node.changes.LogChanges;
 import io.cairn.engine.node.events.EventLog;
 import io.cairn.engine.node.events.LifecycleEvents;
-import io.cairn.engine.node.events.SecurityEvents;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.PipelinePositions;
@@ -50,18 +49,15 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.threads.Threads;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
-import org.agrona.LangUtil;
 
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -89,7 +85,6 @@ public final class StorageEngine implements AutoCloseable {
     private final Pipeline pipeline;
     private final EngineMonitor monitor;
     private final EventLog events;
-    private final ClusterNetwork network;
     private final EngineFailure failure;
     /** Null on a single node, which has no remote clients. */
     private final AdminServer adminServer;
@@ -100,59 +95,17 @@ public final class StorageEngine implements AutoCloseable {
     private final StoreGroup urgentCalls;
     private final Set<ChangeStream> streams = ConcurrentHashMap.newKeySet();
     private final HeapWait heapWait = new HeapWait();
-    /** The steps of {@link #close}, in order. Allocated in advance, because the heap may be full at shutdown. */
-    private final AutoCloseable[] shutdown;
+    private final EngineShutdown shutdown;
     private volatile boolean isLaunched;
-    private volatile boolean isClosed;
-    /** Counted down when {@link #close} has released all resources. */
-    private final CountDownLatch closedLatch = new CountDownLatch(1);
 
     private StorageEngine(final NodeSettings settings, final ClusterContext cluster) {
         configuration = settings.configuration();
         failure = new EngineFailure(settings.failureHandler(), settings.backgroundThreads());
-        ClusterNetwork.check(cluster, configuration);
-        final long startNs = System.nanoTime();
-        storage = NodeStorage.open(settings);
-        final int memberId = cluster == null ? EventLog.NO_MEMBER : cluster.memberId();
-        EventLog openedEvents = null;
-        EngineMonitor openedMonitor = null;
-        Pipeline startedPipeline = null;
-        ClusterNetwork openedNetwork = null;
-        try {
-            openedEvents = settings.backgroundThreads() ? EventLog.open(memberId) : EventLog.silent();
-            new LifecycleEvents(openedEvents).onOpened(settings.dataDirectory(), storage, System.nanoTime() - startNs);
-            settings.threads().warning().ifPresent(new LifecycleEvents(openedEvents)::onDegraded);
-            configuration.inputWarnings().forEach(new LifecycleEvents(openedEvents)::onDegraded);
-            openedMonitor = EngineMonitor.open(settings, cluster == null ? 0 : cluster.memberId(), openedEvents);
-            openedNetwork = cluster == null ? ClusterNetwork.singleNode() :
-                ClusterNetwork.open(
-                    cluster, configuration, storage, settings.dataDirectory(), openedMonitor::onError, this::onEngineRequest,
-                    new SecurityEvents(openedEvents));
-            openedMonitor.observe(openedNetwork.tls());
-            startedPipeline = new Pipeline(settings, storage, failure, openedMonitor.statistics(), openedNetwork.member());
-            openedMonitor.observe(startedPipeline, storage, failure, memberId);
-            final long replayNs = System.nanoTime();
-            startedPipeline.start();
-            if (cluster == null) {
-                new LifecycleEvents(openedEvents).onReplayed(
-                    storage.appliedIndex() + 1, storage.log().recovery().lastIndex(), System.nanoTime() - replayNs);
-            }
-        } catch (final Throwable ex) {
-            failure.report(ex);
-            if (openedMonitor != null && startedPipeline == null) {
-                openedMonitor.onStartFailed(ex);
-            }
-            closeQuietly(startedPipeline, ex);
-            closeQuietly(openedNetwork, ex);
-            closeQuietly(openedMonitor, ex);
-            closeQuietly(storage, ex);
-            closeQuietly(openedEvents, ex);
-            throw ex;
-        }
-        pipeline = startedPipeline;
-        monitor = openedMonitor;
-        events = openedEvents;
-        network = openedNetwork;
+        final EngineAssembly parts = EngineAssembly.start(settings, cluster, failure, this::onEngineRequest);
+        storage = parts.storage();
+        pipeline = parts.pipeline();
+        monitor = parts.monitor();
+        events = parts.events();
         backupSource = new NodeSource(settings, pipeline);
         adminServer = cluster == null ? null : newAdminServer();
         localReads = newLocalReads(cluster != null);
@@ -161,9 +114,10 @@ public final class StorageEngine implements AutoCloseable {
             .queryingWith(settings.runsMachineLocally() ? pipeline.localReader() : null)
             .writingWith(settings.writesLocally() ? pipeline.localWriter(pipeline::isOpen, CycleArbiter.Scheduler.THREADS) : null);
         urgentCalls = cluster == null ? null : newStoreGroup(true);
-        shutdown = new AutoCloseable[] {stores::drainQueries,
-            pipeline::giveUpLeadership, adminServer, pipeline, stores, urgentCalls, network, this::closeStreams, monitor,
-            this::closeStorage, events};
+        shutdown = new EngineShutdown(
+            heapWait, () -> streams.stream().anyMatch(Thread::holdsLock),
+            stores::drainQueries, pipeline::giveUpLeadership, adminServer, pipeline, stores, urgentCalls, parts.network(), this::closeStreams,
+            monitor, this::closeStorage, events);
         if (adminServer != null && threadingMode() == ThreadingMode.DEDICATED) {
             adminServer.prestartThreads();
         }
@@ -203,16 +157,6 @@ public final class StorageEngine implements AutoCloseable {
         return threadingMode() == ThreadingMode.INVOKER ? future : stores.callbacks().relay(future);
     }
 
-    private static void closeQuietly(final AutoCloseable closeable, final Throwable cause) {
-        if (closeable != null) {
-            try {
-                closeable.close();
-            } catch (final Exception ex) {
-                cause.addSuppressed(ex);
-            }
-        }
-    }
-
     /**
      * Opens or creates a data directory, loads the newest snapshot, replays the log after it, and starts serving.
      *
@@ -240,20 +184,10 @@ public final class StorageEngine implements AutoCloseable {
         try {
             return new StorageEngine(settings, cluster);
         } catch (final OutOfMemoryError ex) {
-            throw new EngineException(
-                "this process has too little memory to start an engine (" + ex.getMessage() +
-                    "): allow it more with -Xmx, or lower the largest of " + describeSizes(settings.configuration()), ex);
+            throw EngineAssembly.outOfMemory(settings.configuration(), ex);
         } finally {
             Threads.keepInterrupt(interrupted);
         }
-    }
-
-    private static String describeSizes(final EffectiveConfiguration configuration) {
-        return Stream.of(
-                ConfigKeys.INGRESS_RING_SIZE, ConfigKeys.REPLY_RING_SIZE, ConfigKeys.WAL_RECORD_MAX, ConfigKeys.WAL_SEGMENT_SIZE,
-                ConfigKeys.STATE_EXTENT_SIZE, ConfigKeys.ERROR_LOG_SIZE)
-            .map(key -> key.name() + "=" + configuration.setting(key).value())
-            .collect(Collectors.joining(", "));
     }
 
     /**
@@ -366,7 +300,7 @@ public final class StorageEngine implements AutoCloseable {
             throw new IllegalArgumentException("entries are numbered from 1: " + fromIndex);
         }
         synchronized (streams) {
-            if (isClosed) {
+            if (shutdown.hasBegun()) {
                 throw new EngineException("the engine is closed");
             }
             final ChangeStream stream = new ChangeStream(
@@ -594,71 +528,14 @@ public final class StorageEngine implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (closedLatch.getCount() == 0) {
+        if (shutdown.hasEnded()) {
             return;
         }
         if (pipeline.isOnAgentsThread()) {
             new Thread(this::close, "cairn-close").start();
             return;
         }
-        final boolean isFirst;
-        synchronized (streams) {
-            isFirst = !isClosed;
-            isClosed = true;
-        }
-        boolean interrupted = Thread.interrupted();
-        try {
-            if (isFirst) {
-                shutDown();
-            } else {
-                interrupted |= awaitEnd();
-            }
-        } finally {
-            if (isFirst) {
-                closedLatch.countDown();
-            }
-            Threads.keepInterrupt(interrupted);
-        }
-    }
-
-    /** Runs every shutdown step, even after an {@link Error}, then throws the first failure. */
-    private void shutDown() {
-        heapWait.await();
-        Throwable first = null;
-        for (final AutoCloseable step : shutdown) {
-            try {
-                if (step != null) {
-                    step.close();
-                }
-            } catch (final Throwable ex) {
-                heapWait.awaitAfter(ex);
-                if (first == null) {
-                    first = ex;
-                } else if (!(ex instanceof OutOfMemoryError) && ex != first) {
-                    first.addSuppressed(ex);
-                }
-            }
-        }
-        if (first != null) {
-            LangUtil.rethrowUnchecked(first);
-        }
-    }
-
-    /**
-     * Waits for the thread that is closing the engine. Does not wait inside a change handler, which would deadlock with that thread.
-     *
-     * @return true if this thread was interrupted.
-     */
-    private boolean awaitEnd() {
-        boolean interrupted = false;
-        while (closedLatch.getCount() != 0 && streams.stream().noneMatch(Thread::holdsLock)) {
-            try {
-                closedLatch.await();
-            } catch (final InterruptedException ex) {
-                interrupted = true;
-            }
-        }
-        return interrupted;
+        shutdown.run();
     }
 
     /** Returns the error log, for tests. */
@@ -694,6 +571,11 @@ public final class StorageEngine implements AutoCloseable {
     }
 
     private void closeStreams() {
-        CloseHelper.closeAll(List.copyOf(streams));
+        final List<ChangeStream> open;
+        // The lock waits for a subscription that began before the shutdown did.
+        synchronized (streams) {
+            open = List.copyOf(streams);
+        }
+        CloseHelper.closeAll(open);
     }
 }
