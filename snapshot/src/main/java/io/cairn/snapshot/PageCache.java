@@ -102,6 +102,11 @@ public final class PageCache {
         return pool.dirtyBytes();
     }
 
+    /** Returns the size of the dirty pages, and of the old page versions that no file holds. */
+    public long unevictableBytes() {
+        return pool.dirtyBytes() + pool.retainedBytes();
+    }
+
     /** Returns the size of one arena's live pages that are in no snapshot yet. */
     public long dirtyBytes(final PageArena arena) {
         return arena.memory() instanceof CachedPages pages ? pages.dirtyBytes() : 0;

@@ -89,7 +89,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         return machineBytes == UNLIMITED ? 0 : Math.min(machineBytes, of(system).freeBytes);
     }
 
-    private static long meminfoBytes(final Path system, final String label) {
+    static long meminfoBytes(final Path system, final String label) {
         for (final String line : lines(system.resolve("proc/meminfo"))) {
             if (line.startsWith(label)) {
                 final long kibibytes = number(line.substring(label.length()).replace("kB", ""));
@@ -113,7 +113,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     }
 
     /** Returns the directories of the process's cgroups that may have this controller, and of their ancestors. */
-    private static List<Path> cgroupDirectories(
+    static List<Path> cgroupDirectories(
         final Path system, final List<String> memberships, final List<String> mounts, final String controller) {
         final List<Path> groups = new ArrayList<>();
         for (final String group : memberships) {
@@ -179,7 +179,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         return new ProcessLimits(limit, used == UNLIMITED ? limit : Math.max(0, limit - Math.max(0, used - cached)), cores, machineCores);
     }
 
-    private static long statistic(final List<String> statistics, final String name, final long otherwise) {
+    static long statistic(final List<String> statistics, final String name, final long otherwise) {
         final String prefix = name + " ";
         for (final String line : statistics) {
             if (line.startsWith(prefix)) {
@@ -189,7 +189,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         return otherwise;
     }
 
-    private static long readFirstNumber(final Path file) {
+    static long readFirstNumber(final Path file) {
         final List<String> lines = lines(file);
         return lines.isEmpty() ? UNLIMITED : number(lines.get(0));
     }
@@ -205,7 +205,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     }
 
     /** Returns the lines of a file; empty if it cannot be read. */
-    private static List<String> lines(final Path file) {
+    static List<String> lines(final Path file) {
         // Read with a fixed large limit, because files in /proc and /sys do not report their real size.
         try (InputStream stream = new FileInputStream(file.toFile())) {
             final String text = new String(stream.readNBytes(TEXT_BYTES_MAX), StandardCharsets.UTF_8);

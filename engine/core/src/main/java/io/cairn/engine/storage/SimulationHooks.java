@@ -33,6 +33,11 @@ public interface SimulationHooks {
         return false;
     }
 
+    /** Returns the memory to which the page cache may grow, given what the operating system allows. */
+    default long pageMemoryBytes(final long measuredBytes) {
+        return measuredBytes;
+    }
+
     /** Called after pages were loaded for log entries that the Applier has not reached yet. */
     default void onPagesReadAhead(final int count) {
         // Only the simulator counts them.

@@ -137,7 +137,7 @@ public final class ApplierAgent implements Agent {
         guard = new MachineGuard(reports.statistics());
         lookAhead = new LookAhead(cursor);
         pending = path.pending();
-        space = new SpaceCheck(positions, pending, storage.cache(), storage.state());
+        space = new SpaceCheck(positions, pending, settings, storage);
         localWrites = path.localWrites();
         localRequests = new OffHeapRequests(settings.runsMachineLocally(), path);
         localTicksMs =

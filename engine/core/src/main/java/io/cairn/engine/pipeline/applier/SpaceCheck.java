@@ -5,8 +5,11 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.space.EntryCost;
+import io.cairn.engine.pipeline.space.MemoryRoom;
 import io.cairn.engine.pipeline.space.SpaceLedger;
+import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
@@ -28,6 +31,7 @@ final class SpaceCheck {
     private final PendingCommands pending;
     private final PageCache cache;
     private final EntryCost cost;
+    private final MemoryRoom memory;
 
     /** With {@link #arena}, belongs to the current state. */
     private Tables tables;
@@ -38,12 +42,13 @@ final class SpaceCheck {
     /** The arena's changed bytes that {@link #chargedBytes} includes. */
     private long changedBytes;
 
-    SpaceCheck(final PipelinePositions positions, final PendingCommands pending, final PageCache cache, final NodeState state) {
+    SpaceCheck(final PipelinePositions positions, final PendingCommands pending, final NodeSettings settings, final NodeStorage storage) {
         this.pending = pending;
-        this.cache = cache;
+        cache = storage.cache();
+        memory = new MemoryRoom(settings, storage);
         ledger = positions.space;
         writeLimit = positions.writeLimit;
-        cost = new EntryCost(ledger, state);
+        cost = new EntryCost(ledger, storage.state());
     }
 
     void useState(final NodeState state) {
@@ -79,6 +84,11 @@ final class SpaceCheck {
         ledger.awaitedEntryBytes = costBytes;
         ledger.snapshotterWakeup.signal();
         return false;
+    }
+
+    /** Returns true if the memory holds a copy of each page that the cursor's entry changes. This node admits only commands for which it does. */
+    boolean fitsFrozen(final LogCursor entry) {
+        return pending.reservedPages(entry.index(), entry.term()) != 0 || memory.fits(costOf(entry, false));
     }
 
     boolean isPaused() {
