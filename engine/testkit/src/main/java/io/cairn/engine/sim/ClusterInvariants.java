@@ -319,7 +319,7 @@ final class ClusterInvariants {
     private boolean isHardStateLost(final Membership membership, final IntPredicate isGone) {
         for (final SimulatedMember member : members) {
             final boolean isVoter = ((membership.voters() | membership.outgoing()) & 1L << member.id()) != 0;
-            final boolean isOfAnotherDisk = member.diskGeneration() > 0 && member.isUp() &&
+            final boolean isOfAnotherDisk = member.storage().diskGeneration() > 0 && member.isUp() &&
                 EngineAccess.control(member.engine()).status().incarnation() != membership.incarnation(member.id());
             if (isVoter && (isOfAnotherDisk || isGone.test(member.id()))) {
                 return true;
@@ -346,15 +346,16 @@ final class ClusterInvariants {
         final SimulatedMember member = members.get(id);
         final WriteAheadLog log = EngineAccess.log(member.engine());
         committed[id] = 0;
-        if (diskCounts[id] != member.diskGeneration()) {
-            diskCounts[id] = member.diskGeneration();
+        if (diskCounts[id] != member.storage().diskGeneration()) {
+            diskCounts[id] = member.storage().diskGeneration();
             acknowledged[id] = 0;
         }
         if (isSingleNode) {
             acknowledged[id] = committedIndex;
         }
         // A single flipped bit must be detected: the log keeps its length and marks the damaged entries, or it reports that its tail is lost.
-        if (member.isDamageDetectable() && log.lastIndex() < acknowledged[id] && !(member.hasUnreliableDisk() && log.repairs().isEndLost())) {
+        if (member.storage().isDamageDetectable() && log.lastIndex() < acknowledged[id] && !(member.hasUnreliableDisk() &&
+            log.repairs().isEndLost())) {
             throw new AssertionError("durability: member " + id + " acknowledged entry " + acknowledged[id] + " in term " + acknowledgedTerm[id] +
                 " and its log ends at " + log.lastIndex() + " after a restart");
         }

@@ -170,7 +170,7 @@ final class FaultInjector {
             bitRotAtNs = nextFaultNs(mix.bounds().rotMeanNs());
             final boolean isDue = cluster.beginFault();
             final SimulatedMember member = members.get(streams.current().nextInt(members.size()));
-            if (isDue && member.isUp() && member.injectBitRot(streams.current())) {
+            if (isDue && member.isUp() && member.storage().injectBitRot(streams.current())) {
                 timeline.event("bits flip on the disk of member " + member.id());
             }
         }
@@ -188,7 +188,7 @@ final class FaultInjector {
         if (cluster.beginFault()) {
             final List<SimulatedMember> weak = members.stream().filter(SimulatedMember::hasUnreliableDisk).toList();
             final SimulatedMember member = weak.get(streams.current().nextInt(weak.size()));
-            if (member.isUp() && member.damagePages(streams.current(), isUnreadable)) {
+            if (member.isUp() && member.storage().damagePages(streams.current(), isUnreadable)) {
                 timeline.event("pages of member " + member.id() + (isUnreadable ? " cannot be read" : " have flipped bits"));
             }
         }

@@ -77,7 +77,7 @@ final class FaultSchedule {
             final boolean isDue = cluster.beginFault();
             final int id = random.current().nextInt(members.size());
             if (isDue && members.get(id).isUp()) {
-                members.get(id).failDisk();
+                members.get(id).storage().failDisk();
                 timeline.event("the disk of member " + id + " fails soon");
             }
         }
@@ -160,11 +160,11 @@ final class FaultSchedule {
     }
 
     private void toggleFullDisk(final SimulatedMember member) {
-        if (member.isFull()) {
-            member.freeDisk();
+        if (member.storage().isFull()) {
+            member.storage().freeDisk();
             timeline.event("the disk of member " + member.id() + " has room again");
         } else {
-            member.fillDisk();
+            member.storage().fillDisk();
             timeline.event("the disk of member " + member.id() + " is nearly full");
         }
     }

@@ -49,7 +49,7 @@ final class FullVolumeChecker {
     void onWork(final SimulatedMember member) {
         final SpaceInvariant invariant = invariants.computeIfAbsent(member.id(),
             id -> new SpaceInvariant(id, SimulatedMember.SNAPSHOTS, DrawnSettings.draw(cluster.mix).keepsFallback(false)));
-        if (!fitsVolume || member.isFull() || member.isDamaged() || member.errors().hasHitProcess()) {
+        if (!fitsVolume || member.storage().isFull() || member.isDamaged() || member.errors().hasHitProcess()) {
             invariant.suspend();
         } else {
             invariant.check(member.engine(), member.disk());
@@ -93,7 +93,7 @@ final class FullVolumeChecker {
             return;
         }
         operatorAtNs = timeline.nowNs() + OPERATOR_INTERVAL_NS;
-        final boolean mayNeedFallback = members.size() > 1 || members.get(0).hasHadDiskErrors();
+        final boolean mayNeedFallback = members.size() > 1 || members.get(0).storage().hasHadDiskErrors();
         final boolean isHeldByFallback =
             mayNeedFallback && filler.progressCount() == seenProgress && DrawnSettings.draw(cluster.mix).keepsFallback(false);
         final boolean mayBeTooSmall = !fitsVolume && filler.progressCount() == seenProgress;
@@ -105,7 +105,7 @@ final class FullVolumeChecker {
             final boolean needsSnapshot = isFollower && applied[id] > 0 && applied[id] < firstIndex - 1;
             final boolean isStuck = needsSnapshot && (applied[id] == seenApplied[id] || isLogFullBefore(engine, firstIndex - 1));
             if (isHeldByFallback || isStuck || mayBeTooSmall) {
-                members.get(id).enlargeVolume();
+                members.get(id).storage().enlargeVolume();
             }
         }
         seenProgress = filler.progressCount();
@@ -138,11 +138,11 @@ final class FullVolumeChecker {
     }
 
     private void damageIfAllowed(final SimulatedMember member) {
-        member.mayBeDamaged(cluster.isBootstrapped() && member.isUp() && cluster.mix.damageShare() > 0);
-        if (member.damagePages(random, false) || member.injectBitRot(random)) {
+        member.storage().mayBeDamaged(cluster.isBootstrapped() && member.isUp() && cluster.mix.damageShare() > 0);
+        if (member.storage().damagePages(random, false) || member.storage().injectBitRot(random)) {
             timeline.event("bits flip on the full volume of member " + member.id());
         }
-        member.mayBeDamaged(false);
+        member.storage().mayBeDamaged(false);
     }
 
     void verify(final Rows state) {

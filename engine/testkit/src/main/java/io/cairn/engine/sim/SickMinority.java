@@ -101,7 +101,7 @@ final class SickMinority {
         sickMask |= 1L << member.id();
         if (random.nextInt(3) == 0) {
             isFull = true;
-            member.fillSnapshotDisk();
+            member.storage().fillSnapshotDisk();
             timeline.event("the snapshot disk of member " + member.id() + " is full from now on");
         } else {
             isHanging = true;

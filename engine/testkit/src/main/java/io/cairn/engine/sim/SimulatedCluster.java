@@ -134,7 +134,7 @@ final class SimulatedCluster {
     }
 
     private void launch(final int id) {
-        members.get(id).damage();
+        members.get(id).storage().damage();
         if (logTime.mustContinueTime(id) && !members.get(id).setClockBack(logTime.nowMs(timeline.nowNs()))) {
             logTime.onDowntimeUnknown(id, timeline.nowNs());
         }
@@ -163,7 +163,7 @@ final class SimulatedCluster {
     }
 
     void onStopped(final int id, final StorageEngine engine, final String how) {
-        invariants.onStopped(id, engine, members.get(id).mayHaveLostEntries());
+        invariants.onStopped(id, engine, members.get(id).storage().mayHaveLostEntries());
         clients.forEach(client -> client.onEngineStopped(engine));
         restartNs[id] = timeline.nowNs() + random.current().nextLong(mix.moments().restartMaxNs());
         timeline.event("member " + id + ' ' + how);
@@ -228,7 +228,7 @@ final class SimulatedCluster {
         }
         if (Long.bitCount(joinedMask) == mix.members()) {
             isBootstrapped = true;
-            members.forEach(member -> member.mayBeDamaged(true));
+            members.forEach(member -> member.storage().mayBeDamaged(true));
         }
     }
 

@@ -12,12 +12,9 @@ import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.wal.WalException;
-import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.SimulatedCrash;
-import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
-import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -26,17 +23,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * One simulated member: the production engine on a simulated disk with simulated clocks, and the faults that can be injected into it.
- * Single-threaded.
+ * One simulated member's process: the production engine with simulated clocks, and its starts, pauses and crashes. {@link MemberStorage} has its
+ * disk. Single-threaded.
  */
 final class SimulatedMember {
-    private static final Path DATA = Path.of("/data");
+    static final Path DATA = Path.of("/data");
     static final Path SNAPSHOTS = DATA.resolve("snapshots");
     private static final int CRASH_DELAY_OPERATIONS_MAX = 40;
     private static final int QUICK_READER_MASK = 15;
     private static final int SLOW_READER_MASK = 4_095;
-    private static final int RENAME = 2;
-    private static final long CAPACITY_BYTES = 1L << 40;
 
     private final int id;
     private final FaultMix mix;
@@ -48,35 +43,21 @@ final class SimulatedMember {
     private final DrawnSettings settings;
     private final MemberClocks clocks;
     private final MemberHooks hooks;
-    private final SnapshotChecker snapshots;
     private final TransientErrors errors;
-    private long capacityBytes;
-    private SimulatedStorageIo disk;
-    private FaultPlan diskFault = FaultPlan.NONE;
+    private final MemberStorage storage;
     private StorageEngine engine;
     private ChangeStream stream;
     private long wakeNs;
     private boolean wasRebuilding;
-    private boolean mayFail;
-    private boolean hasFailed;
     private boolean isLosingPower;
-    private boolean mayBeDamaged;
-    private boolean isDamaged;
-    private boolean isFull;
-    private boolean isVolumeFull;
     private boolean isRecovered;
-    private boolean mayHaveLostEntries;
     private final int streamPollMask;
-    /** True while the disk's only damage is at most one flipped bit in the log, so that the loss of acknowledged entries must be detectable. */
-    private boolean isDamageDetectable = true;
     /** The first index of the member's log when it last stopped. */
     private long firstIndex = 1;
     /** True if a snapshot was ever quarantined. This can happen on an intact disk, because read errors that outlast the retries count as damage. */
     private boolean hasQuarantined;
     /** True if the member last ran at feature level 2 or higher. Below that, it detects lost unsynced writes only after a reboot. */
     private boolean verifiesLog;
-    private int bitsFlipped;
-    private int diskGeneration;
 
     SimulatedMember(
         final int id,
@@ -95,25 +76,14 @@ final class SimulatedMember {
         this.machine = machine;
         settings = DrawnSettings.draw(mix);
         errors = new TransientErrors(clock, coverage);
-        capacityBytes = mix.variant().hasVolume() ? mix.variant().volume() : CAPACITY_BYTES;
-        attachDisk(newDisk(random.nextLong()));
+        storage = new MemberStorage(id, mix, random, coverage, settings, errors);
         clocks = new MemberClocks(id, mix, random, clock, coverage);
         hooks = new MemberHooks(clocks, settings.thresholdDivisor(), coverage);
-        snapshots = new SnapshotChecker(id, SNAPSHOTS, coverage);
         streamPollMask = random.nextInt(4) == 0 ? SLOW_READER_MASK : QUICK_READER_MASK;
     }
 
-    private SimulatedStorageIo newDisk(final long seed) {
-        return new SimulatedStorageIo(seed).seedIds(seed).capacityBytes(capacityBytes).countsOpenFiles(mix.variant().hasVolume())
-            .damageRunBytes(mix.variant().hasVolume() ? PageDamage.PAGE_BYTES : PageDamage.UNREADABLE_BYTES);
-    }
-
-    private void attachDisk(final SimulatedStorageIo next) {
-        diskFault = FaultPlan.NONE;
-        disk = next.faults((number, operation, path) -> {
-            final StorageException.Kind kind = diskFault.decide(number, operation, path);
-            return kind != null ? kind : errors.decide(number, operation, path);
-        });
+    MemberStorage storage() {
+        return storage;
     }
 
     MemberClocks clocks() {
@@ -122,7 +92,7 @@ final class SimulatedMember {
 
     /** Undoes wall-clock changes that the member has not persisted; see {@link MemberClocks#setBack}. */
     boolean setClockBack(final long logTimeMs) {
-        return clocks.setBack(new ClockFile(disk, DATA), logTimeMs);
+        return clocks.setBack(new ClockFile(disk(), DATA), logTimeMs);
     }
 
     MemberHooks hooks() {
@@ -130,16 +100,11 @@ final class SimulatedMember {
     }
 
     boolean isDamaged() {
-        return isDamaged;
+        return storage.isDamaged();
     }
 
     TransientErrors errors() {
         return errors;
-    }
-
-    /** Returns true if the member's last crash may have lost acknowledged entries, which the os and interval durability levels allow. */
-    boolean mayHaveLostEntries() {
-        return mayHaveLostEntries;
     }
 
     /** Returns true if this member is in the minority whose disks may be damaged. */
@@ -161,52 +126,15 @@ final class SimulatedMember {
         }
     }
 
-    /** Flips bits on the disk of the running member. Returns false if this disk must not be damaged. */
-    boolean injectBitRot(final SplittableRandom faultRandom) {
-        if (!mayBeDamaged || !"group".equals(mix.durability())) {
-            return false;
-        }
-        onDamaged();
-        isDamageDetectable = false;
-        DiskDamage.flip(disk, faultRandom);
-        coverage.add(Coverage.Event.ROT_WHILE_RUNNING);
-        return true;
-    }
-
-    /** Damages snapshot pages of the running member. Returns false if that is not allowed for this member, or if it has no stored pages. */
-    boolean damagePages(final SplittableRandom faultRandom, final boolean isUnreadable) {
-        if (!mayBeDamaged || !"group".equals(mix.durability()) || mix.cachePagesOf(id) == 0 ||
-            !new PageDamage(disk, SNAPSHOTS, faultRandom, coverage).inject(isUnreadable)) {
-            return false;
-        }
-        onDamaged();
-        isDamageDetectable = false;
-        coverage.add(isUnreadable ? Coverage.Event.PAGE_UNREADABLE : Coverage.Event.PAGE_FLIPPED);
-        return true;
-    }
-
-    private void onDamaged() {
-        isDamaged = true;
-        coverage.add(Coverage.Event.DAMAGE_ON_A_FULL_VOLUME, isVolumeFull ? 1 : 0);
-    }
-
     /** Rethrows the exception unless injected damage or read errors explain it. After a damaged page, the member is now rebuilding its state. */
     void requireExplained(final RuntimeException failure) {
-        if (!isDamaged && !errors.hasHitProcess()) {
+        if (!isDamaged() && !errors.hasHitProcess()) {
             throw failure;
         }
     }
 
     int id() {
         return id;
-    }
-
-    /**
-     * Allows or forbids damage to this member's disk, if it is in the minority that may be damaged. Allow it only once a cluster exists from which
-     * the member can recover.
-     */
-    void mayBeDamaged(final boolean value) {
-        mayBeDamaged = value && mix.isWeak(id);
     }
 
     StorageEngine engine() {
@@ -241,88 +169,11 @@ final class SimulatedMember {
         return (step & streamPollMask) == 0;
     }
 
-    /**
-     * Returns true if the disk's only damage is at most one flipped bit in the log. Every acknowledged entry must then be present or reported as
-     * lost.
-     */
-    boolean isDamageDetectable() {
-        return isDamageDetectable;
-    }
-
-    /** Returns how many times the member's disk has been replaced. */
-    int diskGeneration() {
-        return diskGeneration;
-    }
-
-    /** Injects random damage into the disk of a stopped member. Call it before anything reads the disk for the next start. */
-    void damage() {
-        // After a mere process crash, unsynced writes are still in the OS page cache, which disk damage cannot affect.
-        final boolean isAllOnDisk = "group".equals(mix.durability()) || mayHaveLostEntries;
-        mayHaveLostEntries = false;
-        if (mix.hasSnapshotDamage()) {
-            damageNewestSnapshot();
-        }
-        if (!mayBeDamaged || !isAllOnDisk || random.nextDouble() >= mix.damageShare()) {
-            return;
-        }
-        if (random.nextDouble() < mix.blankShare()) {
-            coverage.add(Coverage.Event.DISK_LOST);
-            replaceWithEmptyDisk();
-        } else {
-            final boolean isIntact = !isDamaged;
-            onDamaged();
-            if (random.nextInt(3) == 0) {
-                DiskDamage.flipLogBit(disk, isIntact, random, coverage);
-                isDamageDetectable &= ++bitsFlipped == 1;
-            } else {
-                DiskDamage.inject(disk, random, coverage);
-                isDamageDetectable = false;
-            }
-        }
-    }
-
-    /**
-     * May damage the newest snapshot, at most once per run, in a way that a single node must survive: beyond repair if a fallback snapshot exists and
-     * is kept, and otherwise within its parity. Before that, it may lose its parity.
-     */
-    private void damageNewestSnapshot() {
-        if (isDamaged || random.nextInt(3) != 0) {
-            return;
-        }
-        final PageDamage damage = new PageDamage(disk, SNAPSHOTS, random, coverage);
-        if (settings.keepsFallback(true) && snapshots.hasFallback(disk, StoredLog.firstIndex(storageForNewProcess(), DATA.resolve("wal")))) {
-            if (damage.flipBitInNewestChain()) {
-                onDamaged();
-                coverage.add(Coverage.Event.DAMAGE_BESIDE_A_FALLBACK);
-            }
-        } else if (random.nextInt(3) == 0) {
-            coverage.add(Coverage.Event.START_WITHOUT_PARITY, damage.removeParity() ? 1 : 0);
-        } else if (damage.damageWithinParity()) {
-            onDamaged();
-            coverage.add(Coverage.Event.DAMAGE_WITHIN_PARITY);
-        }
-    }
-
-    /** Replaces the member's disk with an empty one, as an operator would. */
-    private void replaceWithEmptyDisk() {
-        attachDisk(newDisk(random.nextLong()));
-        isDamaged = false;
-        isFull = false;
-        isDamageDetectable = true;
-        bitsFlipped = 0;
-        diskGeneration++;
-    }
-
-    /** Returns the disk as a newly started process sees it, with Windows file rules if the run uses them. */
-    private StorageIo storageForNewProcess() {
-        return mix.variant().isWindows() ? disk.onWindows() : disk;
-    }
-
     /** Returns an engine context with this member's disk, clocks and settings. */
     EngineContext newContext() {
         return settings.configure(EngineAccess.withHooks(EngineAccess.newSimulatedContext(), hooks), mix, id)
             .dataDirectory(DATA)
-            .storageIo(storageForNewProcess())
+            .storageIo(storage.storageForNewProcess())
             .handDriven(random.nextLong(), mix.bounds().slowAgent())
             .clocks(clocks::epochMs, clocks);
     }
@@ -330,7 +181,7 @@ final class SimulatedMember {
     /** Makes this member, after a restore from backup, the only member of a new cluster. A single node needs no such recovery step. */
     void recover() {
         if (!mix.variant().isSingleNode()) {
-            ClusterRecovery.examine(newContext(), id).accept(disk.randomId());
+            ClusterRecovery.examine(newContext(), id).accept(disk().randomId());
             network.onRestored();
         }
         isRecovered = true;
@@ -366,7 +217,7 @@ final class SimulatedMember {
             crashNow();
             if (isRefusal) {
                 coverage.add(Coverage.Event.DISK_REPLACED);
-                replaceWithEmptyDisk();
+                storage.replaceWithEmptyDisk();
             }
         } finally {
             coverage.add(Coverage.Event.START_DURING_ERRORS, errors.hasHitProcess() ? 1 : 0);
@@ -385,7 +236,7 @@ final class SimulatedMember {
 
     /** Returns true if disk damage may stop this member. A single node must not stop, because parity or its fallback covers all injected damage. */
     private boolean mayStopOnDamage() {
-        return isDamaged && !mix.variant().isSingleNode();
+        return isDamaged() && !mix.variant().isSingleNode();
     }
 
     /** Returns true if the member stopped because it detected injected disk damage. The simulated operator then replaces the disk. */
@@ -419,7 +270,7 @@ final class SimulatedMember {
             crashNow();
             if (isRefusal) {
                 coverage.add(Coverage.Event.DAMAGE_STOPPED_A_MEMBER);
-                replaceWithEmptyDisk();
+                storage.replaceWithEmptyDisk();
             }
         }
         return work;
@@ -461,16 +312,16 @@ final class SimulatedMember {
 
     /** Returns true if an injected fault explains the failure of a read from this member. */
     boolean explains(final Throwable failure) {
-        return isDamaged || isExpected(failure);
+        return isDamaged() || isExpected(failure);
     }
 
     /** Returns true if the member's disk is damaged, or may have failed an operation at some point. */
     boolean hasDiskFaults() {
-        return isDamaged || hasHadDiskErrors();
+        return isDamaged() || storage.hasHadDiskErrors();
     }
 
     private boolean isExpected(final Throwable failure) {
-        final boolean isInjectedDiskError = mayFail && hasCause(failure, cause -> cause instanceof StorageException || isFullDisk(cause));
+        final boolean isInjectedDiskError = storage.mayFail() && hasCause(failure, cause -> cause instanceof StorageException || isFullDisk(cause));
         return isInjectedDiskError || hasCause(failure, SimulatedCrash.class::isInstance) || errors.explains(failure);
     }
 
@@ -480,7 +331,7 @@ final class SimulatedMember {
 
     /** Returns true if startup failed because a full disk had no room for the log's first segment. The member is restarted later. */
     private boolean isTooFullToStart(final Throwable failure) {
-        return mayFail && failure instanceof WalException && ((WalException)failure).kind() == WalException.Kind.NO_SPACE;
+        return storage.mayFail() && failure instanceof WalException && ((WalException)failure).kind() == WalException.Kind.NO_SPACE;
     }
 
     private static boolean isFullDisk(final Throwable cause) {
@@ -489,10 +340,9 @@ final class SimulatedMember {
 
     /** Crashes the member, either now or during one of its next disk operations. */
     void crash() {
-        // Without fsync, a power loss drops acknowledged entries, so allow it only on the minority that the cluster can afford to lose.
-        isLosingPower = random.nextDouble() < mix.powerShare() && ("group".equals(mix.durability()) || mayBeDamaged);
+        isLosingPower = random.nextDouble() < mix.powerShare() && storage.mayLosePower();
         if (random.nextDouble() < mix.midwayShare()) {
-            disk.losePowerAt(disk.operations() + 1 + random.nextInt(CRASH_DELAY_OPERATIONS_MAX));
+            disk().losePowerAt(disk().operations() + 1 + random.nextInt(CRASH_DELAY_OPERATIONS_MAX));
             coverage.add(Coverage.Event.CRASH_IN_AN_OPERATION);
         } else {
             crashNow();
@@ -518,7 +368,7 @@ final class SimulatedMember {
 
     /** Crashes the member immediately, between two disk operations. It also loses power if requested and safe for its durability level. */
     void crashNow(final boolean withPower) {
-        isLosingPower = withPower && ("group".equals(mix.durability()) || mayBeDamaged);
+        isLosingPower = withPower && storage.mayLosePower();
         crashNow();
     }
 
@@ -527,7 +377,8 @@ final class SimulatedMember {
         abandon();
         network.disconnect(id);
         coverage.add(isLosingPower ? Coverage.Event.POWER_LOSS : Coverage.Event.PROCESS_CRASH);
-        coverage.add(isLosingPower ? Coverage.Event.POWER_LOSS_ON_A_FULL_VOLUME : Coverage.Event.CRASH_ON_A_FULL_VOLUME, isVolumeFull ? 1 : 0);
+        coverage.add(isLosingPower ? Coverage.Event.POWER_LOSS_ON_A_FULL_VOLUME : Coverage.Event.CRASH_ON_A_FULL_VOLUME,
+            storage.isVolumeFull() ? 1 : 0);
         replaceDisk();
     }
 
@@ -539,96 +390,9 @@ final class SimulatedMember {
     }
 
     private void replaceDisk() {
-        final SimulatedStorageIo before = disk;
-        final boolean mayLosePages = isLosingPower && mix.variant().isLostPages() && !"group".equals(mix.durability());
-        if (mayLosePages && (verifiesLog || mix.variant().isSingleNode())) {
-            coverage.add(Coverage.Event.PAGES_LOST_WITHOUT_A_REBOOT);
-            attachDisk(before.afterLostPages(random.nextLong()));
-        } else {
-            attachDisk(isLosingPower ? before.afterPowerLoss(random.nextLong()) : before.handOverAfterProcessCrash());
-        }
-        before.close();
+        storage.onStop(isLosingPower, verifiesLog || mix.variant().isSingleNode());
         verifySnapshots();
-        mayHaveLostEntries = isLosingPower && !"group".equals(mix.durability());
-        if (mayHaveLostEntries) {
-            coverage.add(Coverage.Event.POWER_LOSS_OF_THE_UNFORCED);
-        }
         isLosingPower = false;
-        hasFailed |= mayFail;
-        mayFail = isFull;
-    }
-
-    /** Makes one of the disk's next operations fail with an I/O error or ENOSPC. */
-    void failDisk() {
-        final int choice = random.nextInt(4);
-        // Renames are rare, so fail the very next one.
-        final int skip = choice == RENAME ? 0 : random.nextInt(6);
-        final boolean isFullNow = random.nextBoolean();
-        final int[] seen = new int[1];
-        mayFail = true;
-        diskFault = (number, operation, path) -> {
-            final boolean isSync = operation == SimulatedOperation.FORCE || operation == SimulatedOperation.FORCE_RANGE;
-            final boolean isIt = switch (choice) {
-                case 0 -> isSync;
-                case 1 -> operation == SimulatedOperation.WRITE;
-                case RENAME -> operation == SimulatedOperation.RENAME;
-                default -> operation.isChanging();
-            };
-            if (!isIt || seen[0]++ != skip) {
-                return null;
-            }
-            if (isSync) {
-                coverage.add(isFullNow ? Coverage.Event.NO_SPACE_ON_FORCE : Coverage.Event.FORCE_FAILED);
-            } else if (operation == SimulatedOperation.RENAME) {
-                coverage.add(isFullNow ? Coverage.Event.NO_SPACE_ON_RENAME : Coverage.Event.RENAME_FAILED);
-            } else {
-                coverage.add(isFullNow ? Coverage.Event.NO_SPACE_ON_WRITE : Coverage.Event.WRITE_FAILED);
-            }
-            return isFullNow ? StorageException.Kind.NO_SPACE : StorageException.Kind.IO;
-        };
-    }
-
-    /** Shrinks the disk so that almost no free space remains, until {@link #freeDisk} is called. */
-    void fillDisk() {
-        final long free = disk.usableSpaceBytes(DATA);
-        disk.capacityBytes(capacityBytes - Math.max(0, free - random.nextInt(200_000)));
-        mayFail = true;
-        isFull = true;
-        coverage.add(Coverage.Event.DISK_FULL);
-    }
-
-    /** Makes snapshot writes fail for lack of space until {@link #healDisk} is called. The log can still grow. */
-    void fillSnapshotDisk() {
-        disk.capacityBytes(SNAPSHOTS, 0);
-        mayFail = true;
-        isFull = true;
-    }
-
-    void freeDisk() {
-        disk.capacityBytes(capacityBytes);
-        isFull = false;
-    }
-
-    /** Removes the volume's size limit, as if an operator had added space. */
-    void enlargeVolume() {
-        coverage.add(Coverage.Event.VOLUME_ENLARGED, capacityBytes < CAPACITY_BYTES ? 1 : 0);
-        capacityBytes = CAPACITY_BYTES;
-        disk.capacityBytes(capacityBytes);
-    }
-
-    /** Records whether the filler has filled the cluster's volumes and not yet emptied them. Used only for coverage counts. */
-    void onVolumeFull(final boolean value) {
-        isVolumeFull = value;
-    }
-
-    /** Returns true if errors were ever injected into this member's disk operations. */
-    boolean hasHadDiskErrors() {
-        return mayFail || hasFailed || errors.hasHitDisk();
-    }
-
-    /** Returns true while a full-disk fault is active on this member. */
-    boolean isFull() {
-        return isFull;
     }
 
     /** Closes the member at the end of the simulation and verifies its snapshots. */
@@ -642,8 +406,8 @@ final class SimulatedMember {
     }
 
     private void verifySnapshots() {
-        if (!isDamaged) {
-            snapshots.verify(disk);
+        if (!isDamaged()) {
+            storage.snapshots().verify(disk());
             checkFallback();
         }
     }
@@ -653,10 +417,10 @@ final class SimulatedMember {
      * node that was restored or has used its fallback.
      */
     private void checkFallback() {
-        hasQuarantined |= disk.files().stream().anyMatch(file -> file.getParent().toString().endsWith(".damaged"));
+        hasQuarantined |= disk().files().stream().anyMatch(file -> file.getParent().toString().endsWith(".damaged"));
         final boolean mustHaveOne = mix.variant().isSingleNode() && !isRecovered && !hasQuarantined;
-        if (mustHaveOne && settings.keepsFallback(true) && !snapshots.hasFallback(disk, firstIndex)) {
-            if (settings.keepsFallback(!mix.variant().hasVolume() && !mayFail && !hasFailed)) {
+        if (mustHaveOne && settings.keepsFallback(true) && !storage.snapshots().hasFallback(disk(), firstIndex)) {
+            if (settings.keepsFallback(!mix.variant().hasVolume() && !storage.hasHadFailures())) {
                 throw new AssertionError("no fallback: the log begins at entry " + firstIndex + ", and every snapshot that it continues " +
                     "shares a file with the newest");
             }
@@ -665,18 +429,13 @@ final class SimulatedMember {
     }
 
     SimulatedStorageIo disk() {
-        return disk;
+        return storage.disk();
     }
 
     /** Ends all disk faults of this member. Existing damage remains. */
     void healDisk() {
-        freeDisk();
-        mayBeDamaged = false;
-        diskFault = FaultPlan.NONE;
-        errors.end();
+        storage.heal();
         hooks.unblock();
-        disk.capacityBytes(null, 0);
-        disk.losePowerAt(Long.MAX_VALUE);
     }
 
     /** Describes each member's log indexes and Raft status for a failure message. */

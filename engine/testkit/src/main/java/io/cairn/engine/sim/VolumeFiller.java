@@ -363,7 +363,7 @@ final class VolumeFiller implements ReplyHandler {
         } else if (status == ReplyStatus.NO_SPACE || status == ApplyStatus.STATE_FULL) {
             rows.onRefused(request.version(), request.count());
             // Ignore rejections caused by an injected full-disk fault or by the view, because that space comes back later.
-            final boolean isFilledHere = status == ReplyStatus.NO_SPACE && view == null && members.stream().noneMatch(SimulatedMember::isFull);
+            final boolean isFilledHere = status == ReplyStatus.NO_SPACE && view == null && members.stream().noneMatch(one -> one.storage().isFull());
             refusedSinceNs = isFilledHere ? Math.min(refusedSinceNs, timeline.nowNs()) : view == null ? Long.MAX_VALUE : refusedSinceNs;
         }
     }
@@ -422,7 +422,7 @@ final class VolumeFiller implements ReplyHandler {
     private void enter(final Phase next) {
         phase = next;
         progressCount++;
-        members.forEach(one -> one.onVolumeFull(next == Phase.FULL || next == Phase.DELETING));
+        members.forEach(one -> one.storage().onVolumeFull(next == Phase.FULL || next == Phase.DELETING));
         timeline.event("the volume filler is " + this);
     }
 
