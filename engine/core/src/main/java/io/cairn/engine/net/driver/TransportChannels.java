@@ -28,8 +28,8 @@ public final class TransportChannels {
     /** Fragment length between clients and members over shared memory, in bytes. */
     public static final int SHARED_MEMORY_MTU = 16 * 1024;
     /**
-     * Initial term buffer length between a client and a member. A connection uses six term buffers at each end. For a request longer than an eighth
-     * of a term, the client reconnects with longer terms. Long replies are split into parts instead.
+     * Initial term buffer length between a client and a member. A connection uses six term buffers at each end. A request longer than an eighth
+     * of a term is sent in parts, as a long reply is. Only for a member of an older release does the client reconnect with longer terms.
      */
     public static final int CLIENT_TERM_LENGTH = 1 << 20;
     /** The stream id for client requests over UDP. */

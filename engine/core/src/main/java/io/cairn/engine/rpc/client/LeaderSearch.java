@@ -36,7 +36,8 @@ final class LeaderSearch {
     private final boolean isUrgent;
     private final long livenessNs;
     private final Bypass bypass = new Bypass();
-    private boolean isShared;
+    private final boolean isShared;
+    private boolean needsLongTerms;
     private int nextTargetIndex;
     private int failuresInRow;
     private String lastFailed = "";
@@ -86,7 +87,7 @@ final class LeaderSearch {
             return standby;
         }
         final int flags = connectFlags() | (isUrgent ? ClientMessage.FLAG_SHORT_REPLIES : 0);
-        return agent.connect(target, flags, isShared && !bypass.isActive(), listener, nowNs);
+        return agent.connect(target, flags, isShared && !needsLongTerms && !bypass.isActive(), listener, nowNs);
     }
 
     /** Returns true if an urgent link must reconnect, to leave the shared connection or to return to it. See {@link Bypass#update}. */
@@ -94,9 +95,20 @@ final class LeaderSearch {
         return isUrgent && bypass.update(connection, link.waitedNs(), agent.isSharedConnectionBusy(link), nowNs);
     }
 
-    /** Gives the link its own connections from now on, because it has a request that is too long for a shared one. */
-    void stopSharing() {
-        isShared = false;
+    /** Gives the link its own connections with long term buffers, because it has a long request for a member that takes no parts. */
+    void useLongTerms() {
+        needsLongTerms = true;
+        agent.useFullTermLength(true);
+    }
+
+    /** Undoes {@link #useLongTerms} once the link has reached an upgraded member. Returns true if it must reconnect to free the buffers. */
+    boolean leaveLongTerms(final Subchannel connection) {
+        if (!needsLongTerms || !connection.supportsParts()) {
+            return false;
+        }
+        needsLongTerms = false;
+        agent.useFullTermLength(false);
+        return !connection.isShared();
     }
 
     private int connectFlags() {

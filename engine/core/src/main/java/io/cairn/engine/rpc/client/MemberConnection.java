@@ -490,6 +490,16 @@ final class MemberConnection {
         return offer(body, offset, length);
     }
 
+    /** Sends {@code length} bytes from {@code partOffset} of the request that starts at {@code offset}. Returns false if they were not sent. */
+    boolean sendPart(final int subchannel, final DirectBuffer body, final int offset, final int totalLength, final int partOffset, final int length) {
+        out.reset(ClientMessage.PART, connectionId).subchannel(subchannel);
+        out.clusterId = clusterId;
+        out.partType = ClientMessage.REQUESTS;
+        out.totalLength = totalLength;
+        out.context = partOffset;
+        return offer(body, offset + partOffset, length);
+    }
+
     /** Sends the OPEN or CLOSED of a subchannel. Returns false if it was not sent. */
     boolean sendControl(final int type, final int subchannel, final int openFlags) {
         out.reset(type, connectionId);

@@ -245,11 +245,11 @@ public final class RemoteAgent implements Agent {
     }
 
     /**
-     * Gives new connections the full configured term length, because a request does not fit. They start smaller because a connection holds three term
-     * buffers at each end.
+     * Sets whether new connections get the full configured term length, which a long request to an older member needs. They start smaller because a
+     * connection holds three term buffers at each end.
      */
-    void useFullTermLength() {
-        connectionSettings = settings;
+    void useFullTermLength(final boolean isFull) {
+        connectionSettings = isFull ? settings : shortTermSettings;
     }
 
     /** Returns how many bytes of entries fit in one message at the full configured term length. */

@@ -123,7 +123,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     }
 
     boolean awaitsSharedReplies() {
-        return isConnected && outstanding > 0 && connection.isShared();
+        return isConnected && connection.isShared() && (outstanding > 0 || connection.isPartlySent(nextToSend));
     }
 
     ClientChannel channel() {
@@ -185,7 +185,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             onLost();
             return work + 1;
         }
-        if (search.updateBypass(this, connection, nowNs)) {
+        if (search.leaveLongTerms(connection) || search.updateBypass(this, connection, nowNs)) {
             disconnect();
             return work + 1;
         }
@@ -316,7 +316,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             if (isTooLong(nextToSend)) {
                 channel.recordBytesMax(connection.requestBytesMax());
                 refuse(nextToSend, ReplyStatus.TOO_LARGE);
-            } else if (store.entryLength(nextToSend) > connection.messageBytesMax()) {
+            } else if (store.entryLength(nextToSend) > connection.messageBytesMax() && !connection.supportsParts()) {
                 reconnectWithLongerTerms();
                 break;
             } else if (!sendRun()) {
@@ -331,10 +331,9 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         return store.payloadLength(sequence) > connection.requestBytesMax() || store.entryLength(sequence) > agent.messageBytesMax();
     }
 
-    /** Reconnects with longer term buffers, once all requests on the current connection are answered. */
+    /** Reconnects to a member of an older release with longer term buffers, once all requests on the current connection are answered. */
     private void reconnectWithLongerTerms() {
-        agent.useFullTermLength();
-        search.stopSharing();
+        search.useLongTerms();
         if (outstanding == 0) {
             disconnect();
         }
@@ -353,8 +352,11 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         for (long sequence = nextToSend; sequence < to && !connection.supportsUnorderedQueries(); sequence++) {
             store.clearUnorderedFlag(sequence);
         }
-        if (!connection.send(ClientMessage.REQUESTS, 0, store.bytes(), from, length)) {
+        if (!connection.sendRequests(nextToSend, store.bytes(), from, length)) {
             return false;
+        }
+        if (connection.isPartlySent(nextToSend)) {
+            return true;
         }
         for (long sequence = nextToSend; sequence < to; sequence++) {
             store.markSent(sequence);

@@ -1,5 +1,8 @@
 package io.cairn.engine.rpc.client;
 
+import io.aeron.logbuffer.FrameDescriptor;
+import io.cairn.engine.net.driver.TransportChannels;
+import io.cairn.engine.rpc.protocol.ClientCodec;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.ConnectionBody;
@@ -15,6 +18,11 @@ import java.util.concurrent.TimeUnit;
  */
 final class Subchannel {
     private static final long OPEN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
+    /** The longest request that is sent whole to a member that takes parts. */
+    private static final int WHOLE_BYTES_MAX =
+        FrameDescriptor.computeMaxMessageLength(TransportChannels.CLIENT_TERM_LENGTH) - ClientCodec.PREFIX_LENGTH;
+    /** Parts are short, because the member keeps a buffer of a connection's longest message. */
+    private static final int PART_BYTES_MAX = (32 << 10) - ClientCodec.PREFIX_LENGTH;
 
     private final String target;
     private final int flags;
@@ -30,6 +38,9 @@ final class Subchannel {
     private int closeReason;
     /** Null unless this subchannel has ended by itself. */
     private String explanation;
+    /** The request that was last passed to {@link #sendRequests}, and how much of it has been sent unless that is all of it. */
+    private long partialSequence;
+    private int partialBytes;
 
     /** @param flags the flags of CONNECT or OPEN. */
     Subchannel(final String target, final int flags, final MemberConnection.Listener listener) {
@@ -111,6 +122,31 @@ final class Subchannel {
                 " is the limit of this connection: send a smaller request, or raise bufferLength");
         }
         return isOpen() && connection.send(type, id, context, body, offset, length);
+    }
+
+    /**
+     * Sends a run of requests, or the next part of a long one. Call it again while the request {@link #isPartlySent}. A request has no effect
+     * before its last part, so the caller may instead abandon it.
+     *
+     * @param sequence identifies the first request.
+     * @return false if nothing was sent.
+     */
+    boolean sendRequests(final long sequence, final DirectBuffer body, final int offset, final int length) {
+        partialBytes = sequence == partialSequence ? partialBytes : 0;
+        partialSequence = sequence;
+        if (length <= WHOLE_BYTES_MAX || !supportsParts()) {
+            return send(ClientMessage.REQUESTS, 0, body, offset, length);
+        }
+        final int partBytes = Math.min(PART_BYTES_MAX, length - partialBytes);
+        if (!isOpen() || !connection.sendPart(id, body, offset, length, partialBytes, partBytes)) {
+            return false;
+        }
+        partialBytes = (partialBytes + partBytes) % length;
+        return true;
+    }
+
+    boolean isPartlySent(final long sequence) {
+        return sequence == partialSequence && partialBytes > 0;
     }
 
     private void end(final int reason, final String why) {
@@ -231,6 +267,10 @@ final class Subchannel {
     /** Returns a number that grows while a long reply arrives. */
     long partCount() {
         return id == 0 ? connection.partCount() : parts.partCount();
+    }
+
+    boolean supportsParts() {
+        return connection.supports(ClientMessage.FLAG_PARTS);
     }
 
     boolean supportsBulk() {

@@ -59,7 +59,7 @@ public final class ClientMessage {
     public static final int ADMIN = 9;
     /** The reply to an administrative request. */
     public static final int ADMIN_REPLY = 10;
-    /** A piece of a REPLIES or ADMIN_REPLY body that is too long for one message. Sent only to clients that set {@link #FLAG_PARTS}. */
+    /** A piece of a REQUESTS, REPLIES or ADMIN_REPLY body that is too long for one message. Sent only to a peer that set {@link #FLAG_PARTS}. */
     public static final int PART = 11;
     /** The client requests a subchannel, with the flags of a CONNECT. */
     public static final int OPEN = 12;
@@ -82,7 +82,7 @@ public final class ClientMessage {
     public static final int FLAG_READER = 2;
     /** In CONNECT: the client sends only queries, and accepts answers from the member's applied state, which may be stale. */
     public static final int FLAG_LOCAL = 4;
-    /** In CONNECT: the client reassembles {@link #PART} messages, so short term buffers are enough for its replies. */
+    /** In CONNECT and CONNECTED: the sender reassembles {@link #PART} messages, so short term buffers are enough for the stream to it. */
     public static final int FLAG_PARTS = 8;
     /** In CONNECTED: the member accepts queries that need not wait for the connection's earlier commands. */
     public static final int FLAG_UNORDERED_QUERIES = 16;
@@ -107,7 +107,7 @@ public final class ClientMessage {
     public long clusterId;
     /** The connection id, which the client chooses at random. */
     public long connectionId;
-    /** The recipient of an administrative request: {@link #TO_APPLICATION} or {@link #TO_ENGINE}. */
+    /** The recipient of an administrative request: {@link #TO_APPLICATION} or {@link #TO_ENGINE}. In a client's PART: its offset in the body. */
     public long context;
     /** In CONNECTED, HEARTBEAT and CLOSED: the term of {@link #leaderId}; 0 from a member of an earlier release. */
     public long term;

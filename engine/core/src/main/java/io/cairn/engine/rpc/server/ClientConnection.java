@@ -405,7 +405,7 @@ final class ClientConnection {
 
     private int connect(final RequestSource.Sink sink, final long nowNs) {
         final ClientMessage connected = main.sender().begin(ClientMessage.CONNECTED);
-        connected.flags = ClientMessage.FLAG_UNORDERED_QUERIES | ClientMessage.FLAG_SUBCHANNELS |
+        connected.flags = ClientMessage.FLAG_UNORDERED_QUERIES | ClientMessage.FLAG_SUBCHANNELS | ClientMessage.FLAG_PARTS |
             (settings.isSharedMemory() ? 0 : ClientMessage.FLAG_BULK_CONNECTIONS);
         // Advertise slightly less than the enforced limit, to leave room for the client's session keep-alives.
         connected.inFlightMax = Math.max(1, settings.inFlightMax() - 2);

@@ -361,7 +361,7 @@ public final class ClientGateway implements RequestSource {
             return Action.CONTINUE;
         }
         switch (message.type) {
-            case ClientMessage.REQUESTS -> {
+            case ClientMessage.REQUESTS, ClientMessage.PART -> {
                 return onRequests(client, position);
             }
             case ClientMessage.ANSWER -> onAnswer(client);
@@ -510,7 +510,9 @@ public final class ClientGateway implements RequestSource {
             onDropped();
             return Action.CONTINUE;
         }
-        return intake.onRequests(client, subchannel, message.body, position) ? Action.CONTINUE : Action.ABORT;
+        final boolean isDone = message.type == ClientMessage.PART ? intake.onPart(client, subchannel, message, position) :
+            intake.onRequests(client, subchannel, message.body, position);
+        return isDone ? Action.CONTINUE : Action.ABORT;
     }
 
     private void onViolation(final ClientConnection client, final String what) {

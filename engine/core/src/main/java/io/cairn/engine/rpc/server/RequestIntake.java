@@ -4,6 +4,8 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.rpc.protocol.ClientMessage;
+import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.RequestEntry;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.DirectBuffer;
@@ -59,6 +61,28 @@ final class RequestIntake {
             at += RequestEntry.alignedLength(RequestEntry.length(body, at));
         }
         return true;
+    }
+
+    /** Collects a part of a long request, and processes the request with its last part. Returns false if the part must be redelivered. */
+    boolean onPart(final ClientConnection client, final ServedSubchannel subchannel, final ClientMessage part, final long position) {
+        final RequestAssembler parts = subchannel.parts();
+        if (!parts.isValid(part, settings.requestBytesMax())) {
+            onViolation.accept(client, "the parts of a request do not fit together");
+            return true;
+        }
+        try {
+            if (!parts.add(part)) {
+                return true;
+            }
+        } catch (final OutOfMemoryError ex) {
+            client.close(CloseReason.FULL, "member " + settings.memberId() + " has no memory for a long request: give it more", nowNs);
+            return true;
+        }
+        final boolean isTaken = onRequests(client, subchannel, part.body, position);
+        if (isTaken) {
+            parts.onTaken(nowNs);
+        }
+        return isTaken;
     }
 
     /** Validates one request and submits or refuses it. Returns false if it must be offered again later. */

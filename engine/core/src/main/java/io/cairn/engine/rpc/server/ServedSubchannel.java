@@ -25,6 +25,7 @@ final class ServedSubchannel {
     private final ReplyPublisher publisher;
     private final ReplyPublisher.Sender sender;
     private final Deque<AdminExchange> adminAnswers = new ArrayDeque<>();
+    private final RequestAssembler parts = new RequestAssembler();
     private CompletableFuture<ReplyBatcher> allocation;
     /** Null until the reply ring is allocated, and always null on an administrative subchannel. */
     private ReplyBatcher replies;
@@ -51,6 +52,10 @@ final class ServedSubchannel {
 
     int id() {
         return id;
+    }
+
+    RequestAssembler parts() {
+        return parts;
     }
 
     ReplyPublisher.Sender sender() {
@@ -161,6 +166,7 @@ final class ServedSubchannel {
     /** Sends replies, and closes the subchannel once it has drained if the client must go elsewhere. Returns the amount of work done. */
     int serve(final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
         final int work = sendAdminAnswers(nowNs) + sendReplies(nowNs);
+        parts.releaseIfIdle(nowNs);
         if (replies != null && (isReader() ? isLocal() && sink.isRemoved() : !isStandby && !sink.acceptsCommands())) {
             redirect(nowNs);
         }
@@ -230,6 +236,7 @@ final class ServedSubchannel {
 
     void release(final ReplyRingAllocator allocator) {
         isOpen = false;
+        parts.release();
         if (allocation != null) {
             allocator.release(allocation);
         }
