@@ -157,6 +157,16 @@ final class RunCommandTest {
         return document;
     }
 
+    @ParameterizedTest
+    @CsvSource({"0 --load 1, apply", "0, apply", "100, query"})
+    void shouldShowWhatTheMachineThrowsAndWhere(final String percent, final String method) {
+        final String requests = EvenNumbers.Requests.class.getName();
+
+        assertEquals(1, run("--machine " + ThrowingMachine.class.getName() + " --commands " + requests + " --queries " + requests
+            + " --query-percent " + percent + " --profile small --durability os --threads 1 --duration 50ms --runs 1 --no-timeline"));
+        assertTrue(err.toString().contains("ArithmeticException: no balance at " + ThrowingMachine.class.getName() + '.' + method), err.toString());
+    }
+
     @Test
     void shouldMeasureAnEmbeddedMachine() throws IOException {
         final Document document =

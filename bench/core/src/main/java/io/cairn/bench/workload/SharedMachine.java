@@ -4,20 +4,30 @@ import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.status.CountersView;
 import io.cairn.fsm.StateMachine;
 import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A custom state machine, embedded or in a running cluster, that all workload threads call through one shared {@link MachineClient}. */
 public final class SharedMachine implements SharedStore {
@@ -32,6 +42,7 @@ public final class SharedMachine implements SharedStore {
     private final AtomicLong nextCommand = new AtomicLong();
     private final AtomicLong nextQuery = new AtomicLong();
     private StorageEngine engine;
+    private Path countersFile;
     private CairnClient connection;
     private MachineClient client;
 
@@ -78,10 +89,41 @@ public final class SharedMachine implements SharedStore {
             client = connection.machineClient();
         } else {
             engine = StorageEngine.launch(settings.context(directory).stateMachine("cairn-bench", machine));
+            final EffectiveConfiguration effective = settings.conclude();
+            countersFile = effective.directory(ConfigKeys.COUNTERS_DIR, directory).resolve(effective.text(ConfigKeys.COUNTERS_FILE));
             client = engine.machineClient();
             nextCommand.set(0);
             nextQuery.set(0);
         }
+        try {
+            load();
+        } catch (final KeyValueException | EngineException ex) {
+            throw explain(ex);
+        }
+    }
+
+    /** A client learns only a status. What the machine has thrown is in the engine, whose directory is about to be deleted. */
+    private RuntimeException explain(final RuntimeException failure) {
+        if (isRemote()) {
+            return failure;
+        }
+        final Throwable fatal = engine.failure();
+        if (fatal != null) {
+            final Throwable thrown = Objects.requireNonNullElse(fatal.getCause(), fatal);
+            final String place = Stream.of(thrown.getStackTrace()).findFirst().map(frame -> " at " + frame).orElse("");
+            return new IllegalStateException("the engine has stopped: " + thrown + place);
+        }
+        if (failure instanceof KeyValueException refused && refused.status() == ReplyStatus.MACHINE_FAILED) {
+            try (CountersView counters = CountersView.open(countersFile)) {
+                return counters.errors().stream().max(Comparator.comparingLong(CountersView.ErrorSample::lastMs))
+                    .map(error -> error.trace().lines().limit(2).map(String::strip).collect(Collectors.joining(" ")))
+                    .<RuntimeException>map(thrown -> new IllegalStateException("the state machine threw " + thrown)).orElse(failure);
+            }
+        }
+        return failure;
+    }
+
+    private void load() {
         final LongFunction<byte[]> commands = requests.commands.get();
         final Queue<CompletableFuture<MachineClient.Answer>> inFlight = new ArrayDeque<>();
         while (nextCommand.get() < requests.loadCount) {
@@ -124,7 +166,11 @@ public final class SharedMachine implements SharedStore {
 
         @Override
         public boolean send(final boolean isQuery, final byte[] request) {
-            return (isQuery ? client.query(request) : client.command(request)).status() >= 0;
+            try {
+                return (isQuery ? client.query(request) : client.command(request)).status() >= 0;
+            } catch (final KeyValueException | EngineException ex) {
+                throw explain(ex);
+            }
         }
 
         @Override
