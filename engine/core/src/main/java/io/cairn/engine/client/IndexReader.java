@@ -119,6 +119,12 @@ final class IndexReader<K, V> {
         return !isVerified() || Stream.concat(tableNotes.stream(), indexNotes.stream()).anyMatch(IndexReader::isNote);
     }
 
+    /** Returns true if a row within the range may lack its entry. */
+    boolean hasNotedRows() {
+        findNoted();
+        return !noted.isEmpty();
+    }
+
     private static boolean isNote(final Transaction.Entry row) {
         return row.key().length > IndexKeys.HEADER_BYTES;
     }

@@ -232,7 +232,7 @@ public final class TableIndex<K, V, I> {
     private <T> T read(final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
         catalog.discardEmptySample();
         if (transaction instanceof UncheckedView<?> view) {
-            return view.readTogether(own -> in((Transaction)own).readWithin(range, lookup));
+            return readUnchecked(view, range, lookup);
         }
         if (transaction != null) {
             return readWithin(range, lookup);
@@ -249,6 +249,15 @@ public final class TableIndex<K, V, I> {
         }
         maintenance.tryCatchUp();
         return catalog.store().transaction(open.andThen(lookup));
+    }
+
+    /** A noted row gets its entry later, perhaps among those that the transaction has deleted, so later lookups must not skip these. */
+    private <T> T readUnchecked(final UncheckedView<?> view, final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
+        final MutableBoolean maySkipLater = new MutableBoolean();
+        return view.readTogether(own -> in((Transaction)own).readWithin(range, reader -> {
+            maySkipLater.set(!reader.hasNotedRows());
+            return lookup.apply(reader);
+        }), maySkipLater::get);
     }
 
     /** Runs a lookup in the application's transaction. Only the first of an attempt catches up. */

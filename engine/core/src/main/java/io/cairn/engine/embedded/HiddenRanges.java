@@ -12,6 +12,22 @@ import java.util.TreeMap;
 final class HiddenRanges {
     /** The lowest and the highest key of each range. They do not overlap. */
     private final NavigableMap<byte[], byte[]> ranges = new TreeMap<>(Arrays::compareUnsigned);
+    /** The ranges that reads skip. */
+    private final HiddenRanges skipped;
+
+    HiddenRanges() {
+        skipped = this;
+    }
+
+    /** Creates the ranges of one unchecked lookup, which skips those of earlier lookups. Its own count only after {@link #share}. */
+    HiddenRanges(final HiddenRanges earlier) {
+        skipped = earlier;
+    }
+
+    /** Passes the ranges of an unchecked lookup on to later ones. */
+    void share() {
+        ranges.forEach(skipped::add);
+    }
 
     void add(final byte[] lowest, final byte[] highest) {
         final Map.Entry<byte[], byte[]> first = containing(lowest);
@@ -27,6 +43,9 @@ final class HiddenRanges {
 
     /** Returns the first range in a direction that overlaps the bounds, as its first and last key in that direction; null if there is none. */
     Map.Entry<byte[], byte[]> first(final KeyBounds bounds, final boolean isReversed) {
+        if (skipped != this) {
+            return skipped.first(bounds, isReversed);
+        }
         Map.Entry<byte[], byte[]> range = isReversed ? bounds.lastBelowHigh(ranges) : containing(bounds.low());
         if (range == null) {
             range = ranges.ceilingEntry(bounds.low());

@@ -15,6 +15,7 @@ import io.cairn.engine.client.attempt.CommitCheck;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.CloseHelper;
+import org.agrona.collections.MutableReference;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -229,17 +231,23 @@ final class OptimisticTransaction {
     }
 
     /** Runs reads in a transaction of their own, which sees the writes of this one. */
-    <T> T readBeside(final Function<Transaction, T> reads) {
+    <T> T readBeside(final Function<Transaction, T> reads, final BooleanSupplier maySkipLater) {
         checkActive();
         confirmGuesses();
         final OptimisticTransaction running = suspend();
         try {
-            return defaultTable.store().transaction(table -> {
+            final MutableReference<OptimisticTransaction> lastReader = new MutableReference<>();
+            final T result = defaultTable.store().transaction(table -> {
                 final OptimisticTransaction reader = ((TransactionTable)table).transaction();
                 reader.writer = this;
                 reader.tables.clear();
+                lastReader.set(reader);
                 return reads.apply(reader.table(defaultTable));
             });
+            if (maySkipLater.getAsBoolean()) {
+                lastReader.get().tables.values().forEach(TransactionTable::shareHiddenRanges);
+            }
+            return result;
         } finally {
             resume(running);
         }
@@ -261,7 +269,8 @@ final class OptimisticTransaction {
         if (openReads != null && !tables.containsKey(own.id())) {
             openReads.onFirstUse(own);
         }
-        return tables.computeIfAbsent(own.id(), id -> new TransactionTable(this, own, writer == null ? new WriteSet() : writer.table(own).writes()));
+        return tables.computeIfAbsent(own.id(), id ->
+            writer == null ? new TransactionTable(this, own, new WriteSet()) : writer.table(own).forReader(this));
     }
 
     /** Finds the table by name and id, for a wrapper that does not delegate {@code call} and so hides its engine. Returns null if none matches. */

@@ -34,8 +34,9 @@ final class TransactionTable implements Transaction, AttemptTable {
     private final EmbeddedTable table;
     private final ReadSet reads;
     private final WriteSet writes;
-    /** These three are null until they are needed. */
+    /** These four are null until they are needed. */
     private HiddenRanges hidden;
+    private HiddenRanges hiddenFromReaders;
     private UncheckedTable unchecked;
     private Map<Object, Object> attachments;
 
@@ -44,6 +45,21 @@ final class TransactionTable implements Transaction, AttemptTable {
         this.table = table;
         this.writes = writes;
         reads = new ReadSet(transaction, table);
+    }
+
+    /** Returns this table within the attempt of an unchecked lookup, which sees these writes. */
+    TransactionTable forReader(final OptimisticTransaction reader) {
+        if (hiddenFromReaders == null) {
+            hiddenFromReaders = new HiddenRanges();
+        }
+        final TransactionTable view = new TransactionTable(reader, table, writes);
+        view.hidden = new HiddenRanges(hiddenFromReaders);
+        return view;
+    }
+
+    /** Call it only on a result of {@link #forReader}, whose reads have proved consistent. */
+    void shareHiddenRanges() {
+        hidden.share();
     }
 
     OptimisticTransaction transaction() {
@@ -245,6 +261,7 @@ final class TransactionTable implements Transaction, AttemptTable {
     void clear() {
         clearReads();
         writes.clear();
+        hiddenFromReaders = null;
         unchecked = null;
         attachments = null;
     }

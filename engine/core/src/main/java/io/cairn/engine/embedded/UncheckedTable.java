@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 import static io.cairn.engine.embedded.ReadOnlyTable.valueOf;
@@ -75,7 +76,7 @@ final class UncheckedTable implements TransactionView, UncheckedView<Transaction
     }
 
     @Override
-    public <R> R readTogether(final Function<Transaction, R> reads) {
-        return transaction.readBeside(reads);
+    public <R> R readTogether(final Function<Transaction, R> reads, final BooleanSupplier maySkipLater) {
+        return transaction.readBeside(reads, maySkipLater);
     }
 }
