@@ -294,6 +294,12 @@ public final class ConfigKeys {
         .doc("How often an idle node logs the time while keys with a time to live or sessions exist, and whenever one of them is due.")
         .cost("Shorter lets an idle log grow; longer delays the time updates that a custom state machine sees."));
 
+    /** Whether log time returns quickly to the wall clock. */
+    public static final ConfigKey LOG_TIME_RESYNC = register(ConfigKey.bool("log.time.resync", "false")
+        .doc("Return log time to the wall clock after a wrong clock has shifted it. If it is ahead, it runs at half speed until they meet. If it "
+            + "is behind, it jumps when this node becomes leader. Set it only while all clocks are right.")
+        .cost("At half speed, times to live, timers and leases last twice as long. A jump ends keys, timers and sessions early."));
+
     /** The minimum time between two versions of the state that read views can see. */
     public static final ConfigKey READ_VIEW_INTERVAL = register(ConfigKey.duration("read.view.interval", "1ms").between("10us", "60s")
         .doc("Shortest time between two versions of the state that read views see.")

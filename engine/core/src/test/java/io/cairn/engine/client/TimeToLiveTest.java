@@ -193,6 +193,57 @@ final class TimeToLiveTest {
         assertNull(store.get(bytes("day")));
     }
 
+    private long logTimeMinusWallMs() {
+        put("probe", 1_000);
+        return store.getRow(bytes("probe")).expiryMs() - 1_000 - wallMs.get();
+    }
+
+    @Test
+    void shouldReportAStartWithAClockThatWasAheadAndReturnAtHalfSpeedOnRequest() {
+        wallMs.addAndGet(HOUR_MS);
+        launch();
+        put("key", HOUR_MS / 4);
+        close();
+        wallMs.addAndGet(-HOUR_MS);
+        launch();
+        pass(1);
+        assertTrue(notice().matches(".* minutes behind log time.*that much early.*log.time.resync=true"), notice());
+        close();
+
+        launch("log.time.resync", "true");
+        pass(HOUR_MS / 2 - 1_000);
+        assertTrue(isThere("key"));
+        pass(HOUR_MS / 2 + 1_000);
+        assertFalse(isThere("key"));
+        assertEquals(HOUR_MS / 2, logTimeMinusWallMs(), 5);
+        pass(2 * HOUR_MS);
+        assertEquals(0, logTimeMinusWallMs(), 1);
+        assertEquals("", notice());
+
+        put("key", 200);
+        pass(199);
+        assertTrue(isThere("key"));
+        pass(2);
+        assertFalse(isThere("key"));
+    }
+
+    /** A jump or a faster pace within a term could end a lease that its client still counts on. */
+    @Test
+    void shouldCatchUpWithTheWallClockOnlyBetweenTerms() {
+        launch("log.time.resync", "true", "durability", "group");
+        wallMs.addAndGet(HOUR_MS);
+        pass(10_000);
+        assertEquals(10 - HOUR_MS, logTimeMinusWallMs(), 1);
+        pass(1);
+        close();
+        launch();
+        assertEquals(-HOUR_MS, logTimeMinusWallMs(), 250);
+        close();
+
+        launch("log.time.resync", "true");
+        assertEquals(0, logTimeMinusWallMs());
+    }
+
     @Test
     void shouldSayThatTheWallClockIsFarFromLogTime() {
         launch();

@@ -29,7 +29,8 @@ public final class ClockNotice {
             return "";
         }
         return "the wall clock of this machine is " + rounded(Math.abs(offsetMs)) + (offsetMs > 0 ? " behind" : " ahead of") +
-            " log time, by which keys and sessions expire: they still expire on time; if the wall clock is wrong, correct it while this node runs";
+            " log time, by which keys and sessions expire: they still expire on time, but a deadline taken from this clock comes that much " +
+            (offsetMs > 0 ? "early" : "late") + "; if the wall clock is wrong, correct it while this node runs, otherwise set log.time.resync=true";
     }
 
     private static String rounded(final long ms) {

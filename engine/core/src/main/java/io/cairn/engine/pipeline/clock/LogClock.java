@@ -20,12 +20,16 @@ import io.cairn.engine.storage.ClockFile;
  * </ol>
  * Log time is never earlier than an entry in the log. If the log's timestamps lie in the future, log time continues from there in real time.
  *
+ * <p>With {@link #resync}, the operator vouches for the wall clock. Log time still never goes back, and within a term runs no faster than otherwise,
+ * which is all that leases rely on.
+ *
  * <p>Owner: the Sequencer. This class reads no clock; times are passed in.
  */
 public final class LogClock {
     /** Log time slews by at most one part in this many. That is twice the worst drift of a hardware clock, and negligible for a time to live. */
     static final int CORRECTION = 1_000;
 
+    private static final int RESYNC_CORRECTION = 2;
     private static final long NS_PER_MS = 1_000_000L;
     private static final long AGREEMENT_MS = 500;
     private static final long CONFIRMATION_NS = 2_000 * NS_PER_MS;
@@ -42,6 +46,7 @@ public final class LogClock {
     private long wallMs;
     private long lastNs;
     private boolean isStarted;
+    private boolean isResyncing;
     /** True if log time is established: on a single node, by a stored offset, by leading, or by a fresh entry from the leader. */
     private boolean isKnown;
     /** True if log time comes from entries that are known not to have been delayed in transit. */
@@ -64,6 +69,19 @@ public final class LogClock {
         isKnown = !isMember || storedOffsetMs != ClockFile.UNKNOWN;
         isConfirmed = !isMember;
         isWallTrusted = isKnown || timestampMs == 0;
+    }
+
+    /** Sets whether log time runs at half speed while it is ahead of the wall clock, and catches up in {@link #beginTerm} if it is behind. */
+    public void resync(final boolean value) {
+        isResyncing = value;
+    }
+
+    /** Returns the timestamp for the first entry of this node's term. Only that entry may jump, because it does not advance lease time. */
+    public long beginTerm() {
+        if (isResyncing) {
+            advanceTo(wallMs);
+        }
+        return timestampMs;
     }
 
     /** Marks log time as unknown, because the entries that established it are gone. The local clocks advance it until the next entry arrives. */
@@ -96,7 +114,7 @@ public final class LogClock {
     private void advance(final long epochMs, final long elapsedNs) {
         final long passedNs = fractionNs + elapsedNs;
         final long missingMs = epochMs - timestampMs - passedNs / NS_PER_MS;
-        final long correctionNs = elapsedNs / CORRECTION;
+        final long correctionNs = isResyncing && missingMs < 0 ? elapsedNs / RESYNC_CORRECTION : elapsedNs / CORRECTION;
         final boolean isFar = Math.abs(missingMs) > correctionNs / NS_PER_MS;
         final long correctedNs = passedNs + (isFar ? Long.signum(missingMs) * correctionNs : missingMs * NS_PER_MS);
         timestampMs += correctedNs / NS_PER_MS;

@@ -144,6 +144,7 @@ public final class SequencerAgent implements Agent {
         final long storedOffsetMs = new ClockFile(settings.storageIo(), settings.dataDirectory()).read();
         offsetWriter = new ClockOffsetWriter(syncer, storedOffsetMs);
         logClock = new LogClock(member.storage.lastTimestampMs(), storedOffsetMs, settings.member());
+        logClock.resync(settings.configuration().bool(ConfigKeys.LOG_TIME_RESYNC));
         commitTimer = new CommitTimer(nanoClock, counts.commitTimes, commitSampleEntries(settings, durability));
         tail = new LogTail(member, positions, counts, syncer.wakeup(), durability, commitTimer);
         upgrades = new UpgradeEntries(member, positions, tail);
@@ -337,6 +338,7 @@ public final class SequencerAgent implements Agent {
 
     /** Appends the first entry of a term, which establishes log time. A member stores its clock offset first. */
     private int appendNoOp() {
+        tail.timestampMs(logClock.beginTerm());
         if (isMember && !offsetWriter.ensureStored(tail.timestampMs() - lastPollMs, lastPollNs)) {
             return 0;
         }
