@@ -1,8 +1,8 @@
 package io.cairn.fsm;
 
 /**
- * A point-in-time capture of a state machine's state. The Applier creates it in O(1) time. The Snapshotter thread then writes and closes it while the
- * machine continues to apply entries. Closing a snapshot without writing it abandons it.
+ * A point-in-time capture of a state machine's state. The Applier creates it in O(1) time. A thread of its own then writes and closes it while the
+ * machine continues to apply entries. Closing a snapshot without writing it abandons it; the engine's threads do that, so it must be quick.
  */
 public interface MachineSnapshot extends AutoCloseable {
     /** The snapshot of a machine that keeps its entire state in the context's tables and so writes no files of its own. */

@@ -3,7 +3,7 @@ package io.cairn.fsm;
 import org.agrona.DirectBuffer;
 
 /**
- * Receives the files of a {@link MachineSnapshot} on the Snapshotter thread. A machine can either stream a file through {@link #begin} and
+ * Receives the files of a {@link MachineSnapshot} on a background thread. A machine can either stream a file through {@link #begin} and
  * {@link #write}, or create it in {@link #scratchDirectory()} and pass it to {@link #adopt}. Either way, the file is checksummed, fsynced and
  * published atomically with the rest of the snapshot. A storage failure throws an unchecked exception and abandons the snapshot.
  */
@@ -29,6 +29,6 @@ public interface SnapshotSink {
      */
     void adopt(String scratchPath, String name);
 
-    /** Returns true if the snapshot has been cancelled. Its files will be discarded, so the machine should stop writing and return. */
+    /** Returns true if the snapshot has been cancelled. Its files will be discarded, and {@link #write} throws, so the machine should return. */
     boolean isCancelled();
 }

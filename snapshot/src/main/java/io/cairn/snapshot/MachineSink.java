@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Receives a state machine's own files for a snapshot. Streamed data is written immediately; adopted files are copied or linked later, a slice at a
- * time. Rejects invalid names and paths. Runs on the Snapshotter.
+ * time. Rejects invalid names and paths. Owned by the {@link MachineWrite} while that runs, and otherwise by the Snapshotter.
  */
 final class MachineSink implements SnapshotSink, AutoCloseable {
     private static final String SCRATCH = "scratch";
@@ -53,6 +53,9 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
 
     @Override
     public void write(final DirectBuffer source, final int offset, final int length) {
+        if (isCancelled()) {
+            throw new SnapshotException("the snapshot was cancelled: return from writeTo");
+        }
         writer.write(source, offset, length);
     }
 

@@ -4,6 +4,8 @@ import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
 
+import java.util.concurrent.Executor;
+
 /**
  * Describes a snapshot to be written: a pinned root, the state machine's own data, and the log position. {@link SnapshotStore#begin} takes ownership
  * of the pin and the machine snapshot, and releases both whatever the outcome.
@@ -20,6 +22,7 @@ public final class SnapshotRequest {
     Tables tables;
     Pin pin;
     MachineSnapshot machineSnapshot = MachineSnapshot.IN_TABLES;
+    Executor machineExecutor = Runnable::run;
     boolean incremental = true;
     boolean isOrigin;
     int formatVersionMax = SnapshotManifest.FORMAT_VERSION;
@@ -55,6 +58,12 @@ public final class SnapshotRequest {
     /** Sets the data that the state machine keeps outside its tables. The Applier must capture it together with the root. */
     public SnapshotRequest machineSnapshot(final MachineSnapshot value) {
         machineSnapshot = value;
+        return this;
+    }
+
+    /** Sets where the machine's snapshot is written and closed. By default that happens within one {@link SnapshotWriter#doWork}. */
+    public SnapshotRequest machineExecutor(final Executor value) {
+        machineExecutor = value;
         return this;
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.page.FrozenRoot;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageDescriptor;
@@ -81,8 +82,11 @@ public final class SnapshotWriter {
     private RetiredPageRelease retiredPages;
     private UnwrittenPages unwrittenPages;
     private PageArena arena;
-    private boolean isMachineWritten;
-    private boolean isMachineClosed;
+    /** Null until the pages are written. From then on it is responsible for closing the machine's snapshot. */
+    private MachineWrite machineWrite;
+    /** True until {@link #machineWrite} is seen to have ended. Meanwhile this thread must not touch the build. */
+    private boolean awaitsMachine;
+    private long machineBytesWritten;
     private SnapshotManifest published;
     private SnapshotException failure;
     private volatile State state = State.WALKING;
@@ -106,20 +110,23 @@ public final class SnapshotWriter {
      * Performs one slice of work. I/O failures are not thrown; they move the writer to {@link State#FAILED}.
      *
      * @param nowNs the monotonic time, for the rate limit.
-     * @return the bytes written, or 1 for other work. 0 if the writer is done, or is waiting for the rate limit or for its index to become durable.
+     * @return the bytes written, or 1 for other work. 0 if the writer is done, or waits for the rate limit, the machine or the log's fsync.
      */
     public int doWork(final long nowNs) {
         if (isDone()) {
             return 0;
         }
         if (cancelRequested) {
+            if (awaitsMachine && machineWrite.isRunning()) {
+                return 0;
+            }
             cancel();
             return 1;
         }
         if (context.isUnthrottled()) {
             rate.reset();
         }
-        if (!rate.allows(nowNs)) {
+        if (!awaitsMachine && !rate.allows(nowNs)) {
             return 0;
         }
         try {
@@ -154,14 +161,24 @@ public final class SnapshotWriter {
         return !context.isUnthrottled() && !rate.allows(nowNs);
     }
 
-    /** Aborts the snapshot and deletes its files. Does nothing if the writer is done. */
+    /** Returns true while the request's executor has the state machine's snapshot. */
+    public boolean awaitsMachine() {
+        return awaitsMachine;
+    }
+
+    /** Returns the part of {@link #bytesWritten()} that is in the state machine's own files. */
+    public long machineBytesWritten() {
+        return machineBytesWritten;
+    }
+
+    /** Aborts the snapshot, waits until the state machine has stopped writing, and deletes the files. Does nothing if the writer is done. */
     public void cancel() {
         if (!isDone()) {
             end(State.CANCELLED);
         }
     }
 
-    /** Makes the next {@link #doWork} cancel the snapshot. Thread-safe. */
+    /** Makes {@link #doWork} cancel the snapshot, as soon as the state machine is not writing. Thread-safe. */
     public void requestCancel() {
         cancelRequested = true;
     }
@@ -271,18 +288,24 @@ public final class SnapshotWriter {
 
     private int machineSlice() {
         final MachineSink machine = build.machine();
-        final long before = machine.bytesWritten();
-        if (!isMachineWritten) {
-            isMachineWritten = true;
-            if (!request.machineSnapshot.inTables()) {
-                request.machineSnapshot.writeTo(machine);
+        if (machineWrite == null) {
+            machineWrite = new MachineWrite(request.machineSnapshot, machine);
+            awaitsMachine = true;
+            if (request.machineSnapshot == MachineSnapshot.IN_TABLES) {
+                machineWrite.run();
+            } else {
+                request.machineExecutor.execute(machineWrite);
             }
-            closeMachineSnapshot();
+        }
+        if (awaitsMachine) {
+            awaitsMachine = !machineWrite.tryFinish();
         } else if (machine.adoptSlice() < 0) {
             state = State.PUBLISHING;
         }
-        bytesWritten += machine.bytesWritten() - before;
-        return (int)Math.max(1, Math.min(Integer.MAX_VALUE, machine.bytesWritten() - before));
+        final long newBytes = machine.bytesWritten() - machineBytesWritten;
+        machineBytesWritten += newBytes;
+        bytesWritten += newBytes;
+        return awaitsMachine ? 0 : (int)Math.max(1, Math.min(Integer.MAX_VALUE, newBytes));
     }
 
     /** Scans the next range of page ids for live pages and for those changed since the base. Returns true once the scan is complete. */
@@ -397,6 +420,11 @@ public final class SnapshotWriter {
     }
 
     private void end(final State last) {
+        if (machineWrite != null) {
+            cancelRequested = true;
+            machineWrite.abandon();
+            awaitsMachine = false;
+        }
         if (build != null) {
             build.discard();
         }
@@ -408,16 +436,11 @@ public final class SnapshotWriter {
         CloseHelper.quietClose(cleaning);
         CloseHelper.closeAll(retiredPages, encoder);
         request.pin.release();
-        // The machine snapshot is being discarded, and the next one does not depend on it.
-        CloseHelper.quietClose(this::closeMachineSnapshot);
-        listener.onDone();
-    }
-
-    private void closeMachineSnapshot() {
-        if (!isMachineClosed) {
-            isMachineClosed = true;
-            request.machineSnapshot.close();
+        if (machineWrite == null) {
+            // The machine snapshot is being discarded, and the next one does not depend on it.
+            CloseHelper.quietClose(request.machineSnapshot);
         }
+        listener.onDone();
     }
 
     /** Callbacks from a writer to its store. Implementations must not throw. */

@@ -13,7 +13,8 @@ import static io.cairn.snapshot.format.MachineFiles.BLOCK_LENGTH;
 
 /**
  * Writes a state machine's own files into a snapshot, one after another. A file is either streamed, copied from an existing file, or moved into
- * place. Each file is checksummed in 64 KiB blocks, and the checksums go into {@code machine.idx} in the same order. Runs on the Snapshotter.
+ * place. Each file is checksummed in 64 KiB blocks, and the checksums go into {@code machine.idx} in the same order. One thread uses it at a time,
+ * but any may call {@link #bytesWritten()}.
  */
 public final class MachineFileWriter implements AutoCloseable {
     private final StorageIo io;
@@ -31,7 +32,7 @@ public final class MachineFileWriter implements AutoCloseable {
     private long position;
     private long unsyncedBytes;
     private int checksum;
-    private long bytesWritten;
+    private volatile long bytesWritten;
 
     /** Creates a writer for the snapshot directory {@code dir}. Nothing is created there until the first file is started. */
     public MachineFileWriter(

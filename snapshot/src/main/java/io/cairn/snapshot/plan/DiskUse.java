@@ -43,6 +43,8 @@ public final class DiskUse {
     /** What every snapshot needs beyond its pages: for the state machine's own files, and for headers and indexes. */
     public long machineBytes;
     public long overheadBytes;
+    /** What the running snapshot has written of the machine's files. It has come out of the reserve for them. */
+    public long writtenMachineBytes;
     /** The free space needed to clean the whole chain without keeping a fallback. */
     public long cleaningSpaceBytes;
 
@@ -123,7 +125,7 @@ public final class DiskUse {
 
     /** Returns the space needed to finish the snapshot in progress and to write the next one. */
     long snapshotBytes() {
-        return unwrittenBytes + changedBytes() + machineBytes + overheadBytes;
+        return unwrittenBytes + changedBytes() + Math.max(0, machineBytes - writtenMachineBytes) + overheadBytes;
     }
 
     long logBytesBesideSnapshots() {

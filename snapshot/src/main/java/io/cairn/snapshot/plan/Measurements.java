@@ -46,6 +46,8 @@ public final class Measurements {
     /** The fraction of the snapshot that has been written, from 0 to 1. */
     public double progress;
     public long writingNs;
+    /** True while the state machine's own code writes its files. */
+    public boolean awaitsMachine;
     /** The bytes of log applied since the snapshot in progress was captured, and their estimated replay time. */
     public long nextLogBytes;
     public long nextReplayNs;

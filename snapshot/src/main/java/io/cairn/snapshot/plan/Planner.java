@@ -39,6 +39,8 @@ public final class Planner {
     private final DiskUse use;
     private final SpaceTerms space;
     private final SpaceTriggers triggers;
+    /** True while a snapshot waits for a user's code, and until the replay is within its limit again. Writers are not slowed for that. */
+    private boolean isDelayedByMachine;
 
     public Planner(final PlanLimits limits, final WriteLimit writeLimit) {
         this.limits = limits;
@@ -201,9 +203,10 @@ public final class Planner {
         // Only a leader enforces the limit: throttling a follower would leave it more to replay. Throttling is also useless while snapshots fail, and
         // during startup replay or shutdown.
         final boolean boundsReplay = input.isLeading && !input.isFailing && !input.isStarting && !input.isClosing && limits.replayNs() > 0;
-        final boolean isLimited = boundsReplay && input.replayNs > 0 && isWorthASnapshot(input.logBytes, input.dirtyBytes);
         final double bytesPerNs = (double)input.logBytes / input.replayNs;
         final long countedNs = input.replayNs - (input.mayBeCrashLoop ? Math.min(input.recoveredNs, limits.replayNs()) : input.recoveredNs);
+        isDelayedByMachine = input.awaitsMachine || (isDelayedByMachine && countedNs >= REPLAY_THROTTLE * limits.replayNs());
+        final boolean isLimited = boundsReplay && !isDelayedByMachine && input.replayNs > 0 && isWorthASnapshot(input.logBytes, input.dirtyBytes);
         final double afterBytes = isLimited ? (REPLAY_THROTTLE * limits.replayNs() - countedNs) * bytesPerNs : UNLIMITED_BYTES;
         final double untilBytes = isLimited ? (REPLAY_STOP * limits.replayNs() - countedNs) * bytesPerNs : UNLIMITED_BYTES;
         // Assume that an overdue snapshot needs as much time again as it has already taken.

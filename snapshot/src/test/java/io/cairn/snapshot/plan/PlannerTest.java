@@ -647,4 +647,21 @@ final class PlannerTest {
     private void assertPlan(final Action action, final Reason reason) {
         assertEquals(List.of(action, reason), List.of(plan().plan.action, plan.reason));
     }
+
+    @Test
+    void shouldNotSlowWritersForTheLogThatGrewWhileAMachineWroteItsFiles() {
+        input.logBytes = 100 * MIB;
+        input.awaitsMachine = true;
+        assertFalse(slowsWritersAt(9 * SECOND));
+        input.awaitsMachine = false;
+        assertFalse(slowsWritersAt(8 * SECOND));
+        assertFalse(slowsWritersAt(SECOND));
+        assertTrue(slowsWritersAt(4 * SECOND));
+    }
+
+    private boolean slowsWritersAt(final long replayNs) {
+        input.replayNs = replayNs;
+        planner.plan();
+        return writeLimit.fromBytes <= input.logPosition;
+    }
 }

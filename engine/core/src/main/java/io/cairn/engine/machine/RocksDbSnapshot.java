@@ -9,7 +9,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Adds the files of a RocksDB checkpoint to a snapshot, unchanged. Used only by the Snapshotter. */
+/** Adds the files of a RocksDB checkpoint to a snapshot, unchanged. Used by one thread at a time. */
 record RocksDbSnapshot(Path checkpoint) implements MachineSnapshot {
     @Override
     public boolean inTables() {

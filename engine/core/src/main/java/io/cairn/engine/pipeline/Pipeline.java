@@ -312,7 +312,7 @@ public final class Pipeline implements AutoCloseable {
 
     /** Returns true if {@link #close()} would wait for the current thread, so that another thread must close the engine. */
     public boolean isOnAgentsThread() {
-        return threading.isCurrent() || arbiter.isCurrentThreadInEngine() || failure.isHandlerThread();
+        return threading.isCurrent() || snapshotter.isMachineThread() || arbiter.isCurrentThreadInEngine() || failure.isHandlerThread();
     }
 
     /** Returns a bit mask of the members that this leader has not heard from recently. */

@@ -38,6 +38,11 @@ public interface SimulationHooks {
         return measuredBytes;
     }
 
+    /** Stands in for the thread that writes a state machine's own files, on a node without threads. The task may be run later, or never. */
+    default void runMachineSnapshot(final Runnable write) {
+        write.run();
+    }
+
     /** Called after pages were loaded for log entries that the Applier has not reached yet. */
     default void onPagesReadAhead(final int count) {
         // Only the simulator counts them.

@@ -34,6 +34,11 @@ public final class SnapshotReceiver implements AutoCloseable {
         /** Returns false while a received snapshot must wait to be published, for example because a local snapshot is being written. */
         boolean mayPublish();
 
+        /** Called in each duty cycle in which a received snapshot is complete, so that the host can end what delays it. */
+        default void onReadyToPublish() {
+            // The snapshot waits.
+        }
+
         /** Called before each received snapshot of a chain is published. Once it is published, recovery after a restart can find it. */
         void beforePublish(SnapshotManifest manifest);
 
@@ -330,7 +335,11 @@ public final class SnapshotReceiver implements AutoCloseable {
         }
         int work = 0;
         if (state == State.RECEIVING) {
-            if (received == offer.limit && sink != null && host.mayPublish()) {
+            final boolean isComplete = received == offer.limit && sink != null;
+            if (isComplete) {
+                host.onReadyToPublish();
+            }
+            if (isComplete && host.mayPublish()) {
                 publish();
                 work++;
             } else if (nowNs - lastMessageNs > resumeTimeoutNs()) {

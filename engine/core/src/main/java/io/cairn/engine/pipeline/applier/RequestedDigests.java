@@ -31,6 +31,11 @@ final class RequestedDigests {
         return snapshot;
     }
 
+    /** Returns true if the state machine's last snapshot had state outside the tables. */
+    boolean hasSeenOwnFiles() {
+        return hasSeenSnapshot && !isInTables;
+    }
+
     boolean canQueue() {
         return mailbox.canQueue();
     }

@@ -123,6 +123,11 @@ final class StateCaptures {
         if (!incrementalHandover.isRequested()) {
             return 0;
         }
+        if (digests.hasSeenOwnFiles()) {
+            // The machine may be writing them now, and need not support two open snapshots.
+            refuseIncremental("the state machine keeps state outside the tables");
+            return 1;
+        }
         final long since = incrementalHandover.baseIndex();
         if (epochs.indexAt(since) < 0) {
             incrementalHandover.fail(new EngineException("this member does not know what has changed after entry " + since));

@@ -105,7 +105,7 @@ final class DiskMeter {
         measurePinned(nowNs);
         measureDeletions(nowNs);
         if (isSampleDue || log.diskBytes() != use.logUsedBytes || isPollDue(nowNs, pollsWhenIdle)) {
-            sample(nowNs);
+            sample(nowNs, snapshots.writer());
         }
         use.cleaningSpaceBytes = needsDetail() ? withParity(maintenance.cleaningRoomBytes()) : use.liveStoredBytes;
         use.cycleSpaceBytesMin = needsDetail() ? withParity(maintenance.roomBesideFallbackBytes()) : 2 * use.liveStoredBytes;
@@ -243,7 +243,7 @@ final class DiskMeter {
         return isPolling && nowNs - sampledNs >= (isActive && needsDetail() ? SAMPLE_TIGHT_NS : SAMPLE_AMPLE_NS);
     }
 
-    private void sample(final long nowNs) {
+    private void sample(final long nowNs, final SnapshotWriter writer) {
         isSampleDue = false;
         sampledNs = nowNs;
         sampledIndex = positions.appended.get();
@@ -257,6 +257,7 @@ final class DiskMeter {
             // The old values stay. On a broken volume the next write fails and reports it.
             return;
         }
+        use.writtenMachineBytes = writer == null ? 0 : withParity(writer.machineBytesWritten());
         use.unwrittenBytes = maintenance.unwrittenBytes();
         use.logUsedBytes = log.diskBytes();
         use.usedBytes = store.allBytes() + maintenance.unpublishedBytes() + heldByBackupsBytes + (use.isLogOnOtherVolume ? 0 : use.logUsedBytes);

@@ -45,6 +45,7 @@ final class LocalSnapshots {
     private static final long RETIRED_BYTES_MIN = 64L << 20;
 
     final PendingRequests<SnapshotManifest> requests = new PendingRequests<>();
+    final MachineSnapshotThread machineThread;
 
     private final NodeSettings settings;
     private final NodeStorage storage;
@@ -103,6 +104,7 @@ final class LocalSnapshots {
         history = schedule.planner.history;
         replay = schedule.replay;
         rewrites = new RewriteWatch(statistics);
+        machineThread = new MachineSnapshotThread(settings, statistics::onError);
     }
 
     boolean isActive() {
@@ -117,6 +119,18 @@ final class LocalSnapshots {
     /** Returns true if the Applier has captured the state for the snapshot in progress. */
     boolean isCaptured() {
         return handover.isCaptured();
+    }
+
+    /** Returns true while the snapshot in progress waits for the state machine's own code. */
+    boolean awaitsMachine() {
+        return writer != null && writer.awaitsMachine();
+    }
+
+    /** Gives up a snapshot that waits for the state machine, without waiting for it. */
+    void cancelIfAwaitingMachine() {
+        if (awaitsMachine()) {
+            writer.requestCancel();
+        }
     }
 
     long begunNs() {
@@ -191,6 +205,7 @@ final class LocalSnapshots {
         final SnapshotRequest request = new SnapshotRequest(frozen.index(), frozen.term(), frozen.timestampMs())
             .pages(storage.state().tables(), frozen.pin())
             .machineSnapshot(frozen.machineSnapshot())
+            .machineExecutor(machineThread)
             .createdMs(settings.epochClock().time())
             .walChain(frozen.chain())
             .configuration(frozen.configuration())
@@ -213,12 +228,12 @@ final class LocalSnapshots {
             final SnapshotWriter done = writer;
             if (done.state() == SnapshotWriter.State.PUBLISHED) {
                 completePublication(done.manifest().orElseThrow(), settings.nanoClock().nanoTime());
-            } else if (store.damage().damagedCount() != damagedBefore) {
-                // Cleaning found damage, which has been reported. The next snapshot avoids those files and answers the waiting callers.
+            } else if (done.state() == SnapshotWriter.State.CANCELLED || store.damage().damagedCount() != damagedBefore) {
+                // A peer's snapshot replaces it, or cleaning found and reported damage. The next snapshot answers the waiting callers.
                 history.onCancelled();
                 finish();
             } else {
-                onFailed(done.failure() == null ? new SnapshotException("the snapshot was cancelled") : done.failure());
+                onFailed(done.failure());
             }
             return 1;
         }
@@ -274,5 +289,6 @@ final class LocalSnapshots {
             writer.cancel();
             finish();
         }
+        machineThread.join();
     }
 }

@@ -36,6 +36,8 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
         /** Returns false while a snapshot is being written or the state is being rebuilt. */
         boolean isIdle();
 
+        LocalSnapshots localSnapshots();
+
         /** Returns the size of the log if it does not continue the state and shares a volume with the snapshots, and otherwise 0. */
         long discardableLogBytes();
 
@@ -121,9 +123,13 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
      * Answers a sender that asks for the base of an incremental snapshot. If the state is ahead of the newest snapshot, a new one is written first,
      * once per transfer, to minimize what must be sent.
      *
-     * @return the newest snapshot's index, 0 if there is none, or -1 if the sender should ask again later.
+     * @return the newest snapshot's index, 0 if none can be a base, or -1 if the sender should ask again later.
      */
     long incrementalBase(final TransferMessage request) {
+        // A machine's own files are only sent whole, so waiting for it to write a base would gain nothing.
+        if (owner.localSnapshots().awaitsMachine() || store.upkeep().rewrittenMachineBytes() > 0) {
+            return 0;
+        }
         if (!mayPublish()) {
             return -1;
         }
@@ -148,6 +154,11 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     @Override
     public boolean mayPublish() {
         return !isActive() && owner.isIdle();
+    }
+
+    @Override
+    public void onReadyToPublish() {
+        owner.localSnapshots().cancelIfAwaitingMachine();
     }
 
     @Override

@@ -136,6 +136,7 @@ final class SnapshotSchedule {
         input.hasNearlyEmptySegment = hasNearlyEmptySegment();
         planner.history.lowerNewestIndex(store.newestIndex());
         final SnapshotWriter writer = snapshots.writer();
+        input.awaitsMachine = snapshots.awaitsMachine();
         input.writingNs = nowNs - snapshots.begunNs();
         input.hasTooManyCopies = writer != null && exceedsRateToSaveMemory && snapshots.hasTooManyCopies();
         input.progress = writer == null ? 0 : Math.min(1, (double)writer.bytesWritten() / Math.max(1, writer.bytesExpected()));

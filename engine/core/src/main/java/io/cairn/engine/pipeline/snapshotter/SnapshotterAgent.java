@@ -267,6 +267,11 @@ public final class SnapshotterAgent implements Agent {
         return store.upkeep().writtenBytes();
     }
 
+    /** Returns true on the thread that writes the state machine's own files, for which a close waits. */
+    public boolean isMachineThread() {
+        return localSnapshots.machineThread.isCurrent();
+    }
+
     /** Returns the signal that unparks this agent's thread. */
     public Wakeup wakeup() {
         return wakeup;
@@ -581,6 +586,11 @@ public final class SnapshotterAgent implements Agent {
         @Override
         public boolean isIdle() {
             return SnapshotterAgent.this.isIdle();
+        }
+
+        @Override
+        public LocalSnapshots localSnapshots() {
+            return localSnapshots;
         }
 
         @Override
