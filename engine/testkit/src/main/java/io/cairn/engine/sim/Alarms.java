@@ -4,6 +4,7 @@ import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.Reply;
+import io.cairn.fsm.SnapshotSink;
 import io.cairn.fsm.StateMachineContext;
 import io.cairn.fsm.TimedStateMachine;
 import io.cairn.fsm.Timers;
@@ -117,7 +118,21 @@ final class Alarms implements TimedStateMachine {
 
     @Override
     public MachineSnapshot snapshot() {
-        return MachineSnapshot.IN_TABLES;
+        // Unlike IN_TABLES, this counts as the machine's own code, which MemberHooks makes slow.
+        return new MachineSnapshot() {
+            @Override
+            public boolean inTables() {
+                return true;
+            }
+
+            @Override
+            public void writeTo(final SnapshotSink sink) {
+            }
+
+            @Override
+            public void close() {
+            }
+        };
     }
 
     private long read(final long id) {

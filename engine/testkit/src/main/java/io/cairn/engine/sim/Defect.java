@@ -305,6 +305,8 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "(isCommand || handler.wantsDetails())", "isCommand", 60),
             new Defect("lose-the-event-that-starts-a-block", PIPELINE + "outcome/Outcomes.java",
                 "|| roll(index, length))", "|| roll(index, length) && detailsLength == 0)", 60).startingAt(20),
+            new Defect("write-a-machines-files-on-the-snapshotter", PIPELINE + "snapshotter/LocalSnapshots.java",
+                ".machineExecutor(machineThread)", "", 60).startingAt(12),
             new Defect("fire-a-timer-early", timers, "firstMs <= tickMs", "firstMs <= tickMs + 1", 60),
             new Defect("forget-timers-at-a-restart", timers, "table.size() / 2", "0", 60))
             .map(Defect::withTimers).toList();

@@ -4,19 +4,27 @@ import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.snapshot.plan.Reason;
 import org.agrona.concurrent.NanoClock;
 
-/** Blocks a member's agents, scales its thresholds and counts its events. Single-threaded. */
+import java.util.SplittableRandom;
+
+/** Blocks a member's agents, delays its machine's snapshots, scales its thresholds and counts its events. Single-threaded. */
 final class MemberHooks implements SimulationHooks {
     /** Bit masks of agents, numbered as in {@code EngineContext.handDriven}. */
     static final int SYNCER = 1 << 2;
     static final int SNAPSHOTTER = 1 << 4;
     static final int WRITING_AGENTS = SYNCER | 1 << 3 | SNAPSHOTTER;
     private static final int PENDING_COMMANDS_MAX = 2_048;
+    private static final int SLOW_WRITE_ONE_IN = 4;
+    private static final long SLOW_WRITE_MAX_NS = 600 * Timeline.MS;
 
     private final NanoClock clock;
     private final int thresholdDivisor;
     private final Coverage coverage;
     private int blockedAgents;
     private long blockedUntilNs;
+    /** The write of a machine's files that ends at {@link #slowWriteEndNs}, or null. */
+    private Runnable slowWrite;
+    private long slowWriteEndNs;
+    private boolean isHealed;
 
     MemberHooks(final NanoClock clock, final int thresholdDivisor, final Coverage coverage) {
         this.clock = clock;
@@ -32,6 +40,31 @@ final class MemberHooks implements SimulationHooks {
 
     void unblock() {
         blockedAgents = 0;
+        isHealed = true;
+    }
+
+    void onProcessEnded() {
+        slowWrite = null;
+    }
+
+    @Override
+    public void runMachineSnapshot(final Runnable write) {
+        final long nowNs = clock.nanoTime();
+        final SplittableRandom random = new SplittableRandom(nowNs);
+        if (isHealed || random.nextInt(SLOW_WRITE_ONE_IN) != 0) {
+            write.run();
+        } else {
+            slowWrite = write;
+            slowWriteEndNs = nowNs + random.nextLong(SLOW_WRITE_MAX_NS);
+            coverage.add(Coverage.Event.SLOW_MACHINE_SNAPSHOT);
+        }
+    }
+
+    private void finishSlowWriteIfDue() {
+        if (slowWrite != null && (isHealed || clock.nanoTime() >= slowWriteEndNs)) {
+            slowWrite.run();
+            slowWrite = null;
+        }
     }
 
     boolean isAnyBlocked() {
@@ -40,7 +73,12 @@ final class MemberHooks implements SimulationHooks {
 
     @Override
     public boolean isBlocked(final int agent) {
-        return (blockedAgents >> agent & 1) != 0 && clock.nanoTime() < blockedUntilNs;
+        final boolean isBlocked = (blockedAgents >> agent & 1) != 0 && clock.nanoTime() < blockedUntilNs;
+        // The machine's thread runs just before the Snapshotter, so that a power loss in its write ends the member in the same step.
+        if (!isBlocked && 1 << agent == SNAPSHOTTER) {
+            finishSlowWriteIfDue();
+        }
+        return isBlocked;
     }
 
     @Override

@@ -384,6 +384,7 @@ final class SimulatedMember {
 
     /** Drops the engine. It runs no checks, so that at the end of a simulation a second failure cannot hide the first. */
     void abandon() {
+        hooks.onProcessEnded();
         readCounters();
         engine = null;
         stream = null;

@@ -71,6 +71,9 @@ final class Simulation implements FeatureScenario.Host {
             if (cluster.mix.variant().isSlowPath() && machine.isKeyValue()) {
                 new SlowPathScenario(shared, Long.rotateLeft(seed, Integer.SIZE), this).check();
             }
+            if (reduction.timers()) {
+                SlowSnapshotScenario.checkSometimes(timeline, seed);
+            }
         } catch (final AssertionError | RuntimeException | SimulatedCrash ex) {
             final String last = String.join("\n  ", timeline.lastEvents());
             throw new AssertionError("seed " + seed + ", step " + stepCount() + ", at " + simulatedNs() / Timeline.MS + " ms: " + ex.getMessage() +
