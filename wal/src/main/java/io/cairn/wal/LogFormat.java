@@ -6,6 +6,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -105,9 +106,33 @@ public final class LogFormat {
         return LogMetadata.read(storageIo, dir).segmentIdLimit();
     }
 
-    /** Durably raises the {@link #serial} of an open log above that of its earlier copies, and returns it. */
+    /** Durably raises the {@link #serial} of an open log above that of its earlier copies, and returns it. A clean close will raise it again. */
     public static long raiseSerial(final WriteAheadLog log) {
-        return log.metadata().reserveSegmentIds();
+        return log.metadata().raiseSerial();
+    }
+
+    /** Returns the {@link #serial} that the log's clean close has made durable, or 0 if there was no such close. */
+    public static long serialAtClose(final WriteAheadLog log) {
+        return log.metadata().serialAtClose();
+    }
+
+    /** Returns true if the log in {@code dir} has a term, a vote or entries that came after a copy of it was made. Throws if one is unreadable. */
+    public static boolean isAhead(final StorageIo storageIo, final Path dir, final Path copy) {
+        return Arrays.compare(progress(storageIo, dir), progress(storageIo, copy)) > 0;
+    }
+
+    /** Returns numbers that only grow in lexicographic order: a vote is reset only by a new term, and entries removed only by a new generation. */
+    private static long[] progress(final StorageIo storageIo, final Path dir) {
+        try (StableFile file = StableFile.open(storageIo, dir, null)) {
+            final StableStore hardState = new StableStore(file);
+            final LogMetadata metadata = new LogMetadata(file);
+            long lastIndex = metadata.durableIndex();
+            if (!metadata.isClean() && metadata.resetIndex() == LogMetadata.NONE) {
+                final JudgedLog judged = JudgedLog.of(storageIo, dir, lastIndex);
+                lastIndex = Math.max(judged.lastIndex(), judged.floor());
+            }
+            return new long[] {hardState.term(), hardState.vote(), metadata.generation(), lastIndex};
+        }
     }
 
     private static boolean isLeftByFormatting(final String name) {

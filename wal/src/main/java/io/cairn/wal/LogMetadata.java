@@ -53,6 +53,10 @@ final class LogMetadata {
     private final UnsafeBuffer record = new UnsafeBuffer(BufferUtil.allocateDirectAligned(StableFile.COPY_LENGTH, 64));
     /** No file has had this id or a higher one. Never above the stored {@code segmentIdLimit}. */
     private long nextSegmentId;
+    /** True once {@link #raiseSerial} has been called. */
+    private boolean raisesSerialAtClose;
+    /** The {@code segmentIdLimit} that the clean close has made durable, or 0 before that. */
+    private long serialAtClose;
 
     LogMetadata(final StableFile file) {
         this.file = file;
@@ -185,7 +189,11 @@ final class LogMetadata {
     synchronized void recordCleanClose(final long durable) {
         record.putLong(DURABLE_INDEX_OFFSET, durable);
         record.putInt(OPEN_STATE_OFFSET, CLOSED);
+        if (raisesSerialAtClose) {
+            record.putLong(SEGMENT_ID_LIMIT_OFFSET, segmentIdLimit() + SEGMENT_ID_BLOCK);
+        }
         file.store(RECORD, record);
+        serialAtClose = segmentIdLimit();
     }
 
     synchronized void recordActiveSegment(final long durable, final long base, final long segmentId) {
@@ -324,8 +332,18 @@ final class LogMetadata {
         return nextSegmentId++;
     }
 
+    /** Durably raises the limit of segment ids, and returns it. A clean close will raise it again. */
+    synchronized long raiseSerial() {
+        raisesSerialAtClose = true;
+        return reserveSegmentIds();
+    }
+
+    synchronized long serialAtClose() {
+        return serialAtClose;
+    }
+
     /** Durably reserves another block of segment ids, and returns the new limit. */
-    synchronized long reserveSegmentIds() {
+    private long reserveSegmentIds() {
         record.putLong(SEGMENT_ID_LIMIT_OFFSET, segmentIdLimit() + SEGMENT_ID_BLOCK);
         file.store(RECORD, record);
         return segmentIdLimit();

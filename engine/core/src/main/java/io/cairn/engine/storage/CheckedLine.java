@@ -99,6 +99,11 @@ public final class CheckedLine {
         file.write(utf8(withChecksum(title + newVersion + " " + text) + "\n"));
     }
 
+    /** Replaces the text as {@link SmallFile#writeEvenIfFull} does. */
+    void writeEvenIfFull(final String text) {
+        file.writeEvenIfFull(utf8(withChecksum(title + VERSION + " " + text) + "\n"));
+    }
+
     /** Deletes the file, if it exists, and fsyncs the directory. */
     void delete() {
         file.delete();

@@ -70,6 +70,8 @@ public final class NodeStorage implements AutoCloseable {
     private LogLocation logLocation;
     private SnapshotLocation snapshotLocation;
     private LogCursor applierCursor;
+    /** Runs at the close, while the data directory is still locked. */
+    private Runnable afterLogClosed = () -> { };
     private long appliedIndex;
     private long singleHistoryId;
     private int singleFeatureLevel;
@@ -128,6 +130,7 @@ public final class NodeStorage implements AutoCloseable {
         storageIo.createDirectories(dir);
         final DirectoryLock lock = storageIo.lock(dir);
         resources.push(lock);
+        resources.push(() -> afterLogClosed.run());
         // Releases up to 0.2.1 disabled copy-on-write for the whole data directory, and with it the checksums of Btrfs.
         storageIo.copyOnWrite(snapshotDirectory().startsWith(dir) ? List.of(dir, snapshotDirectory()) : List.of(dir));
         RestoreMarker.check(storageIo, dir);
@@ -152,9 +155,10 @@ public final class NodeStorage implements AutoCloseable {
         }
         positionCursor();
         MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
-        StoreDirectories.of(settings).bind(log);
+        StoreDirectories.of(settings).bind();
         snapshotLocation = new SnapshotLocation(settings);
         singleFeatureLevel = logLocation.recordLocation(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
+        afterLogClosed = LogSerial.recordStart(storageIo, dir, walDirectory(settings), log);
         if (singleHistoryId == 0) {
             singleHistoryId = state().manifest() == null ? log.clusterId() : History.of(state().manifest());
         }

@@ -61,6 +61,36 @@ record SmallFile(StorageIo io, Path dir, String name) {
         io.forceDirectory(dir);
     }
 
+    /**
+     * Like {@link #write}, for a checksummed file that the node can do without. On a full disk it overwrites the existing file, which a crash may
+     * leave damaged. If there is no room for that either, it gives up.
+     */
+    void writeEvenIfFull(final UnsafeBuffer content) {
+        try {
+            write(content);
+        } catch (final StorageException failure) {
+            throwUnlessFull(failure);
+            if (exists()) {
+                overwrite(content);
+            }
+        }
+    }
+
+    private void overwrite(final UnsafeBuffer content) {
+        try (StorageFile file = io.open(path(), OpenMode.READ_WRITE)) {
+            file.write(0, content, 0, content.capacity());
+            file.force();
+        } catch (final StorageException failure) {
+            throwUnlessFull(failure);
+        }
+    }
+
+    private static void throwUnlessFull(final StorageException failure) {
+        if (failure.kind() != StorageException.Kind.NO_SPACE) {
+            throw failure;
+        }
+    }
+
     /** Stores the magic in the first eight bytes of a binary record and the CRC32C of all preceding bytes in its last four, and writes it. */
     void writeChecked(final long magic, final UnsafeBuffer record) {
         final int crcOffset = record.capacity() - Integer.BYTES;

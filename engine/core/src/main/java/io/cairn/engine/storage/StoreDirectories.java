@@ -14,6 +14,7 @@ import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -65,17 +66,27 @@ public final class StoreDirectories {
     /** Throws if the store has gone on with another copy of this log. A log that cannot be read passes, because opening it says why. */
     public void checkLogIsCurrent() {
         final LogSerial recorded = LogSerial.read(io, dir);
-        final Path last = LogLocation.find(io, dir);
-        final boolean isLeftover;
+        final boolean hasOlderSerial;
         try {
-            isLeftover = recorded == null ? isBehind(last) : isLogOf(recorded) && LogFormat.serial(io, wal) < recorded.serial();
+            hasOlderSerial = isLogOf(recorded) && LogFormat.serial(io, wal) < recorded.serial();
         } catch (final WalException damaged) {
             return;
         }
-        if (isLeftover) {
+        final Path last = LogLocation.find(io, dir);
+        final OwnerFile mark = OwnerFile.read(io, wal);
+        // If a link was pointed at the copy, only the copy's owner file tells where the log was.
+        final Path original = mark == null || !io.isSameFile(last, wal) ? last : RecordedPath.parse(mark.directory());
+        final List<String> evidence = new ArrayList<>();
+        if (hasOlderSerial) {
+            evidence.add(dir.resolve(LogSerial.NAME).toString());
+        }
+        if (isBehind(original)) {
+            evidence.add(original.toString());
+        }
+        if (!evidence.isEmpty()) {
             throw new EngineException(wal + ": this is an older copy of the log that " + dir + " last used at " + last +
                 ": mount its disk, or set wal.dir to where it is; to give up the writes since the copy instead, move aside " +
-                (recorded == null ? last : dir.resolve(LogSerial.NAME)));
+                String.join(" and ", evidence));
         }
     }
 
@@ -83,13 +94,17 @@ public final class StoreDirectories {
         return recorded != null && fingerprint(wal).equals(OptionalLong.of(recorded.fingerprint()));
     }
 
-    /** Where an earlier release has recorded no serial number, the log that it last used tells, if that is still there. */
-    private boolean isBehind(final Path last) {
+    /** The serial number misses the writes before a kill, and those of an earlier release. The former log shows them, if it can still be read. */
+    private boolean isBehind(final Path former) {
         try {
-            final OwnerFile owner = io.isSameFile(last, wal) ? null : OwnerFile.read(io, last);
-            return owner != null && io.isSameFile(RecordedPath.parse(owner.dataDirectory()), dir) && fingerprint(last).equals(fingerprint(wal)) &&
-                LogFormat.storedTerm(io, last) > LogFormat.storedTerm(io, wal);
-        } catch (final StorageException inaccessible) {
+            if (io.isSameFile(former, wal) || !WriteAheadLog.isFormatted(io, former)) {
+                return false;
+            }
+            final OwnerFile owner = OwnerFile.read(io, former);
+            final boolean namesThisStore = owner != null && io.isSameFile(RecordedPath.parse(owner.dataDirectory()), dir);
+            final boolean isOwn = namesThisStore || io.realPath(former).startsWith(io.realPath(dir));
+            return isOwn && fingerprint(former).equals(fingerprint(wal)) && LogFormat.isAhead(io, former, wal);
+        } catch (final StorageException | WalException unreadable) {
             return false;
         }
     }
@@ -217,15 +232,12 @@ public final class StoreDirectories {
         }
     }
 
-    /** Records the owner, the present paths and mounts, and the log's {@link LogSerial}, once the store has been checked and opened. */
-    void bind(final WriteAheadLog log) {
+    /** Records the owner and the present paths and mounts, once the store has been checked and opened. */
+    void bind() {
         final boolean isMarked = io.exists(dir.resolve(OwnerFile.NAME)) || io.exists(dir.resolve(History.FILE_NAME));
         final String mounts = mounts().describe();
         if (isMarked || !mounts.isEmpty() || isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || isElsewhere(snapshots, NodeStorage.SNAPSHOT_DIRECTORY)) {
             try {
-                if (hasLogEverMoved()) {
-                    new LogSerial(LogFormat.fingerprint(io, wal), LogFormat.raiseSerial(log)).write(io, dir);
-                }
                 storeId(dir).ifPresent(this::bind);
                 mounts().write(mounts);
             } catch (final StorageException failure) {
@@ -235,11 +247,6 @@ public final class StoreDirectories {
                 }
             }
         }
-    }
-
-    private boolean hasLogEverMoved() {
-        return isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || io.exists(dir.resolve(LogSerial.NAME)) ||
-            !io.isSameFile(LogLocation.find(io, dir), wal);
     }
 
     /** Durably gives all three directories to the store with this id. */
