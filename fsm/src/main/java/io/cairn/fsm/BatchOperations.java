@@ -114,7 +114,8 @@ final class BatchOperations {
             }
         }
         batch.firstOperation();
-        for (int i = 0; i < batch.operations(); i++) {
+        final int count = batch.writesOneTable() ? Math.min(1, batch.operations()) : batch.operations();
+        for (int i = 0; i < count; i++) {
             batch.nextOperation();
             if (tables.tree(batch.tableId()) == null) {
                 return false;

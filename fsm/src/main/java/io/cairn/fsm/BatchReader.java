@@ -1,9 +1,11 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.census.BatchCensus;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.codec.GroupSizeEncodingDecoder;
 import io.cairn.fsm.codec.OperationType;
+import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.DirectBuffer;
 
@@ -36,6 +38,8 @@ final class BatchReader {
     private final Bytes value = new Bytes();
     /** Runs before each condition or operation is decoded, unless it is null. */
     private Runnable betweenRows;
+    /** Runs at each valid operation during {@link #check}, unless it is null. */
+    private Runnable onChecked;
     private DirectBuffer buffer;
     private int end;
     private int conditionsOffset;
@@ -57,6 +61,8 @@ final class BatchReader {
     private int rangeDeletes;
     private int expiringPuts;
     private int expiringKeyBytes;
+    private int longestKeyBytes;
+    private boolean writesOneTable;
 
     BatchReader(final int keyBytesMax) {
         this.keyBytesMax = keyBytesMax;
@@ -75,6 +81,7 @@ final class BatchReader {
         timestampMs = 0;
         hasExpiryTimes = false;
         hasLeaseConditions = false;
+        longestKeyBytes = 0;
         reader.wrap(buffer, offset, end);
         final int conditionsHeader = reader.block(GroupSizeEncodingDecoder.ENCODED_LENGTH);
         if (conditionsHeader < 0) {
@@ -152,6 +159,47 @@ final class BatchReader {
 
     void betweenRows(final Runnable action) {
         betweenRows = action;
+    }
+
+    void onChecked(final Runnable action) {
+        onChecked = action;
+    }
+
+    /** Adds the current operation to a census. A row of more than {@code inlineLengthMax} bytes is large. */
+    void countOperation(final int inlineLengthMax, final boolean isNoted, final BatchCensus census) {
+        if (kind == DELETE_RANGE) {
+            census.rangeDeletes++;
+        } else if (kind == DELETE) {
+            census.deletes++;
+        } else {
+            final int rows = isExpiringPut() ? 2 : 1;
+            final int rowBytes = key.length() + value.length();
+            census.rows += rows;
+            census.rowBytes += rowBytes + (rows - 1) * key.length();
+            census.largeRows += rowBytes > inlineLengthMax ? rows : 0;
+            if (isNoted) {
+                final int noteBytes = IndexKeys.HEADER_BYTES + key.length();
+                census.rows++;
+                census.rowBytes += noteBytes;
+                census.largeRows += noteBytes > inlineLengthMax ? 1 : 0;
+            }
+        }
+    }
+
+    /** Completes a census whose operations have all been added. */
+    void finishCount(final BatchCensus census) {
+        census.operations = operations;
+        census.keyBytesMax = longestKeyBytes;
+        census.isLarge = isLarge();
+    }
+
+    boolean isExpiringPut() {
+        return kind == PUT && number > 0;
+    }
+
+    /** Returns true if all operations are on the same table. */
+    boolean writesOneTable() {
+        return writesOneTable;
     }
 
     private int nextBlock(final int length) {
@@ -292,7 +340,9 @@ final class BatchReader {
         rangeDeletes = 0;
         expiringPuts = 0;
         expiringKeyBytes = 0;
+        writesOneTable = true;
         for (int i = 0; i < operations; i++) {
+            final int previousTableId = tableId;
             if (!nextOperation() || kind > DELETE_RANGE) {
                 return ApplyStatus.MALFORMED;
             }
@@ -306,9 +356,13 @@ final class BatchReader {
             hasExpiryTimes |= isPutUntil;
             increments += kind == INCREMENT ? 1 : 0;
             rangeDeletes += kind == DELETE_RANGE ? 1 : 0;
-            if (kind == PUT && number > 0) {
+            if (isExpiringPut()) {
                 expiringPuts++;
                 expiringKeyBytes += key.length();
+            }
+            writesOneTable &= i == 0 || tableId == previousTableId;
+            if (onChecked != null) {
+                onChecked.run();
             }
         }
         // Each increment is compared with every range delete before it.
@@ -321,10 +375,12 @@ final class BatchReader {
     }
 
     private int checkBounds() {
-        return Math.max(key.length(), value.length()) > keyBytesMax ? ApplyStatus.KEY_TOO_LONG : ApplyStatus.OK;
+        longestKeyBytes = Math.max(longestKeyBytes, Math.max(key.length(), value.length()));
+        return longestKeyBytes > keyBytesMax ? ApplyStatus.KEY_TOO_LONG : ApplyStatus.OK;
     }
 
     private int checkKeyAndValue(final int valueBytesMax) {
+        longestKeyBytes = Math.max(longestKeyBytes, key.length());
         return CommandReader.checkRow(key, keyBytesMax, value.length(), valueBytesMax);
     }
 

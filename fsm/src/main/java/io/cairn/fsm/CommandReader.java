@@ -20,7 +20,6 @@ import io.cairn.fsm.codec.ScanDecoder;
 import io.cairn.fsm.codec.ScanDirection;
 import io.cairn.fsm.codec.ScanKeysDecoder;
 import io.cairn.fsm.codec.TableByNameDecoder;
-import io.cairn.fsm.key.IndexKeys;
 import org.agrona.DirectBuffer;
 
 import java.util.function.IntPredicate;
@@ -119,24 +118,9 @@ public final class CommandReader {
         batch.firstOperation();
         for (int i = 0; i < batch.operations(); i++) {
             batch.nextOperation();
-            if (batch.kind() == BatchReader.DELETE_RANGE) {
-                census.rangeDeletes++;
-            } else if (batch.kind() == BatchReader.DELETE) {
-                census.deletes++;
-            } else {
-                final int rows = batch.kind() == BatchReader.PUT && batch.number() > 0 ? 2 : 1;
-                final int rowBytes = batch.key().length() + batch.value().length();
-                census.rows += rows;
-                census.rowBytes += rowBytes + (rows - 1) * batch.key().length();
-                census.largeRows += rowBytes > inlineLengthMax ? rows : 0;
-                if (mayNote.test(batch.tableId())) {
-                    final int noteBytes = IndexKeys.HEADER_BYTES + batch.key().length();
-                    census.rows++;
-                    census.rowBytes += noteBytes;
-                    census.largeRows += noteBytes > inlineLengthMax ? 1 : 0;
-                }
-            }
+            batch.countOperation(inlineLengthMax, mayNote.test(batch.tableId()), census);
         }
+        batch.finishCount(census);
     }
 
     /** Returns the table of a command that sets one key, without decoding it: each has the id first. For any other the result is meaningless. */

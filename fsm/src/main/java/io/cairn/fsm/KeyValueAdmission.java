@@ -1,5 +1,7 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.census.BatchCensus;
+import io.cairn.fsm.census.BatchSummary;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
@@ -52,6 +54,12 @@ final class KeyValueAdmission {
     private final PageArena arena;
     private final int pageSize;
     private final IntPredicate mayNote;
+    private final int inlineLengthMax;
+    private final BatchSummary summary = new BatchSummary();
+
+    /** Sums over the operations of the batch being read: the pages that they may allocate, and the keys that do not fit in a page. */
+    private int operationPages;
+    private int longKeys;
 
     KeyValueAdmission(final int valueBytesMax, final PageArena arena, final IntPredicate mayNote) {
         this.mayNote = mayNote;
@@ -60,6 +68,8 @@ final class KeyValueAdmission {
         pageSize = arena.pageSize();
         shortKeyBytesMax = PageDescriptor.keyLengthMax(pageSize);
         baseReader = new CommandReader(shortKeyBytesMax);
+        inlineLengthMax = PageDescriptor.inlineLengthMax(pageSize) - StoredValue.EXPIRING_HEADER;
+        reader.batch().onChecked(this::addOperation);
     }
 
     int validate(final DirectBuffer command, final int offset, final int length) {
@@ -82,7 +92,7 @@ final class KeyValueAdmission {
             case GrantLeaseDecoder.TEMPLATE_ID -> PAGES_PER_LEASE;
             // A renewal adds nothing. It counts as a delete, so that leases outlast a full state or disk.
             case RenewLeaseDecoder.TEMPLATE_ID -> -PAGES_PER_LEASE;
-            case BatchDecoder.TEMPLATE_ID -> reader.read(command, offset, length, valueBytesMax) < 0 ? 0 : batchPages(reader.batch());
+            case BatchDecoder.TEMPLATE_ID -> readBatch(command, offset, length) ? summary.pagesBound : 0;
             default -> keyPages(firstLength(command, offset)) + valuePages(length) + OVERHEAD_PAGES +
                 notePages(CommandReader.tableOfSetKey(command, offset, length), firstLength(command, offset));
         };
@@ -93,96 +103,100 @@ final class KeyValueAdmission {
      * page for each long key.
      */
     int pagesGrowth(final DirectBuffer command, final int offset, final int length) {
-        final int bound = pagesBound(command, offset, length);
-        if (bound < 0 || !readBatch(command, offset, length)) {
-            return Math.max(0, bound);
-        }
-        return (int)Math.min(bound, batchGrowth(reader.batch()));
-    }
-
-    private long batchGrowth(final BatchReader batch) {
-        long bytes = 0;
-        int pages = PAGES_PER_KEY + OVERHEAD_PAGES;
-        batch.firstOperation();
-        for (int i = 0; i < batch.operations(); i++) {
-            batch.nextOperation();
-            if (batch.kind() == BatchReader.PUT || batch.kind() == BatchReader.INCREMENT) {
-                final int rows = isExpiringPut(batch) ? 2 : 1;
-                bytes += rows * (ENTRY_OVERHEAD_BYTES + batch.key().length()) + batch.value().length();
-                pages += batch.key().length() > shortKeyBytesMax ? 1 : 0;
-                if (mayNote.test(batch.tableId())) {
-                    final int noteBytes = IndexKeys.HEADER_BYTES + batch.key().length();
-                    bytes += ENTRY_OVERHEAD_BYTES + noteBytes;
-                    pages += noteBytes > shortKeyBytesMax ? 1 : 0;
-                }
-            }
-        }
-        return pages + 2 * bytes / pageSize;
+        return readBatch(command, offset, length) ? summary.pagesGrowth : Math.max(0, pagesBound(command, offset, length));
     }
 
     int ticksBound(final DirectBuffer command, final int offset, final int length) {
-        if (!readBatch(command, offset, length)) {
-            return 0;
-        }
-        final BatchReader batch = reader.batch();
-        return Math.max(batch.expiringPuts() / Limits.EXPIRIES_PER_ENTRY_MAX, batch.expiringKeyBytes() / Limits.EXPIRED_KEY_BYTES_PER_ENTRY);
+        return readBatch(command, offset, length) ? summary.ticksBound : 0;
     }
 
     int featureLevel(final DirectBuffer command, final int offset, final int length) {
-        final boolean isBatch = readBatch(command, offset, length);
-        if (isBatch && reader.batch().isLarge()) {
-            return BatchReader.LARGE_FEATURE_LEVEL;
+        if (readBatch(command, offset, length)) {
+            return summary.featureLevel;
         }
-        if (isBatch ? reader.batch().hasLeaseConditions() : LeaseCommands.isCommand(command, offset, length)) {
+        if (LeaseCommands.isCommand(command, offset, length)) {
             return LeaseRules.FEATURE_LEVEL;
         }
-        if (isBatch && reader.batch().hasExpiryTimes()) {
-            return 2;
-        }
-        if (length > shortKeyBytesMax && baseReader.read(command, offset, length, valueBytesMax) == ApplyStatus.KEY_TOO_LONG) {
-            return 1;
-        }
-        return isBatch && (reader.batch().hasCountConditions() || !reader.batch().hasOnlyPutsAndDeletes()) ? 1 : 0;
+        return length > shortKeyBytesMax && baseReader.read(command, offset, length, valueBytesMax) == ApplyStatus.KEY_TOO_LONG ? 1 : 0;
     }
 
-    /** Decodes the command if it is a batch. Returns false for an invalid batch, and for any other command without decoding it. */
+    /** Returns true if the command is a valid batch, which {@link #summary} then describes. */
     private boolean readBatch(final DirectBuffer command, final int offset, final int length) {
-        return command.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN) == BatchDecoder.TEMPLATE_ID &&
-            reader.read(command, offset, length, valueBytesMax) >= 0;
+        return summarize(command, offset, length) != null && summary.status == ApplyStatus.OK;
     }
 
-    private int batchPages(final BatchReader batch) {
-        int pages = OVERHEAD_PAGES;
-        boolean isFreeing = true;
-        batch.firstOperation();
-        for (int i = 0; i < batch.operations(); i++) {
-            batch.nextOperation();
-            final int keyBytes = batch.key().length();
-            if (batch.kind() == BatchReader.DELETE_RANGE) {
-                pages += PAGES_PER_RANGE;
-            } else if (batch.kind() == BatchReader.DELETE) {
-                pages += leafPages(keyBytes) + PAGES_PER_REMOVED_EXPIRY;
-            } else {
-                pages += keyPages(keyBytes) + valuePages(batch.value().length()) + PAGES_PER_REMOVED_EXPIRY;
-                pages += isExpiringPut(batch) ? PAGES_PER_KEY + valuePages(keyBytes) : 0;
-                pages += notePages(batch.tableId(), keyBytes);
-                isFreeing = false;
+    /** Validates a batch and computes its costs in one pass. Returns null for any other command, without decoding it. */
+    BatchSummary summarize(final DirectBuffer command, final int offset, final int length) {
+        if (length < MessageHeaderDecoder.ENCODED_LENGTH ||
+            command.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN) != BatchDecoder.TEMPLATE_ID) {
+            return null;
+        }
+        summary.census.reset(0);
+        operationPages = 0;
+        longKeys = 0;
+        summary.status = validate(command, offset, length);
+        if (summary.status == ApplyStatus.OK) {
+            finishSummary(reader.batch(), summary.census);
+        }
+        return summary;
+    }
+
+    private void addOperation() {
+        final BatchReader batch = reader.batch();
+        final int keyBytes = batch.key().length();
+        final boolean isNoted = mayNote.test(batch.tableId());
+        batch.countOperation(inlineLengthMax, isNoted, summary.census);
+        if (batch.kind() == BatchReader.DELETE_RANGE) {
+            operationPages += PAGES_PER_RANGE;
+        } else if (batch.kind() == BatchReader.DELETE) {
+            operationPages += leafPages(keyBytes) + PAGES_PER_REMOVED_EXPIRY;
+        } else {
+            addKey(keyBytes);
+            operationPages += valuePages(batch.value().length()) + PAGES_PER_REMOVED_EXPIRY;
+            operationPages += batch.isExpiringPut() ? PAGES_PER_KEY + valuePages(keyBytes) : 0;
+            if (isNoted) {
+                addKey(IndexKeys.HEADER_BYTES + keyBytes);
             }
         }
+    }
+
+    private void addKey(final int keyBytes) {
+        operationPages += keyPages(keyBytes);
+        longKeys += keyBytes > shortKeyBytesMax ? 1 : 0;
+    }
+
+    private void finishSummary(final BatchReader batch, final BatchCensus census) {
+        batch.finishCount(census);
+        final long growth = PAGES_PER_KEY + OVERHEAD_PAGES + longKeys + 2 * (census.rowBytes + census.rows * ENTRY_OVERHEAD_BYTES) / pageSize;
+        int pages = OVERHEAD_PAGES + operationPages;
         if (batch.isLarge()) {
             // Its rows share pages. However many they are, a page in use is copied once and split once, and further splits need new bytes.
             final long usedPages = arena.pagesMax() - arena.availablePages();
-            pages = (int)Math.min(pages, 2 * (usedPages + batchGrowth(batch)));
+            pages = (int)Math.min(pages, 2 * (usedPages + growth));
         }
-        return isFreeing ? -pages : pages;
+        summary.pagesBound = census.rows == 0 ? -pages : pages;
+        summary.pagesGrowth = census.rows == 0 ? 0 : (int)Math.min(pages, growth);
+        summary.ticksBound =
+            Math.max(batch.expiringPuts() / Limits.EXPIRIES_PER_ENTRY_MAX, batch.expiringKeyBytes() / Limits.EXPIRED_KEY_BYTES_PER_ENTRY);
+        summary.featureLevel = featureLevel(batch, census);
+        summary.fitsCluster = batch.fitsCluster();
+    }
+
+    private int featureLevel(final BatchReader batch, final BatchCensus census) {
+        if (batch.isLarge()) {
+            return BatchReader.LARGE_FEATURE_LEVEL;
+        }
+        if (batch.hasLeaseConditions()) {
+            return LeaseRules.FEATURE_LEVEL;
+        }
+        if (batch.hasExpiryTimes()) {
+            return 2;
+        }
+        return census.keyBytesMax > shortKeyBytesMax || batch.hasCountConditions() || !batch.hasOnlyPutsAndDeletes() ? 1 : 0;
     }
 
     private int notePages(final int tableId, final int keyBytes) {
         return mayNote.test(tableId) ? keyPages(IndexKeys.HEADER_BYTES + keyBytes) : 0;
-    }
-
-    private static boolean isExpiringPut(final BatchReader batch) {
-        return batch.kind() == BatchReader.PUT && batch.number() > 0;
     }
 
     private static int firstLength(final DirectBuffer command, final int offset) {

@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.census.BatchSummary;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.CompareAndSetDecoder;
 import io.cairn.fsm.codec.CreateTableDecoder;
@@ -246,6 +247,15 @@ public final class KeyValueStateMachine implements StateMachine {
     @Override
     public int pagesGrowth(final DirectBuffer command, final int offset, final int length) {
         return admission.pagesGrowth(command, offset, length);
+    }
+
+    /**
+     * Answers all admission methods for a batch in one pass. Returns null for any other command. The result is valid until one of them is called.
+     *
+     * @hidden
+     */
+    public BatchSummary summarizeBatch(final DirectBuffer command, final int offset, final int length) {
+        return admission.summarize(command, offset, length);
     }
 
     @Override
