@@ -190,7 +190,6 @@ final class BatchReader {
     void finishCount(final BatchCensus census) {
         census.operations = operations;
         census.keyBytesMax = longestKeyBytes;
-        census.isLarge = isLarge();
     }
 
     boolean isExpiringPut() {

@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.census.BatchFootprint;
 import io.cairn.fsm.census.BatchSummary;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.CompareAndSetDecoder;
@@ -256,6 +257,17 @@ public final class KeyValueStateMachine implements StateMachine {
      */
     public BatchSummary summarizeBatch(final DirectBuffer command, final int offset, final int length) {
         return admission.summarize(command, offset, length);
+    }
+
+    /**
+     * Finds the pages that a batch would reach, by reading them. Returns null for any other command. Applier thread only, between entries and with
+     * no buffered puts.
+     *
+     * @hidden
+     */
+    public BatchFootprint locateBatch(final DirectBuffer command, final int offset, final int length, final long timestampMs) {
+        final boolean isBatch = reader.read(command, offset, length, Limits.VALUE_BYTES_CAP) == BatchDecoder.TEMPLATE_ID;
+        return isBatch ? new BatchLocator(context.tables(), tables, notes).locate(reader.batch(), timestampMs) : null;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.census.BatchFootprint;
 import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.page.FrozenRoot;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Random;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -25,6 +27,9 @@ final class DirtyPageBoundTest {
     private final Reply reply = new Reply().wrap(MachineFixture.buffer(1 << 16), 0, 1 << 16);
     private final KeyValueBatch batch = new KeyValueBatch();
     private final UnsafeBuffer batchBytes = MachineFixture.buffer(1 << 20);
+    /** Of the last command. */
+    private BatchFootprint footprint;
+    private long pagesMax;
 
     @ParameterizedTest
     @CsvSource({"512, 40, 30", "512, 300, 1500", "1024, 16, 600", "4096, 1500, 9000"})
@@ -109,6 +114,89 @@ final class DirtyPageBoundTest {
     }
 
     @Test
+    void shouldChargeASortedBatchForItsBytesAndNotForItsRows() {
+        try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
+            load(fixture, 8_000, 940, 0);
+            batch.begin(batchBytes, 0);
+            for (int row = 0; row < 4_000; row++) {
+                batch.put(0, key(16_000 + row), 0, Long.BYTES, key(row), 0, Long.BYTES, 0);
+            }
+            applyWithinBound(fixture, batchBytes, batch.length());
+            assertTrue(pagesMax < 200, pagesMax + " pages");
+        }
+    }
+
+    @Test
+    void shouldBoundTheScatteredExpiryRowsOfSortedKeys() {
+        final Random random = new Random(1);
+        try (MachineFixture fixture = new MachineFixture(512, 1 << 16)) {
+            for (int first = 0; first < 12_000; first += 500) {
+                batch.begin(batchBytes, 0);
+                for (int row = first; row < first + 500; row++) {
+                    batch.put(0, key(row), 0, Long.BYTES, key(row), 0, 0, 1_000_000 + random.nextInt(1_000_000));
+                }
+                applyWithinBound(fixture, batchBytes, batch.length());
+            }
+            batch.begin(batchBytes, 0);
+            for (int row = 0; row < 1_000; row++) {
+                batch.delete(0, key(row), 0, Long.BYTES);
+            }
+            assertTrue(applyWithinBound(fixture, batchBytes, batch.length()) > 500);
+        }
+    }
+
+    /** The runs ascend or descend, with gaps or without, through full and sparse leaves whose keys have long prefixes or none. */
+    @ParameterizedTest
+    @CsvSource({"512, 0, 20", "512, 100, 8", "512, 8, 340", "1024, 40, 200", "4096, 900, 40"})
+    void shouldBoundRunsOfRowsByTheirLeaves(final int pageSize, final int paddingBytes, final int valueBytesMax) {
+        final Random random = new Random(pageSize + paddingBytes);
+        final UnsafeBuffer key = new UnsafeBuffer(new byte[paddingBytes + Long.BYTES]);
+        final UnsafeBuffer value = new UnsafeBuffer(new byte[valueBytesMax]);
+        try (MachineFixture fixture = new MachineFixture(pageSize, 1 << 18)) {
+            for (int round = 40; round > 0; round--) {
+                fixture.advance(10);
+                batch.begin(batchBytes, 0);
+                final int runs = 1 << random.nextInt(8);
+                final int step = (random.nextBoolean() ? 1 : -1) << random.nextInt(6);
+                final int valueBytes = random.nextInt(valueBytesMax);
+                final int deletesInFour = random.nextBoolean() ? 0 : random.nextInt(5);
+                final long ttlMs = random.nextInt(4) == 0 ? 1 + random.nextInt(300) : 0;
+                for (int i = 0, number = 0; i < 1_024; i++) {
+                    number = (i % (1_024 / runs) == 0 ? random.nextInt() : number + step) & 0x7FFF;
+                    key.putInt(0, number >> 7, ByteOrder.BIG_ENDIAN);
+                    key.putInt(Integer.BYTES + paddingBytes, number, ByteOrder.BIG_ENDIAN);
+                    if (random.nextInt(4) < deletesInFour) {
+                        batch.delete(0, key, 0, key.capacity());
+                    } else {
+                        batch.put(0, key, 0, key.capacity(), value, 0, valueBytes, ttlMs);
+                    }
+                }
+                applyWithinBound(fixture, batchBytes, batch.length());
+                assertEquals(ApplyStatus.OK, reply.status());
+            }
+        }
+    }
+
+    /** Even keys exist, seven to a leaf. A value of -1 deletes the key, and one of -2 the range up to the next. */
+    @ParameterizedTest
+    @CsvSource({"0, 14, 8", "0, 14, 500", "1, 14, 500", "1, 56, 500", "1, 14, 8", "0, 2, 8", "0, 2, -1", "0, 14, -1", "1, 14, -1", "0, 40, -2"})
+    void shouldEstimateTheMemoryOfABatchClosely(final int first, final int step, final int valueBytes) {
+        try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
+            load(fixture, 4_000, 500, 0);
+            batch.begin(batchBytes, 0);
+            for (int number = first; number < 8_000; number += step) {
+                switch (valueBytes) {
+                    case -1 -> batch.delete(0, key(number), 0, Long.BYTES);
+                    case -2 -> batch.deleteRange(0, key(number), 0, Long.BYTES, key(number + step), 0, Long.BYTES);
+                    default -> batch.put(0, key(number), 0, Long.BYTES, new UnsafeBuffer(new byte[valueBytes]), 0, valueBytes, 0);
+                }
+            }
+            final long pages = applyWithinBound(fixture, batchBytes, batch.length());
+            assertEquals(pages, (double)footprint.peakBytes() / PAGE_BYTES, 16 + pages / 10.0);
+        }
+    }
+
+    @Test
     void shouldReserveLittleMoreThanALeafForEachDelete() {
         try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
             load(fixture, 40_000, 940, 0);
@@ -128,20 +216,24 @@ final class DirtyPageBoundTest {
         }
     }
 
-    private void applyWithinBound(final MachineFixture fixture, final DirectBuffer command, final int length) {
+    /** Returns the number of pages that the command has left dirty. */
+    private long applyWithinBound(final MachineFixture fixture, final DirectBuffer command, final int length) {
         final long baseEpoch = fixture.tables().freeze().epoch();
         final DirtyPageBound bound = new DirtyPageBound(fixture.arena().pageSize(), fixture.machine()::mayNote);
         final boolean isTimerDue = fixture.machine().nextTimerMs() <= fixture.timestampMs();
-        long pagesMax = Long.MAX_VALUE;
+        footprint = fixture.machine().locateBatch(command, 0, length, fixture.timestampMs());
+        pagesMax = Long.MAX_VALUE;
         for (final TreeCensus census : new TreeCensus[] {TreeCensus.UNKNOWN, fixture.tables().census()}) {
             bound.forState(census, fixture.arena().livePages(), fixture.machine().timerPagesBound());
-            pagesMax = Math.min(pagesMax, bound.command(command, 0, length) + (isTimerDue ? bound.expiry() : 0));
+            final long pages = footprint == null ? bound.command(command, 0, length) : bound.batch(bound.count(command, 0, length), footprint);
+            pagesMax = Math.min(pagesMax, pages + (isTimerDue ? bound.expiry() : 0));
         }
         fixture.apply(command, 0, length, reply);
         final FrozenRoot root = fixture.tables().freeze();
         final MutableLong dirtyPages = new MutableLong();
         fixture.tables().forEachPage(root, baseEpoch, (pageId, address, epoch, type) -> dirtyPages.increment());
         assertTrue(dirtyPages.get() <= pagesMax, "entry " + fixture.index() + " dirtied " + dirtyPages + " pages of " + pagesMax);
+        return dirtyPages.get();
     }
 
     private static UnsafeBuffer key(final int number) {

@@ -9,9 +9,8 @@ public final class BatchCensus {
     public long rows;
     public long rowBytes;
     public long largeRows;
-    /** The longest key or range bound, and whether the batch needs feature level 6. */
+    /** The longest key or range bound. */
     public int keyBytesMax;
-    public boolean isLarge;
 
     public void reset(final int operationCount) {
         operations = operationCount;

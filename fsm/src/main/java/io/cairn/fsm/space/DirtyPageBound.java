@@ -6,6 +6,7 @@ import io.cairn.fsm.Limits;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StoredValue;
 import io.cairn.fsm.census.BatchCensus;
+import io.cairn.fsm.census.BatchFootprint;
 import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.DeleteDecoder;
@@ -13,6 +14,7 @@ import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.DropTableDecoder;
 import io.cairn.fsm.codec.MessageHeaderDecoder;
 import io.cairn.fsm.codec.RevokeLeaseDecoder;
+import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.page.PageDescriptor;
 import org.agrona.DirectBuffer;
@@ -26,7 +28,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * ones. Unlike {@link StateMachine#pagesBound}, it ignores pages that the entry frees again, and it uses the shape of the state. Not thread-safe.
  *
  * <p>A delete changes one leaf: if that leaf merges or becomes empty, a neighbour changes in its place. A put changes at most two, by a shift or a
- * split. Either may repack one shared overflow page, remove one row of the expiry index, and change two paths of branches.
+ * split. Either may repack one shared overflow page, remove one row of the expiry index, and change two paths of branches. With a
+ * {@link BatchFootprint}, rows that share a leaf pay for it once; docs/decisions/disk-space.md has the argument.
  */
 public final class DirtyPageBound {
     /** The session table's rows that a command changes: its session, its reply, its deadline and the acknowledged replies. */
@@ -39,9 +42,13 @@ public final class DirtyPageBound {
     private static final int NEW_PAGES_MIN = 2;
     /** The slot and the headers of a row. For a row of the expiry index it covers the key and the expiry in the table's row. */
     private static final int ROW_OVERHEAD_BYTES = 48;
+    /** A value in a shared overflow page takes at least 3/32 of its leaf. */
+    private static final int SHARED_PAGES_PER_LEAF = 11;
+    /** Rows that go to one place change its leaf, four neighbours and the page of a split, as this many scattered puts can. */
+    private static final int PUTS_PER_RUN = 3;
 
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
-    private final BatchCensus batch = new BatchCensus();
+    private final BatchCensus counted = new BatchCensus();
     private final int pageSize;
     private final int inlineLengthMax;
     private final IntPredicate mayNote;
@@ -76,9 +83,8 @@ public final class DirtyPageBound {
         if (templateId == DeleteRangeDecoder.TEMPLATE_ID || templateId == DropTableDecoder.TEMPLATE_ID) {
             return changedPages(KEYS_PER_RANGE, 0, EXPIRY_ROWS_PER_RANGE);
         }
-        if (templateId == BatchDecoder.TEMPLATE_ID && reader.read(command, offset, length, Limits.VALUE_BYTES_CAP) >= 0) {
-            reader.countBatch(inlineLengthMax, mayNote, batch);
-            return batch();
+        if (templateId == BatchDecoder.TEMPLATE_ID && count(command, offset, length) != null) {
+            return batch(counted, null);
         }
         if (LeaseCommands.isCommand(templateId)) {
             final long keys = templateId == RevokeLeaseDecoder.TEMPLATE_ID ? Math.min(Limits.EXPIRIES_PER_ENTRY_MAX, expiringKeys) : 0;
@@ -108,12 +114,41 @@ public final class DirtyPageBound {
         return changedPages(keys + Limits.SESSION_EXPIRIES_PER_ENTRY_MAX, 0, keys);
     }
 
-    private long batch() {
+    /** Returns the census of a valid batch, which the next call overwrites, or null for any other command. */
+    public BatchCensus count(final DirectBuffer command, final int offset, final int length) {
+        if (reader.read(command, offset, length, Limits.VALUE_BYTES_CAP) != BatchDecoder.TEMPLATE_ID) {
+            return null;
+        }
+        reader.countBatch(inlineLengthMax, mayNote, counted);
+        return counted;
+    }
+
+    /**
+     * Returns the bound for a batch.
+     *
+     * @param footprint null, or found in this replica's state with no command applied since.
+     */
+    public long batch(final BatchCensus batch, final BatchFootprint footprint) {
+        // A separator between longer keys has overflow pages of its own.
+        final boolean hasShortKeys = batch.keyBytesMax + IndexKeys.HEADER_BYTES <= PageDescriptor.keyLengthMax(pageSize);
+        return footprint != null && hasShortKeys ? Math.min(byRows(batch), byLeaves(batch, footprint)) : byRows(batch);
+    }
+
+    private long byLeaves(final BatchCensus batch, final BatchFootprint footprint) {
+        final long leaves = footprint.leaves() + Math.min(batch.rows, footprint.nearLeaves());
+        final long sharedPages = Math.min(Math.min(batch.deletes + batch.rows, SHARED_PAGES_PER_LEAF * leaves), census.overflowPages());
+        final long newPages = newPages(batch);
+        final long childrenMin = Math.max(2, pageSize / 2 / (ROW_OVERHEAD_BYTES + batch.keyBytesMax));
+        final long branches = 2 * footprint.branches() + newPages / (childrenMin - 1);
+        final long unlocatedPages =
+            changedPages(KEYS_PER_RANGE * batch.rangeDeletes, PUTS_PER_RUN * footprint.expiryRuns(), EXPIRY_ROWS_PER_RANGE * batch.rangeDeletes);
+        return leaves + sharedPages + newPages + branches + unlocatedPages;
+    }
+
+    private long byRows(final BatchCensus batch) {
         final long deletes = batch.deletes + KEYS_PER_RANGE * batch.rangeDeletes;
         final long expiryRows = batch.operations - batch.rangeDeletes + EXPIRY_ROWS_PER_RANGE * batch.rangeDeletes;
-        // The overhead of very many small rows can exceed both their bytes and the margin of the volume.
-        final long bytes = batch.rowBytes + (reader.isLargeBatch() ? batch.rows * ROW_OVERHEAD_BYTES : 0);
-        return changedPages(deletes, batch.rows, expiryRows) + (batch.rows == 0 ? 0 : newPages(bytes, batch.largeRows));
+        return changedPages(deletes, batch.rows, expiryRows) + newPages(batch);
     }
 
     /** Returns the existing pages that the operations can change, and the pages that splitting those can add. */
@@ -124,6 +159,10 @@ public final class DirtyPageBound {
         final long branches = Math.min(2 * (removals + allPuts) * census.height(), census.branchPages()) + census.height();
         final long sharedPages = Math.min(deletes + puts, census.overflowPages());
         return Math.min(leaves + branches + sharedPages, livePages + Math.min(allPuts, livePages)) + NEW_PAGES_MIN;
+    }
+
+    private long newPages(final BatchCensus batch) {
+        return newPages(batch.rowBytes + batch.rows * ROW_OVERHEAD_BYTES, batch.largeRows);
     }
 
     /** New pages are at least half full, except for the last overflow page of a large row. */

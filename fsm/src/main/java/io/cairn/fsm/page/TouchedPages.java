@@ -1,0 +1,164 @@
+package io.cairn.fsm.page;
+
+import io.cairn.fsm.census.BatchFootprint;
+import org.agrona.DirectBuffer;
+
+import java.util.BitSet;
+
+import static io.cairn.fsm.page.PageArena.NULL_PAGE;
+
+/**
+ * Finds the pages that a series of writes would reach, without changing any. Pages that are dirty already count too, because a freeze may come
+ * first. Used once, on the writer's thread and between changes.
+ *
+ * @hidden
+ */
+public final class TouchedPages {
+    /** A full leaf shifts rows to a neighbour, which can then overflow into the next one. To get further, new rows must fill the pages between. */
+    private static final int SHIFT_DISTANCE = 2;
+
+    private final PageArena arena;
+    private final int pageSize;
+    private final TreePath path;
+    private final KeyBuffer key;
+    private final KeyBuffer endKey;
+    private final LeafEstimate estimate;
+    /** The ids of the branches and near leaves that are counted. */
+    private final BitSet counted = new BitSet();
+    private long nearLeaves;
+    private long branches;
+    /** The leaves at which the last range of several leaves began and ended. It has made them neighbours. */
+    private int rangeFirstId = NULL_PAGE;
+    private int rangeLastId = NULL_PAGE;
+
+    public TouchedPages(final PageArena arena) {
+        this.arena = arena;
+        pageSize = arena.pageSize();
+        path = new TreePath(arena);
+        key = new KeyBuffer(arena);
+        endKey = new KeyBuffer(arena);
+        estimate = new LeafEstimate(pageSize);
+    }
+
+    public void put(final BTree tree, final DirectBuffer buffer, final int offset, final int length, final int valueLength) {
+        key.load(buffer, offset, length);
+        final int keyLength = Math.min(length, key.shortLengthMax);
+        final boolean isInline = keyLength + valueLength <= SharedPages.halfLength(pageSize) - PageDescriptor.SLOT_LENGTH;
+        final int inlineBytes = isInline ? valueLength : LeafValues.SPLIT_HEADER_LENGTH;
+        estimate.add((isInline ? 0 : overflowBytes(valueLength)) + (key.isLong() ? OverflowPages.pages(pageSize, length - keyLength) * pageSize : 0));
+        if (tree.rootPageId() == NULL_PAGE) {
+            final int firstLeafId = Integer.MIN_VALUE + tree.tableId();
+            estimate.touch(firstLeafId, 0);
+            estimate.resize(firstLeafId, PageEditor.neededBytes(keyLength, 0, inlineBytes), NULL_PAGE, NULL_PAGE, 0);
+            return;
+        }
+        final int guard = arena.enter();
+        try {
+            final long leaf = path.descend(tree.rootPageId(), key);
+            final int index = SlottedPage.search(leaf, 0, key);
+            final int bytes = PageEditor.neededBytes(keyLength, PageEditor.prefixLengthWith(leaf, key), inlineBytes);
+            change(index < 0 ? bytes : bytes - rowBytes(leaf, index, index + 1), pageSize / 4);
+        } finally {
+            arena.exit(guard);
+        }
+    }
+
+    /** A short rest stays in the leaf or shares a page. */
+    private long overflowBytes(final int length) {
+        final int restMax = length < pageSize ? pageSize * 7 / 10 : pageSize / 2;
+        return length % OverflowPages.pieceLengthMax(pageSize) < restMax ? length : OverflowPages.pages(pageSize, length) * pageSize;
+    }
+
+    public void remove(final BTree tree, final DirectBuffer buffer, final int offset, final int length) {
+        if (tree.rootPageId() == NULL_PAGE) {
+            return;
+        }
+        key.load(buffer, offset, length);
+        final int guard = arena.enter();
+        try {
+            final long leaf = path.descend(tree.rootPageId(), key);
+            final int index = SlottedPage.search(leaf, 0, key);
+            if (index >= 0) {
+                change(-rowBytes(leaf, index, index + 1), pageSize / 2);
+            }
+        } finally {
+            arena.exit(guard);
+        }
+    }
+
+    /** Adds the leaves at both ends of a range, since those between are dropped unchanged. An empty end is open. */
+    public void removeRange(final BTree tree, final DirectBuffer buffer, final int from, final int fromLength, final int to, final int toLength) {
+        if (tree.rootPageId() == NULL_PAGE) {
+            return;
+        }
+        key.load(buffer, from, fromLength);
+        endKey.load(buffer, to, toLength);
+        final int guard = arena.enter();
+        try {
+            removeRows(path.descend(tree.rootPageId(), key));
+            final int firstId = path.pageIds[path.leafDepth];
+            final long last = toLength == 0 ? path.descendEdge(tree.rootPageId(), true) : path.descend(tree.rootPageId(), endKey);
+            if (path.pageIds[path.leafDepth] != firstId) {
+                rangeFirstId = firstId;
+                rangeLastId = path.pageIds[path.leafDepth];
+                removeRows(last);
+            }
+        } finally {
+            arena.exit(guard);
+        }
+    }
+
+    private void removeRows(final long leaf) {
+        final int bytes = rowBytes(leaf, position(leaf, key), endKey.length == 0 ? SlottedPage.count(leaf) : position(leaf, endKey));
+        if (bytes > 0) {
+            change(-bytes, pageSize / 2);
+        }
+    }
+
+    private static int position(final long leaf, final KeyBuffer bound) {
+        final int index = SlottedPage.search(leaf, 0, bound);
+        return index >= 0 ? index : ~index;
+    }
+
+    private static int rowBytes(final long leaf, final int from, final int to) {
+        int bytes = 0;
+        for (int i = from; i < to; i++) {
+            bytes += PageDescriptor.SLOT_LENGTH + SlottedPage.entryLength(SlottedPage.slot(leaf, i), true);
+        }
+        return bytes;
+    }
+
+    private void change(final int deltaBytes, final int sparseBytes) {
+        final int leafId = path.pageIds[path.leafDepth];
+        final long leaf = path.pages[path.leafDepth];
+        if (estimate.touch(leafId, SlottedPage.usedLength(leaf, pageSize) - PageDescriptor.HEADER_LENGTH - SlottedPage.prefixLength(leaf))) {
+            for (int depth = 0; depth < path.leafDepth; depth++) {
+                branches += countOnce(path.pageIds[depth]);
+            }
+            for (int distance = -SHIFT_DISTANCE; distance <= SHIFT_DISTANCE; distance++) {
+                // A neighbour under another branch counts too, because the branches may merge.
+                nearLeaves += sibling(distance) == NULL_PAGE ? 1 : countOnce(sibling(distance));
+            }
+        }
+        estimate.resize(leafId, deltaBytes, leafId == rangeLastId ? rangeFirstId : sibling(-1), sibling(1), deltaBytes < 0 ? sparseBytes : 0);
+    }
+
+    private int sibling(final int distance) {
+        if (path.leafDepth == 0) {
+            return NULL_PAGE;
+        }
+        final long parent = path.pages[path.leafDepth - 1];
+        final int index = path.indexes[path.leafDepth - 1] + distance;
+        return index < 0 || index >= SlottedPage.count(parent) ? NULL_PAGE : SlottedPage.child(parent, index);
+    }
+
+    private int countOnce(final int pageId) {
+        final int count = counted.get(pageId) ? 0 : 1;
+        counted.set(pageId);
+        return count;
+    }
+
+    public BatchFootprint footprint(final long expiryRuns) {
+        return new BatchFootprint(estimate.leaves(), nearLeaves, branches, expiryRuns, estimate.peakBytes() + branches * pageSize);
+    }
+}
