@@ -28,9 +28,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -128,22 +130,26 @@ final class LongSnapshotTest {
         assertEquals(0, openSnapshots.get());
     }
 
-    @Test
-    void shouldInstallTheLeadersSnapshotInsteadOfWaitingForItsOwn() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void shouldTransferASnapshotWhileItsSenderOrReceiverWritesAnother(final int slowMember) {
         final List<Runnable> neverRun = new ArrayList<>();
+        final AtomicBoolean isSlow = new AtomicBoolean();
         try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 3, 3).machine("long", Machine::new).set("log.trailing.entries", "0")) {
-            cluster.launch(0);
-            cluster.launch(1);
             cluster.hooks(new SimulationHooks() {
                 @Override
                 public void runMachineSnapshot(final Runnable write) {
-                    neverRun.add(write);
+                    if (isSlow.getAndSet(false)) {
+                        neverRun.add(write);
+                    } else {
+                        write.run();
+                    }
                 }
-            }).launch(2);
+            });
+            IntStream.range(0, 3).forEach(cluster::launch);
             cluster.lead(0);
+            cluster.takeSnapshot(0);
             cluster.driveFor(2_000);
-            cluster.member(2).takeSnapshot();
-            cluster.driveUntil("the write is due", () -> !neverRun.isEmpty());
             cluster.mute(2, true);
             for (int round = 0; cluster.member(0).firstIndex() <= cluster.member(2).appendedIndex() + 1; round++) {
                 assertTrue(round < 20, "the log is not compacted");
@@ -152,6 +158,10 @@ final class LongSnapshotTest {
                 }
                 cluster.takeSnapshot(0);
             }
+            cluster.command(new byte[1]);
+            isSlow.set(true);
+            cluster.member(slowMember).takeSnapshot();
+            cluster.driveUntil("the write is due", () -> !neverRun.isEmpty());
             cluster.mute(2, false);
 
             final long index = cluster.member(0).appliedIndex();

@@ -97,12 +97,16 @@ final class UncheckedDrainTest {
         }
     }
 
-    /** The function fails once for the row, so the first catch-up leaves it noted. */
+    private static boolean isInCatchUp() {
+        return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith("IndexCatchUp")));
+    }
+
+    /** The function fails for the row during the first catch-up, which leaves it noted. */
     @Test
     void shouldFindANotedRowThatGetsItsEntryAmongTheDeletedRows() {
         final AtomicBoolean fails = new AtomicBoolean();
         final Index<Long, Long> flaky = Index.unique("time", KeyCodec.LONG, time -> {
-            if (time == 185 && fails.getAndSet(false)) {
+            if (time == 185 && fails.get() && isInCatchUp()) {
                 throw new IllegalStateException("not now");
             }
             return time;
@@ -114,6 +118,7 @@ final class UncheckedDrainTest {
             fails.set(true);
             for (int lookup = 0; lookup < 2; lookup++) {
                 assertEquals(List.of(Map.entry(-1L, 185L)), table.by(flaky).in(tx.unchecked()).scan(KeyRange.all().atMost(1)));
+                fails.set(false);
                 table.by(flaky).build();
             }
         }
