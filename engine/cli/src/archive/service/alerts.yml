@@ -120,7 +120,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "the clock of {{ $labels.instance }} and that of the log differ by {{ $value }} s; keys expire by the log's"
+          summary: "the clock of {{ $labels.instance }} and that of the log differ by {{ $value }} s; keys and timers follow the log's: correct the clock, or if it is right, set log.time.resync"
       - alert: CairnCertificateExpiring
         expr: cairn_tls_expiry_seconds < 7 * 86400 and cairn_tls_mode > 0
         labels: {severity: critical}
