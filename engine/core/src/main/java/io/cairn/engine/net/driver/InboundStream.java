@@ -23,12 +23,17 @@ final class InboundStream implements CongestionControl {
     /** A long window advances in steps of this length, as far as {@link #INTERVAL_MIN_NS} allows. */
     private static final int STEP_BYTES = 16 << 10;
     private static final long INTERVAL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** A little less than the period of Aeron's status messages, which only repeat the position that was last advertised. */
+    private static final long ACKNOWLEDGE_NS = TimeUnit.MILLISECONDS.toNanos(180);
     private static final long MEASURE_INTERVAL_MIN_NS = TimeUnit.MILLISECONDS.toNanos(4);
     private static final long MEASURE_INTERVAL_MAX_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** A calm path is measured only after this much data, so that the heartbeats of an idle connection seldom cause it. */
+    private static final int CALM_BYTES = 1 << 10;
     /** How long a path counts as reordering after it last did so. */
     private static final long REORDERING_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final RoundTrip roundTrip = new RoundTrip();
+    private final IdleFrames.Statuses statuses = new IdleFrames.Statuses();
     private final AdaptiveWindow window;
     private final StreamGaps gaps;
     private final int initialLength;
@@ -40,6 +45,8 @@ final class InboundStream implements CongestionControl {
     private long reorderedNs;
     /** Not 0 at first, so that the first measurement does not queue behind the stream's own first window. */
     private long unmeasuredBytes = 1;
+    /** True if the last measurement agreed with the one before it, and found neither a queue nor jitter. */
+    private boolean isCalm;
     private volatile int windowLength;
     private volatile int missingBytes;
     private volatile boolean isClosed;
@@ -66,7 +73,12 @@ final class InboundStream implements CongestionControl {
         measuredNs = nowNs - MEASURE_INTERVAL_MAX_NS;
     }
 
+    IdleFrames.Statuses statuses() {
+        return statuses;
+    }
+
     void onDatagram(final DataHeaderFlyweight frames, final int length, final long nowNs) {
+        statuses.onDatagram(nowNs);
         final int bytes = DataHeaderFlyweight.isHeartbeat(frames, length) ? 0 : length;
         final long missingNs = bytes == 0 ? -1 : gaps.missingNs(frames.termId(), frames.termOffset(), nowNs);
         final int skippedBytes = gaps.onReceived(frames.termId(), frames.termOffset(), bytes + paddingBytes(frames, bytes), nowNs);
@@ -127,7 +139,9 @@ final class InboundStream implements CongestionControl {
         final long stepBytes = consumedPosition + wantedLength - (advertisedPosition + advertisedLength);
         final boolean isStepDue = stepBytes >= STEP_BYTES && nowNs - advertisedNs >= INTERVAL_MIN_NS;
         final boolean isSentAnyway = consumedPosition > advertisedPosition + CongestionControl.threshold(advertisedLength);
-        final boolean isDue = stepBytes >= length / STEPS || isStepDue || isSentAnyway;
+        // Acknowledging the end of the data lets the sender stop its heartbeats.
+        final boolean isEndDue = consumedPosition == hwmPosition && consumedPosition > advertisedPosition && nowNs - advertisedNs >= ACKNOWLEDGE_NS;
+        final boolean isDue = stepBytes >= length / STEPS || isStepDue || isSentAnyway || isEndDue;
         if (isDue) {
             advertisedLength = wantedLength;
             advertisedNs = nowNs;
@@ -153,7 +167,8 @@ final class InboundStream implements CongestionControl {
             onStarted = null;
         }
         final boolean isBusy = unmeasuredBytes >= window.length() / STEPS;
-        return unmeasuredBytes > 0 && nowNs - measuredNs >= (isBusy ? MEASURE_INTERVAL_MIN_NS : MEASURE_INTERVAL_MAX_NS);
+        final int bytesMin = isCalm && missingBytes == 0 ? CALM_BYTES : 1;
+        return unmeasuredBytes >= bytesMin && nowNs - measuredNs >= (isBusy ? MEASURE_INTERVAL_MIN_NS : MEASURE_INTERVAL_MAX_NS);
     }
 
     @Override
@@ -164,7 +179,9 @@ final class InboundStream implements CongestionControl {
 
     @Override
     public void onRttMeasurement(final long nowNs, final long rttNs, final InetSocketAddress source) {
+        final long changeNs = Math.abs(rttNs - roundTrip.latestNs());
         roundTrip.onMeasured(rttNs, nowNs);
+        isCalm = changeNs + roundTrip.jitterNs() + rttNs - roundTrip.baseNs() < AdaptiveWindow.QUEUE_MAX_NS;
         window.onRoundTrip(nowNs);
         publish();
     }

@@ -94,7 +94,10 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     public void sendStatusMessage(
         final ImageConnection[] connections, final int sessionId, final int streamId, final int termId, final int termOffset, final int window,
         final short flags) {
-        super.sendStatusMessage(connections, sessionId, streamId, termId, termOffset, window, flags);
+        final InboundStream stream = controlFrames == null || flags != 0 ? null : streams.find(sessionId, streamId);
+        if (stream == null || stream.statuses().tryReport(termId, termOffset, window, clock.nanoTime())) {
+            super.sendStatusMessage(connections, sessionId, streamId, termId, termOffset, window, flags);
+        }
         final DataHeaderFlyweight heartbeat = heldImages.heartbeat(sessionId, streamId, termId, termOffset);
         if (heartbeat != null && connections[0] != null) {
             super.onDataPacket(heartbeat, heartbeat, heartbeat.capacity(), connections[0].controlAddress, 0);

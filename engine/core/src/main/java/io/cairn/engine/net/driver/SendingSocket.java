@@ -6,11 +6,13 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.driver.NetworkPublication;
 import io.aeron.driver.media.SendChannelEndpoint;
 import io.aeron.driver.media.UdpChannel;
+import io.aeron.protocol.DataHeaderFlyweight;
 import io.aeron.protocol.HeaderFlyweight;
 import io.aeron.protocol.NakFlyweight;
 import io.aeron.protocol.SetupFlyweight;
 import io.aeron.protocol.StatusMessageFlyweight;
 import io.cairn.engine.net.auth.AdmissionToken;
+import org.agrona.collections.Long2ObjectHashMap;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.status.AtomicCounter;
@@ -44,6 +46,9 @@ final class SendingSocket extends SendChannelEndpoint {
     private final PendingSetups pending;
     private final SetupFlyweight setupView = new SetupFlyweight();
     private final long[] sentNs = new long[RECENT_SETUPS_MAX];
+    private final DataHeaderFlyweight dataView = new DataHeaderFlyweight();
+    /** By stream. Empty between members, where heartbeats also find a restarted peer. */
+    private final Long2ObjectHashMap<IdleFrames.Heartbeats> heartbeats = new Long2ObjectHashMap<>();
     private long setupCount;
     private long ticket;
     private UnsafeBuffer probe;
@@ -84,13 +89,25 @@ final class SendingSocket extends SendChannelEndpoint {
     }
 
     @Override
+    public void registerForSend(final NetworkPublication publication) {
+        super.registerForSend(publication);
+        if (shared != null) {
+            heartbeats.put(InboundStreams.key(publication.sessionId(), publication.streamId()), new IdleFrames.Heartbeats());
+        }
+    }
+
+    @Override
     public void unregisterForSend(final NetworkPublication publication) {
         super.unregisterForSend(publication);
+        heartbeats.remove(InboundStreams.key(publication.sessionId(), publication.streamId()));
         pending.onRemoved(publication.sessionId(), peer);
     }
 
     @Override
     public int send(final ByteBuffer buffer) {
+        if (buffer.remaining() == DataHeaderFlyweight.HEADER_LENGTH && isNeedlessHeartbeat(buffer)) {
+            return DataHeaderFlyweight.HEADER_LENGTH;
+        }
         final boolean isSetup = buffer.remaining() == SETUP_LENGTH &&
             buffer.get(buffer.position() + HeaderFlyweight.TYPE_FIELD_OFFSET) == HeaderFlyweight.HDR_TYPE_SETUP;
         if (isSetup && isAbandoned(buffer)) {
@@ -104,6 +121,14 @@ final class SendingSocket extends SendChannelEndpoint {
         buffer.get(recentSetups[slot]);
         sentNs[slot] = clock.nanoTime();
         return Math.min(SETUP_LENGTH, sendWithToken(recentSetups[slot]));
+    }
+
+    /** A heartbeat with further flags ends the stream. */
+    private boolean isNeedlessHeartbeat(final ByteBuffer frame) {
+        dataView.wrap(frame, frame.position(), DataHeaderFlyweight.HEADER_LENGTH);
+        final boolean isPlain = dataView.frameLength() == 0 && dataView.flags() == DataHeaderFlyweight.BEGIN_AND_END_FLAGS;
+        final IdleFrames.Heartbeats stream = isPlain ? heartbeats.get(InboundStreams.key(dataView.sessionId(), dataView.streamId())) : null;
+        return stream != null && !stream.isNeeded(dataView.termId(), dataView.termOffset(), clock.nanoTime());
     }
 
     private boolean isAbandoned(final ByteBuffer setup) {
@@ -145,6 +170,10 @@ final class SendingSocket extends SendChannelEndpoint {
         final InetSocketAddress source,
         final DriverConductorProxy conductor) {
         detector.onStatus(status.sessionId(), status.streamId(), status.consumptionTermId(), status.consumptionTermOffset());
+        final IdleFrames.Heartbeats stream = heartbeats.get(InboundStreams.key(status.sessionId(), status.streamId()));
+        if (stream != null) {
+            stream.onStatus(status.consumptionTermId(), status.consumptionTermOffset(), clock.nanoTime());
+        }
         super.onStatusMessage(status, buffer, length, source, conductor);
     }
 

@@ -17,6 +17,7 @@ import io.cairn.engine.rpc.protocol.ClientCodec;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.ConnectionBody;
+import io.cairn.engine.rpc.protocol.HeartbeatInterval;
 import io.cairn.engine.rpc.protocol.MessageWriter;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -67,7 +68,6 @@ final class MemberConnection {
     private static final long BUSY_MEMBER_NS = TimeUnit.SECONDS.toNanos(10);
     /** TLS gets a longer timeout, because a member runs one handshake at a time and its first ones are slow. */
     private static final long TLS_HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(5);
-    private static final long HEARTBEAT_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long RESOLVE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long RECENT_NS = TimeUnit.SECONDS.toNanos(10);
     private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
@@ -112,6 +112,7 @@ final class MemberConnection {
     private long stateSinceNs;
     private long lastReceivedNs;
     private long lastSentNs;
+    private long heartbeatNs;
 
     MemberConnection(
         final AeronSource network,
@@ -303,7 +304,12 @@ final class MemberConnection {
             fail("member " + target + " has fallen silent");
             return 1;
         }
-        return nowNs - lastSentNs > HEARTBEAT_NS && send(ClientMessage.HEARTBEAT, 0, 0, NO_BODY, 0, 0) ? 1 : 0;
+        if (nowNs - lastSentNs <= heartbeatNs) {
+            return 0;
+        }
+        out.reset(ClientMessage.HEARTBEAT, connectionId).clusterId = clusterId;
+        out.status = HeartbeatInterval.encode(settings.idleHeartbeatNs());
+        return offer(NO_BODY, 0, 0) ? 1 : 0;
     }
 
     private void enterState(final State newState) {
@@ -452,6 +458,7 @@ final class MemberConnection {
         leaderId = in.leaderId;
         leaderTerm = in.term;
         features = in.flags;
+        heartbeatNs = HeartbeatInterval.decodeNs(in.status);
         inFlightMax = in.inFlightMax;
         requestBytesMax = in.requestBytesMax;
         followNotice();

@@ -4,6 +4,7 @@ import io.cairn.engine.client.Authenticator;
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.net.driver.HostAddresses;
 import io.cairn.engine.net.tls.TlsService;
+import io.cairn.engine.rpc.protocol.HeartbeatInterval;
 
 import java.util.List;
 
@@ -40,6 +41,12 @@ public record RemoteSettings(
     HostAddresses addresses) {
     private static final int SMALL_BUFFER_LENGTH = 1 << 20;
     private static final int SMALL_IN_FLIGHT_MAX = 1_024;
+    private static final int HEARTBEATS_PER_LIVENESS = 4;
+
+    /** Returns how often a member must send to this client while it is idle. A reader leaves a silent member long before the liveness timeout. */
+    long idleHeartbeatNs() {
+        return readFrom == ReadFrom.LEADER ? HeartbeatInterval.clampNs(livenessNs / HEARTBEATS_PER_LIVENESS) : HeartbeatInterval.MIN_NS;
+    }
 
     /** Returns a copy of these settings for a link with short requests and replies. */
     RemoteSettings withSmallBuffers() {

@@ -119,7 +119,7 @@ public final class ClientMessage {
     public int responseStream;
     /** The UDP port on which the client receives replies; 0 over shared memory. */
     public int responsePort;
-    /** In CLOSED: the {@link CloseReason}. */
+    /** In CLOSED: the {@link CloseReason}. In CONNECTED and a client's HEARTBEAT: the {@link HeartbeatInterval} that the sender asks for. */
     public int status;
     /** The maximum number of unanswered requests that the client may have. */
     public int inFlightMax;

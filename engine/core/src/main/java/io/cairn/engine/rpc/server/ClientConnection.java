@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.ConnectionBody;
+import io.cairn.engine.rpc.protocol.HeartbeatInterval;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -41,6 +42,7 @@ final class ClientConnection {
     private static final long HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long CLOSING_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int ADMIN_MAX = 16;
+    private static final int HEARTBEATS_PER_TIMEOUT = 10;
     private static final String WRONG_SECRET = "the secret of the client is not the secret of the cluster";
 
     private final GatewaySettings settings;
@@ -249,6 +251,11 @@ final class ClientConnection {
         }
     }
 
+    /** Sets how long this member may send the client nothing. */
+    void heartbeatNs(final long value) {
+        notices.heartbeatNs(value);
+    }
+
     void onReceived(final long nowNs) {
         lastReceivedNs = nowNs;
     }
@@ -409,6 +416,7 @@ final class ClientConnection {
             (settings.isSharedMemory() ? 0 : ClientMessage.FLAG_BULK_CONNECTIONS);
         // Advertise slightly less than the enforced limit, to leave room for the client's session keep-alives.
         connected.inFlightMax = Math.max(1, settings.inFlightMax() - 2);
+        connected.status = HeartbeatInterval.encode(settings.timeoutNs() / HEARTBEATS_PER_TIMEOUT);
         connected.requestBytesMax = settings.requestBytesMax();
         if (!notices.sendWithMembers(main.sender(), connected, handshake.proof(), sink, nowNs)) {
             return 0;

@@ -20,6 +20,7 @@ import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.rpc.protocol.ClientCodec;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
+import io.cairn.engine.rpc.protocol.HeartbeatInterval;
 import io.cairn.engine.rpc.server.ReplyPublisher.Purpose;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
@@ -368,6 +369,7 @@ public final class ClientGateway implements RequestSource {
             case ClientMessage.ADMIN -> onAdmin(client);
             case ClientMessage.OPEN -> onOpen(client);
             case ClientMessage.CLOSED -> client.onClosedByClient(message.subchannel());
+            case ClientMessage.HEARTBEAT -> client.heartbeatNs(HeartbeatInterval.decodeNs(message.status));
             default -> client.onReceived(nowNs);
         }
         return Action.CONTINUE;
@@ -510,6 +512,8 @@ public final class ClientGateway implements RequestSource {
             onDropped();
             return Action.CONTINUE;
         }
+        // While a request is held back, its client must be able to tell that from a silent member.
+        client.heartbeatNs(HeartbeatInterval.MIN_NS);
         final boolean isDone = message.type == ClientMessage.PART ? intake.onPart(client, subchannel, message, position) :
             intake.onRequests(client, subchannel, message.body, position);
         return isDone ? Action.CONTINUE : Action.ABORT;

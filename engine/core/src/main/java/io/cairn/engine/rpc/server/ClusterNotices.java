@@ -4,21 +4,21 @@ import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.ConnectionBody;
+import io.cairn.engine.rpc.protocol.HeartbeatInterval;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** Sends the messages that tell one client the leader, the members and their addresses, and remembers what it knows. Owned by the Sequencer. */
 final class ClusterNotices {
-    private static final long HEARTBEAT_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int TEXT_BYTES_MAX = 512;
     private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
 
     private final GatewaySettings settings;
     private final ReplyPublisher publisher;
+    private long heartbeatNs = HeartbeatInterval.MIN_NS;
     private int sentLeaderId;
     private long sentTerm;
     private ClusterConfiguration sentConfiguration;
@@ -29,13 +29,17 @@ final class ClusterNotices {
         this.publisher = publisher;
     }
 
+    void heartbeatNs(final long value) {
+        heartbeatNs = value;
+    }
+
     /** Sends a heartbeat if the connection is idle or there is news. Returns the amount of work done. */
     int keepInformed(final ReplyPublisher.Sender sender, final RequestSource.Sink sink, final long nowNs) {
         final boolean isListChanged = sentConfiguration != sink.configuration() || sentAddresses != settings.addresses().get();
         if (isListChanged && publisher.blockedNs(nowNs) == 0) {
             return sendWithMembers(sender, sender.begin(ClientMessage.HEARTBEAT), new byte[0], sink, nowNs) ? 1 : 0;
         }
-        final boolean isDue = nowNs - publisher.lastSentNs() > HEARTBEAT_NS || sentLeaderId != leaderId(sink) || sentTerm != sink.term();
+        final boolean isDue = nowNs - publisher.lastSentNs() > heartbeatNs || sentLeaderId != leaderId(sink) || sentTerm != sink.term();
         return isDue && sendWithLeader(sender, sender.begin(ClientMessage.HEARTBEAT), NO_BODY, sink, nowNs) ? 1 : 0;
     }
 
