@@ -21,6 +21,7 @@ public final class WriterLock {
     /** The longest wait of a caller. It then leaves its write to a later holder, which appends many at once. */
     private static final long WAIT_MAX_NS = TimeUnit.MILLISECONDS.toNanos(12);
     private static final long POLL_NS = TimeUnit.MICROSECONDS.toNanos(50);
+    private static final long RESERVED_PARK_NS = TimeUnit.MILLISECONDS.toNanos(100);
     /** A few microseconds: the duration of a write or two. */
     private static final int SPINS = 100;
     private static final long OWNER = UnsafeApi.objectFieldOffset(WriterLock.class, "owner");
@@ -150,7 +151,7 @@ public final class WriterLock {
     private void reserveAndLock() {
         final Thread self = Thread.currentThread();
         while (!tryReserveAndLock(self)) {
-            LockSupport.parkNanos(this, POLL_NS);
+            parkAhead(self);
         }
         UnsafeApi.compareAndSetReference(this, SUCCESSOR, self, null);
     }
@@ -163,12 +164,17 @@ public final class WriterLock {
                 if (self.isInterrupted()) {
                     return false;
                 }
-                LockSupport.parkNanos(this, POLL_NS);
+                parkAhead(self);
             }
             return true;
         } finally {
             UnsafeApi.compareAndSetReference(this, SUCCESSOR, self, null);
         }
+    }
+
+    /** An unlock wakes the thread that has the reservation, so only one that still competes for it must poll. */
+    private void parkAhead(final Thread self) {
+        LockSupport.parkNanos(this, successor == self ? RESERVED_PARK_NS : POLL_NS);
     }
 
     /** Releases the lock, with the effect of a full fence. */
@@ -186,6 +192,11 @@ public final class WriterLock {
         if (sleeping != null && UnsafeApi.compareAndSetReference(this, TO_WAKE, sleeping, null)) {
             LockSupport.unpark(sleeping);
         }
+    }
+
+    /** Returns true if any thread holds the lock. */
+    public boolean isHeld() {
+        return owner != null;
     }
 
     /** Returns true if the current thread holds the lock. */

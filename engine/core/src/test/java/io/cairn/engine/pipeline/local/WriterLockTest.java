@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.local;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -46,6 +47,25 @@ final class WriterLockTest {
 
         assertEquals(counts.stream().mapToLong(CompletableFuture::join).sum(), guardedCount);
         assertTrue(lock.tryLock(), "a reservation was left behind");
+    }
+
+    @Test
+    void shouldLetADutyCycleSleepWhileTheLockIsHeldForLong() throws InterruptedException {
+        assertTrue(lock.tryLock());
+        final long startNs = System.nanoTime();
+        final Thread cycle = new Thread(lock::lockForCycle);
+        cycle.start();
+        cycle.join(200);
+        final long parks = ManagementFactory.getThreadMXBean().getThreadInfo(idOf(cycle)).getWaitedCount();
+        final long heldMs = (System.nanoTime() - startNs) / 1_000_000;
+        lock.unlock();
+        cycle.join();
+        assertTrue(parks <= heldMs / 10, parks + " parks in " + heldMs + " ms");
+    }
+
+    @SuppressWarnings("deprecation") // Thread.threadId() requires JDK 19.
+    private static long idOf(final Thread thread) {
+        return thread.getId();
     }
 
     @Test
