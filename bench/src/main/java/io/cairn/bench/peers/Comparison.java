@@ -21,6 +21,8 @@ public final class Comparison {
     public static final String THREADS = "threads";
     /** Result field that holds the durability; see {@link Turn#durability}. */
     public static final String DURABILITY = "durability";
+    /** The operation that is judged by its tail, because only some of its calls meet a batch. */
+    public static final String READ_BESIDE_BATCHES = "read beside batches";
     /** Result field that holds the deployment shape; see {@link Peer#deployment}. */
     static final String SHAPE = "shape";
 
@@ -63,6 +65,13 @@ public final class Comparison {
             add("memory, " + sample.mode(), List.of(Footprint.MEMORY), cairn, peer);
             add("disk, " + sample.mode(), List.of(Footprint.DISK), cairn, peer);
         }
+        if (sample.extraFields().containsKey(Footprint.PEAK_DISK)) {
+            add("memory, " + sample.mode(), List.of(Footprint.MEMORY), cairn, peer);
+            add("peak disk, " + sample.mode(), List.of(Footprint.PEAK_DISK), cairn, peer);
+        }
+        if (sample.extraFields().containsKey(Footprint.WRITTEN)) {
+            add("written, " + sample.mode(), List.of(Footprint.WRITTEN), cairn, peer);
+        }
     }
 
     private void add(final String series, final List<String> figures, final List<Result> cairn, final List<Result> peer) {
@@ -76,6 +85,9 @@ public final class Comparison {
     private static List<String> comparedMetrics(final Result cairn, final Result peer) {
         if (cairn.latency() == null || peer.latency() == null) {
             return List.of(Summary.RATE);
+        }
+        if (READ_BESIDE_BATCHES.equals(cairn.operation())) {
+            return List.of("p99", "p50", "max");
         }
         if (SustainedLoad.appliesTo(cairn)) {
             return List.of(Summary.RATE, "max");

@@ -25,7 +25,10 @@ import javax.management.ObjectName;
 public final class Footprint {
     /** The JSON field of the disk use. */
     public static final String DISK = "diskBytes";
-    static final String MEMORY = "memoryBytes";
+    /** The JSON fields of the memory, the highest disk use, and the bytes written to the device. */
+    public static final String MEMORY = "memoryBytes";
+    public static final String PEAK_DISK = "peakDiskBytes";
+    public static final String WRITTEN = "deviceWrittenBytes";
 
     private static final Path SMAPS = Path.of("/proc/self/smaps");
     /** The address range of a heap space. ParallelGC and SerialGC print a third address in the middle, and G1 does not. */

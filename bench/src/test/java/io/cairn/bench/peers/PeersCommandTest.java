@@ -65,7 +65,7 @@ final class PeersCommandTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"log", "kv", "cluster", "streams", "topology", "service"})
+    @ValueSource(strings = {"log", "kv", "cluster", "streams", "topology", "service", "batches"})
     void shouldSayWhoIsThereAndHowEachIsConfigured(final String suite) {
         assertEquals(0, run("--list --suite " + suite), err.toString());
         final List<String> lines = out.toString().lines().toList();
@@ -133,6 +133,16 @@ final class PeersCommandTest {
         assertEquals(2 * 13, ((List<?>) document.extraFields().get("comparisons")).size());
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +put, 3 threads with fsync +rocksdb .* durability group .*")));
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +put, 3 threads without fsync +lmdb .* durability os .*")));
+    }
+
+    @Test
+    void shouldCompareReadsBesideBatchesForEveryProduct() throws IOException {
+        final Document document = measure("peers --suite batches --durability os --keys 20k --duration 10ms --runs 1");
+        assertEquals(Map.of(), document.extraFields().get("passedOver"));
+        assertEquals(3 * 4, document.results().size());
+        for (final String series : List.of("read beside batches", "append all rows", "delete adjacent ranges", "memory", "peak disk")) {
+            assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +" + series + ", without fsync +lmdb .*")), out.toString());
+        }
     }
 
     @Test

@@ -91,6 +91,13 @@ public record CairnCalls(KeyValueStore store, KeyValueTable table) implements Sh
     }
 
     @Override
+    public void deleteRanges(final List<KeyRange> ranges) {
+        final WriteBatch batch = new WriteBatch();
+        ranges.forEach(range -> batch.deleteRange(table.id(), range.from(), range.to()));
+        store.write(batch);
+    }
+
+    @Override
     public List<Row> scan(final byte[] from, final int rowsMax) {
         return table.scan(KeyRange.all().from(from).atMost(rowsMax));
     }

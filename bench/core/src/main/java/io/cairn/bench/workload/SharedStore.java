@@ -1,5 +1,6 @@
 package io.cairn.bench.workload;
 
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Row;
 
 import java.nio.file.Path;
@@ -80,6 +81,11 @@ public interface SharedStore {
         /** Deletes keys in one atomic batch. */
         default void deleteAll(final List<byte[]> keys) throws Exception {
             throw new UnsupportedOperationException("no suite deletes from this store");
+        }
+
+        /** Deletes ranges in one atomic batch. Each is given by its two bounds. */
+        default void deleteRanges(final List<KeyRange> ranges) throws Exception {
+            throw new UnsupportedOperationException("no suite deletes ranges from this store");
         }
 
         /** Returns up to {@code rowsMax} rows in key order, starting at {@code from} inclusive. */

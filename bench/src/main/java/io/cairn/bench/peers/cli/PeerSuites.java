@@ -4,6 +4,7 @@ import io.cairn.bench.cli.DataOptions;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.Suite;
+import io.cairn.bench.peers.capacity.BatchesPeer;
 import io.cairn.bench.peers.cluster.ClusterPeer;
 import io.cairn.bench.peers.kv.KvSuite;
 import io.cairn.bench.peers.log.LogPeer;
@@ -27,12 +28,13 @@ import java.util.Map;
  * The options of {@code cairn-bench peers} that select what is measured: suite, rows, durability and products.
  */
 final class PeerSuites {
+    private static final String BATCHES = "batches";
     private static final List<String> SERVICE_OPTIONS = List.of("--threads", "--distribution", "--threading", "--set");
     /** Keys that the user may not override, because that would make the comparison unfair or carry data from one turn to the next. */
     static final List<String> FIXED_KEYS = List.of("durability", "wal.dir", "snapshot.dir", "state.dir");
 
     @Option(names = "--suite", paramLabel = "NAME",
-        description = "service, kv, log, cluster, streams or topology (default: kv; service if one of its options is given).")
+        description = "service, kv, batches, log, cluster, streams or topology (default: kv; service if one of its options is given).")
     private String suiteName;
 
     @Option(names = "--only", paramLabel = "NAME", split = ",",
@@ -45,7 +47,7 @@ final class PeerSuites {
     private List<String> rows = new ArrayList<>();
 
     @Option(names = "--durability", paramLabel = "LEVEL",
-        description = "kv, log, cluster: measure only with fsync (group) or only without (os); by default both.")
+        description = "kv, batches, log, cluster: measure only with fsync (group) or only without (os); by default both.")
     private Durability durability;
 
     @Option(names = "--threads", paramLabel = "N", split = ",",
@@ -77,7 +79,9 @@ final class PeerSuites {
                 + "keys, 100-byte values", List.of(), plan -> StreamsPeer.all(plan)),
             new Suite("topology", "an aggregation of Kafka Streams on a broker of its own, one partition, every key twice, 16-byte keys, 100-byte "
                 + "aggregates", List.of(), plan -> TopologyPeer.all()),
-            service(commandLine).suite());
+            service(commandLine).suite(),
+            new Suite(BATCHES, "one thread appends sorted batches of up to 100,000 rows and deletes ranges, another reads 1,000 times a second, "
+                + "16-byte keys, 8-byte values", List.of(), plan -> BatchesPeer.all(plan)));
         final List<String> names = suites.stream().map(Suite::name).toList();
         DataOptions.require(commandLine, names.contains(name), "--suite " + name + ": there are " + String.join(", ", names));
         final Suite suite = suites.get(names.indexOf(name));
@@ -112,6 +116,11 @@ final class PeerSuites {
             DataOptions.require(commandLine, ConfigKeys.all().stream().anyMatch(known -> known.name().equals(key)), "--set " + key + ": unknown key");
         }
         return new ServiceSuite(rows, threads.stream().distinct().toList(), distribution, settings);
+    }
+
+    /** Returns the number of keys without {@code --keys} and {@code --quick}. */
+    long defaultKeys() {
+        return BATCHES.equals(suiteName) ? 5_000_000 : 1_000_000;
     }
 
     /** Returns the durabilities to measure: true means with fsync, false without. */

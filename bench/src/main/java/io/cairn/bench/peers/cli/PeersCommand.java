@@ -40,7 +40,7 @@ import java.util.concurrent.TimeUnit;
         "Compares Cairn with its alternatives, each in its best documented configuration: in alternating runs, with the same client, sizes, "
             + "durability and durations. The report shows losses as well as wins.",
         "Suites: service (many threads share an embedded store), kv (one thread), log (appending records), cluster (replicated commands), "
-            + "streams (state stores of Kafka Streams, also by 'cairn-bench streams'), "
+            + "batches (reads beside large batches), streams (state stores of Kafka Streams, also by 'cairn-bench streams'), "
             + "topology (an application of Kafka Streams on a broker that is started for it); each takes minutes."
     })
 final class PeersCommand extends DirectoryCommand {
@@ -60,7 +60,7 @@ final class PeersCommand extends DirectoryCommand {
     private boolean isQuick;
 
     @Option(names = "--keys", paramLabel = "N", converter = Converters.Count.class,
-        description = "Keys in the state of each key-value store (default: 1m; 100k with --quick).")
+        description = "Keys in the state of each key-value store (default: 1m; 100k with --quick; five times as many for batches).")
     private Long keys;
 
     @Option(names = "--rate", paramLabel = "N", defaultValue = "10k", converter = Converters.Count.class,
@@ -125,7 +125,7 @@ final class PeersCommand extends DirectoryCommand {
     }
 
     private PeersPlan plan() {
-        final long keyCount = keys != null ? keys : isQuick ? 100_000 : 1_000_000;
+        final long keyCount = keys != null ? keys : selection.defaultKeys() / (isQuick ? 10 : 1);
         final long phaseNs = durationNs != null ? durationNs : TimeUnit.MILLISECONDS.toNanos(isQuick ? 300 : 1_000);
         requireAtMost("--keys", keyCount, 100_000_000);
         requireAtMost("--runs", runs, 100);

@@ -3,6 +3,7 @@ package io.cairn.bench.peers.store;
 import io.cairn.bench.peers.LibraryVersion;
 import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.Workload;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.agrona.BitUtil;
 import org.agrona.BufferUtil;
@@ -22,6 +23,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -160,6 +162,23 @@ public final class SharedLmdb implements PeerStore {
         public void deleteAll(final List<byte[]> keys) {
             try (Txn<DirectBuffer> writing = environment.txnWrite()) {
                 keys.forEach(key -> database.delete(writing, nativeKey.wrapCopy(key)));
+                writing.commit();
+            }
+        }
+
+        @Override
+        public void deleteRanges(final List<KeyRange> ranges) {
+            try (Txn<DirectBuffer> writing = environment.txnWrite()) {
+                try (Cursor<DirectBuffer> deleting = database.openCursor(writing)) {
+                    for (final KeyRange range : ranges) {
+                        final byte[] end = range.to();
+                        boolean hasRow = deleting.get(nativeKey.wrapCopy(range.from()), GetOp.MDB_SET_RANGE);
+                        while (hasRow && Arrays.compareUnsigned(copy(deleting.key()), end) < 0) {
+                            deleting.delete();
+                            hasRow = deleting.next();
+                        }
+                    }
+                }
                 writing.commit();
             }
         }

@@ -3,6 +3,7 @@ package io.cairn.bench.peers.store;
 import io.cairn.bench.peers.RocksDatabase;
 import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.Workload;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.agrona.CloseHelper;
 import org.rocksdb.CompressionType;
@@ -215,6 +216,15 @@ public final class SharedRocks implements PeerStore {
             batch.clear();
             for (final byte[] key : keys) {
                 batch.delete(key);
+            }
+            db.write(writeOptions, batch);
+        }
+
+        @Override
+        public void deleteRanges(final List<KeyRange> ranges) throws RocksDBException {
+            batch.clear();
+            for (final KeyRange range : ranges) {
+                batch.deleteRange(range.from(), range.to());
             }
             db.write(writeOptions, batch);
         }
