@@ -17,7 +17,8 @@ import java.util.function.Predicate;
  * protocol. A reader must read in this order: {@link #version()}, {@link #logTimeMs()}, the buffered puts at that version, and finally the trees.
  *
  * <p>The log time and the set of tables may come from a later entry than the version. This is safe because both are stored after that entry's
- * changes. A read that passes validation accessed nothing that changed in between, so its result is also correct as of the later entry.
+ * changes. A read that passes validation accessed nothing that changed in between, so its result is also correct as of the later entry. A read that
+ * starts from the root of a {@linkplain #isFrozen() frozen} version has that version's own time and tables.
  *
  * @hidden
  */
@@ -33,10 +34,10 @@ public final class LiveState {
 
     /** The write buffer, or null if puts go directly to the trees. Without a buffer, a version equals a log index. */
     final WriteBuffer buffer;
+    final PageVersions versions;
 
     private final int versionShift;
     private final Tables tables;
-    private final PageVersions versions;
     private final OptimisticTree defaultTree;
     private volatile Int2ObjectHashMap<OptimisticTree> namedTrees;
     /** The {@link ExpiryIndex}, or null if the state has none. */
@@ -88,6 +89,11 @@ public final class LiveState {
     /** Returns the latest published version, at which a read should start, or a negative number once the state is closed. */
     public long version() {
         return versions.published();
+    }
+
+    /** Returns true while a long entry is applied, and the latest version is kept unchanged for readers. */
+    public boolean isFrozen() {
+        return versions.isFrozenAt(version());
     }
 
     /** Returns the index of the last log entry that a {@linkplain #version() version} includes. */

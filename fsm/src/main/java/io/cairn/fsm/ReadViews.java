@@ -47,11 +47,35 @@ public final class ReadViews {
      * @param timestampMs the log time of the last applied entry.
      */
     public FrozenRoot freeze(final long index, final long timestampMs) {
+        return freeze(index, timestampMs, false);
+    }
+
+    /**
+     * Freezes a shared state, so that readers do not conflict with the next entry. The arguments are those of {@link #freeze(long, long)}. Call
+     * {@link #endLongEntry} before that entry is published.
+     */
+    public void beginLongEntry(final long index, final long timestampMs) {
+        freeze(index, timestampMs, true);
+        live.versions.beginFrozen();
+    }
+
+    /** Stops directing new readers to the frozen state. */
+    public void endLongEntry() {
+        live.versions.endFrozen();
+    }
+
+    /** Opens a view of the latest published state if a long entry has frozen it, and otherwise returns null. May be called from any thread. */
+    public ReadView openBesideLongEntry() {
+        final LiveState shared = live;
+        return shared != null && shared.isFrozen() ? open() : null;
+    }
+
+    private FrozenRoot freeze(final long index, final long timestampMs, final boolean isForReaders) {
         flush();
         final long epoch = tables.arena().epoch();
         previousFreeze = lastFreeze;
         lastFreeze = new FreezePoint(epoch, index, timestampMs, partial == null ? null : partial.freeze());
-        final FrozenRoot root = tables.freeze();
+        final FrozenRoot root = isForReaders ? tables.freezeForReaders() : tables.freeze();
         if (root.epoch() != epoch) {
             throw new IllegalStateException("froze epoch " + root.epoch() + " where the arena was in epoch " + epoch);
         }

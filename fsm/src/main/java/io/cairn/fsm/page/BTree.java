@@ -517,8 +517,5 @@ public final class BTree {
                 catalog.rootMoved(tableId, rootPageId);
             }
         }
-        if (optimistic != null) {
-            arena.versions().onOperationEnded();
-        }
     }
 }

@@ -29,7 +29,7 @@ final class Epochs {
     /** A frozen root and its pin count. */
     static final class Epoch {
         final FrozenRoot root;
-        /** The root pages of subtrees that had been dropped, but not yet freed, when this root was frozen. */
+        /** The root pages of subtrees that had been dropped, but not yet freed, when this root was frozen; null if they were not listed. */
         final int[] dropped;
         /** The head of the list of retired pages that wait for this root to be unpinned. Accessed only by {@link PageReclaimer}. */
         int deferredHead = PageArena.NULL_PAGE;
@@ -71,10 +71,10 @@ final class Epochs {
         return epoch == null ? null : epoch.root;
     }
 
-    /** Returns true if there is a newest root, and subtrees had been dropped but not yet freed when it was frozen. */
+    /** Returns true if there is a newest root, and subtrees may have been dropped but not yet freed when it was frozen. */
     boolean hasNewestDroppedPages() {
         final Epoch epoch = newest;
-        return epoch != null && epoch.dropped.length > 0;
+        return epoch != null && (epoch.dropped == null || epoch.dropped.length > 0);
     }
 
     /**

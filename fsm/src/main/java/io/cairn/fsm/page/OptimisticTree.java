@@ -33,13 +33,11 @@ public final class OptimisticTree {
     /** The conflict result of {@link #search}, which cannot use {@link #CONFLICT} because that is also a valid encoded insertion point. */
     static final int SEARCH_CONFLICT = Integer.MIN_VALUE;
 
-    /** A descent at the latest operation fails only if it overlaps a change to one of its pages, which is soon over. */
-    private static final int DESCENT_ATTEMPTS = 8;
-
     /** The length of and the offsets in {@link #sizeCells}, which is padded because every insert writes it. */
     private static final int SIZE_CELLS = 32;
     private static final long SIZE = UnsafeApi.arrayBaseOffset(long[].class) + SIZE_CELLS / 2 * Long.BYTES;
     private static final long SIZE_STAMP = SIZE + Long.BYTES;
+    private static final long PREVIOUS_SIZE = SIZE_STAMP + Long.BYTES;
 
     final PageArena arena;
     /** Readers go here directly, because the writer keeps changing the fields of the arena. */
@@ -47,11 +45,11 @@ public final class OptimisticTree {
     final int pageSize;
     private final int shortLengthMax;
     private final PageVersions versions;
-    /** Reads the same tree at the versions of {@link PageVersions#operations}. Null in that reader itself. */
-    private final OptimisticTree byOperation;
-    private final long[] sizeCells;
+    private final long[] sizeCells = new long[SIZE_CELLS];
     private volatile long rootVersion;
     private volatile int rootPageId;
+    /** The root before the changes of {@link #rootVersion}. It is stored before that field, and loaded after it. */
+    private volatile int previousRootPageId;
 
     private OptimisticTree(final PageArena arena, final PageVersions versions, final int rootPageId) {
         this.arena = arena;
@@ -60,8 +58,6 @@ public final class OptimisticTree {
         pageSize = arena.pageSize();
         shortLengthMax = PageDescriptor.keyLengthMax(pageSize);
         this.versions = Objects.requireNonNull(versions, "the arena has no PageVersions");
-        sizeCells = versions.operations == null ? null : new long[SIZE_CELLS];
-        byOperation = versions.operations == null ? null : new OptimisticTree(arena, versions.operations, rootPageId);
     }
 
     /**
@@ -77,33 +73,20 @@ public final class OptimisticTree {
         return tree.optimistic;
     }
 
-    /**
-     * Looks up a key as of a version. Returns its entry, {@link #ABSENT} or {@link #CONFLICT}.
-     *
-     * <p>A large batch keeps changing branches, and the version advances only when it ends. So after a conflict this descends the tree as of the
-     * latest operation. If that finds the key in a leaf that was neither allocated nor changed after {@code version}, the leaf has been part of this
-     * tree with the same content ever since. A missing key proves nothing, because the leaf may have inherited its range from a removed one.
-     */
+    /** Looks up a key as of a version. Returns its entry, {@link #ABSENT} or {@link #CONFLICT}. */
     public long find(final long version, final byte[] key) {
         return find(version, key, null);
     }
 
     /** Like {@link #find(long, byte[])}, and appends the ids of the pages on the way to {@code path}, for {@link #isPathUnchanged}. */
     public long find(final long version, final byte[] key, final IntArrayList path) {
-        long entry = find(version, key, false, path);
-        if (entry != CONFLICT) {
-            return entry;
-        }
-        for (int attempt = 0; attempt < DESCENT_ATTEMPTS && entry == CONFLICT; attempt++) {
-            entry = byOperation.find(versions.operations.published(), key, false, null);
-        }
-        return entry >= 0 && isUnchanged(pageId(entry), version) ? entry : CONFLICT;
+        return find(version, key, false, path);
     }
 
     /**
      * Returns true if a lookup that succeeded at {@code version} has the same result at every version published before this call: the root and the
-     * pages that it appended to {@code path}, between the two positions, are unchanged. A value in overflow pages changes only with its leaf. If the
-     * lookup went around a conflict, the page or root that caused it makes this false. Needs no guard.
+     * pages that it appended to {@code path}, between the two positions, are unchanged. A value in overflow pages changes only with its leaf.
+     * Needs no guard.
      */
     public boolean isPathUnchanged(final long version, final IntArrayList path, final int from, final int to) {
         for (int i = from; i < to; i++) {
@@ -431,29 +414,41 @@ public final class OptimisticTree {
 
     /** Publishes a new root page id. As for a page, the writer stores the version stamp first and readers load it last. Writer thread only. */
     void onRootMoved(final int pageId) {
-        rootVersion = versions.pending();
-        rootPageId = pageId;
-        if (byOperation != null) {
-            byOperation.onRootMoved(pageId);
+        if (pageId == rootPageId) {
+            return;
         }
+        if (rootVersion != versions.pending()) {
+            previousRootPageId = rootPageId;
+            rootVersion = versions.pending();
+        }
+        rootPageId = pageId;
     }
 
     /** Publishes a new number of entries, in the same way as a root. Writer thread only. */
     void onResized(final long size) {
-        UnsafeApi.putLongRelease(sizeCells, SIZE_STAMP, versions.pending());
+        if (UnsafeApi.getLong(sizeCells, SIZE_STAMP) != versions.pending()) {
+            UnsafeApi.putLongRelease(sizeCells, PREVIOUS_SIZE, UnsafeApi.getLong(sizeCells, SIZE));
+            UnsafeApi.putLongRelease(sizeCells, SIZE_STAMP, versions.pending());
+        }
         UnsafeApi.putLongRelease(sizeCells, SIZE, size);
     }
 
     /** Returns the number of entries as of a version, or {@link #CONFLICT}. Needs no guard. */
     public long size(final long version) {
         final long size = UnsafeApi.getLongAcquire(sizeCells, SIZE);
-        return UnsafeApi.getLongAcquire(sizeCells, SIZE_STAMP) <= version ? size : CONFLICT;
+        return UnsafeApi.getLongAcquire(sizeCells, SIZE_STAMP) <= version ? size :
+            ifFrozen(version, UnsafeApi.getLongAcquire(sizeCells, PREVIOUS_SIZE));
     }
 
     /** Returns the root page id as of a version, {@link #ABSENT} if the tree is empty, or {@link #CONFLICT}. */
     int root(final long version) {
         final int pageId = rootPageId;
-        return rootVersion <= version ? pageId : CONFLICT;
+        return rootVersion <= version ? pageId : (int)ifFrozen(version, previousRootPageId);
+    }
+
+    /** Validates a previous root or size that has been loaded. While the version is frozen, only the entry after it can have stored that. */
+    private long ifFrozen(final long version, final long previous) {
+        return versions.isFrozenAt(version) ? previous : CONFLICT;
     }
 
     /** Returns the page id of a branch's child, or {@link #CONFLICT} if the branch was modified after {@code version}. */

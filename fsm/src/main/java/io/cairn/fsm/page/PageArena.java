@@ -315,8 +315,14 @@ public final class PageArena implements AutoCloseable {
         }
     }
 
-    FrozenRoot freeze(final int catalogRoot) {
+    FrozenRoot freeze(final int catalogRoot, final boolean listsDropped) {
         final FrozenRoot root = new FrozenRoot(epoch, catalogRoot, pageCount, livePages);
+        reclaimer.publish(root, listsDropped ? listDropped() : null);
+        epoch++;
+        return root;
+    }
+
+    private int[] listDropped() {
         final int count = droppedCount + chainCount();
         final int[] dropped = count == 0 ? NO_PAGES : new int[count];
         for (int i = 0, pageId = droppedHead; i < droppedCount; i++, pageId = lists.link(pageId)) {
@@ -325,9 +331,7 @@ public final class PageArena implements AutoCloseable {
         for (int i = droppedCount; i < count; i++) {
             dropped[i] = chains.firstPageId(i - droppedCount);
         }
-        reclaimer.publish(root, dropped);
-        epoch++;
-        return root;
+        return dropped;
     }
 
     void forgetNewest() {

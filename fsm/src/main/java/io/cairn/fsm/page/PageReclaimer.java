@@ -1,7 +1,6 @@
 package io.cairn.fsm.page;
 
 import java.util.ArrayList;
-import java.util.List;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
@@ -19,7 +18,7 @@ final class PageReclaimer {
     private final PageLists lists;
     private final Epochs epochs;
     /** The replaced roots that were still pinned when last checked, in ascending epoch order. */
-    private final List<Epochs.Epoch> pinned = new ArrayList<>();
+    private final ArrayList<Epochs.Epoch> pinned = new ArrayList<>(2);
     private int queueHead = NULL_PAGE;
     private int queueTail = NULL_PAGE;
     private int recheckHead = NULL_PAGE;
@@ -79,6 +78,10 @@ final class PageReclaimer {
     /** Makes {@code root} the newest frozen root, or clears the newest root if it is null. The replaced root is tracked while it is pinned. */
     void publish(final FrozenRoot root, final int[] dropped) {
         dropUnpinned();
+        // A full heap must fail this call before the root is replaced, or its pins would be overlooked.
+        if (root != null) {
+            pinned.ensureCapacity(pinned.size() + 2);
+        }
         final Epochs.Epoch replaced = epochs.publish(root, dropped);
         if (replaced != null) {
             pinned.add(replaced);

@@ -46,17 +46,15 @@ public final class PageVersions {
     private static final int BLOCK_MASK = (1 << BLOCK_SHIFT) - 1;
     /** The stamp of a closed arena's pages, and of unknown ones. */
     private static final long INVALID = Long.MAX_VALUE;
+    private static final long NOT_FROZEN = Long.MIN_VALUE;
     private static final long CELLS_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
 
-    /**
-     * The same protocol with a version for each tree operation, so that a reader can descend while a long entry is applied. Null in that object
-     * itself. It is published before this one, and so is never behind. It has only shared stamps, because a descent is short.
-     */
-    final PageVersions operations;
     private final long[] cells = new long[PUBLISHED + PADDING];
     /** The pages' own stamps. A block exists before any of its pages is allocated, and never moves. */
     private volatile long[][] blocks = new long[1][];
     private int blockCount;
+    /** The published version while a long entry is applied to copies of its pages. */
+    private volatile long frozenVersion = NOT_FROZEN;
 
     /**
      * Starts tracking an arena's page modifications. Must be called between changes.
@@ -65,12 +63,7 @@ public final class PageVersions {
      */
     public PageVersions(final PageArena arena, final long version) {
         cells[PUBLISHED] = version;
-        operations = new PageVersions();
         arena.trackVersions(this);
-    }
-
-    private PageVersions() {
-        operations = null;
     }
 
     /** Gives a stamp of its own to each page whose id is less than {@code pageCount}. */
@@ -84,13 +77,22 @@ public final class PageVersions {
 
     /** Atomically makes all changes since the previous call visible to readers. The version must be greater than the previous one. */
     public void publish(final long version) {
-        onOperationEnded();
         UnsafeApi.putLongRelease(cells, offset(PUBLISHED), version);
     }
 
-    /** Called whenever all trees are consistent. */
-    void onOperationEnded() {
-        UnsafeApi.putLongRelease(operations.cells, offset(PUBLISHED), operations.pending());
+    /** Lets readers of the published version use its roots although they move. Call it between changes. */
+    public void beginFrozen() {
+        frozenVersion = cells[PUBLISHED];
+    }
+
+    /** Ends {@link #beginFrozen}. Call it before anything of the next version is published. */
+    public void endFrozen() {
+        frozenVersion = NOT_FROZEN;
+    }
+
+    /** Returns true if a version is frozen and is still the latest. May be called from any thread. */
+    public boolean isFrozenAt(final long version) {
+        return frozenVersion == version;
     }
 
     /** Returns the latest published version, at which a read should start, or {@link #CLOSED}. May be called from any thread. */
@@ -105,7 +107,6 @@ public final class PageVersions {
     void beforeChange(final int pageId) {
         stamp(pageId, pending());
         stampOwn(pageId, pending());
-        operations.stamp(pageId, operations.pending());
         VarHandle.storeStoreFence();
     }
 
@@ -118,7 +119,6 @@ public final class PageVersions {
         final long version = isBetweenChanges ? cells[PUBLISHED] : pending();
         stamp(pageId, Math.max(cells[pageId & STAMP_COUNT - 1], version));
         stampOwn(pageId, Math.max(ownStamp(pageId), version));
-        operations.stamp(pageId, operations.pending());
         VarHandle.storeStoreFence();
     }
 
@@ -153,7 +153,6 @@ public final class PageVersions {
     void close() {
         for (int i = 0; i < STAMP_COUNT; i++) {
             stamp(i, INVALID);
-            operations.stamp(i, INVALID);
         }
         UnsafeApi.putLongVolatile(cells, offset(PUBLISHED), CLOSED);
     }

@@ -102,6 +102,7 @@ public final class Pin implements AutoCloseable {
     }
 
     int[] droppedPages() {
+        PageStateException.check(held.dropped != null, "the root was frozen only for readers");
         return held.dropped;
     }
 

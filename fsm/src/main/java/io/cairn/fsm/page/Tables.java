@@ -171,7 +171,16 @@ public final class Tables {
      * and must be called between changes.
      */
     public FrozenRoot freeze() {
-        return arena.freeze(catalog.rootPageId());
+        return arena.freeze(catalog.rootPageId(), true);
+    }
+
+    /**
+     * Like {@link #freeze()}, but does not list the dropped subtrees, of which range deletes can leave many. No snapshot can be taken of this root.
+     *
+     * @hidden
+     */
+    public FrozenRoot freezeForReaders() {
+        return arena.freeze(catalog.rootPageId(), false);
     }
 
     /**

@@ -199,7 +199,7 @@ public final class LocalReads {
         return key.length > 0 && key.length <= Limits.KEY_BYTES_MAX;
     }
 
-    /** Waits for the writer to finish the current entry, which involves no I/O. Returns the new version, or a negative number to give up. */
+    /** Waits for the writer to finish an entry that changes pages in place. Returns the new version, or a negative number to give up. */
     private static long awaitNewer(final LiveState state, final long version) {
         for (int step = 0; step < WAIT_SPINS + WAIT_PARKS; step++) {
             final long newer = state.version();

@@ -403,8 +403,7 @@ public final class Pipeline implements AutoCloseable {
             state = storage.state();
             state.views().expectReaders(1);
             try {
-                awaitFreeze();
-                view = isOpen && state == storage.state() ? state.views().open() : null;
+                view = awaitView(state);
             } finally {
                 state.views().expectReaders(-1);
             }
@@ -415,16 +414,28 @@ public final class Pipeline implements AutoCloseable {
         return view;
     }
 
-    private void awaitFreeze() {
+    /** Returns null if the engine is closed or the state is replaced meanwhile. */
+    private ReadView awaitView(final NodeState state) {
         final long ticket = applierRequests.views().request();
         while (isOpen && !applierRequests.views().isServed(ticket)) {
             if (member.transport() != null && path.positions().rebuiltIndex.get() >= 0) {
                 throw new EngineException("this member is rebuilding its state after a damaged page: try again, or ask another member");
             }
+            final ReadView frozen = state.views().openBesideLongEntry();
+            if (frozen != null) {
+                return frozen;
+            }
             // Signal on every iteration, because the Applier parks again if read.view.interval has not elapsed.
             applierRequests.wakeup().signal();
-            awaitStep();
+            if (backgroundThreads && runsOnCallers() && path.localWrites().lock.isHeld()) {
+                // A cycle would wait for the holder, which may be about to freeze the state for a long entry.
+                checkRunning();
+                pause();
+            } else {
+                awaitStep();
+            }
         }
+        return isOpen && state == storage.state() ? state.views().open() : null;
     }
 
     /**

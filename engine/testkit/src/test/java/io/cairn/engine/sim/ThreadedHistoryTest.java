@@ -73,10 +73,21 @@ final class ThreadedHistoryTest {
             "has(keyMark(tableId, key))", "false", 1));
     }
 
+    /** Batches that change the shape begin with a range delete, so they are long entries. */
+    @Test
+    void shouldCatchAReadOfAFrozenStateAfterItsEntryIsPublished() throws Exception {
+        assertCaught(new Defect("read-a-stale-frozen-state", "fsm:io/cairn/fsm/ReadViews.java", " && shared.isFrozen()", "", 1), true);
+    }
+
     private void assertCaught(final Defect defect) throws Exception {
+        assertCaught(defect, false);
+    }
+
+    private void assertCaught(final Defect defect, final boolean changesShape) throws Exception {
         try (URLClassLoader loader = new Defects(Defects.findRoot()).load(defect)) {
             final String verdict = String.valueOf(loader.loadClass(ThreadedRegisters.class.getName())
-                .getMethod("run", Path.class, String.class, boolean.class, int.class).invoke(null, directory, "callers", false, DEFECT_ROUNDS_MAX));
+                .getMethod("run", Path.class, String.class, boolean.class, int.class)
+                .invoke(null, directory, "callers", changesShape, DEFECT_ROUNDS_MAX));
             System.out.println(verdict.lines().findFirst().orElseThrow());
             assertTrue(verdict.startsWith("NOT_LINEARIZABLE"), verdict);
         }

@@ -93,6 +93,7 @@ public final class ApplierAgent implements Agent {
     private final StateAdmission admission;
     private final NanoClock clock;
     private final LookAhead lookAhead;
+    private final LongEntries longEntries;
     private final MachineGuard guard;
     private final QueryServer queries;
     private final ApplyTimer timer;
@@ -136,6 +137,7 @@ public final class ApplierAgent implements Agent {
         cursor = storage.applierCursor();
         guard = new MachineGuard(reports.statistics());
         lookAhead = new LookAhead(cursor);
+        longEntries = new LongEntries(state, positions.appended.get());
         pending = path.pending();
         space = new SpaceCheck(positions, pending, settings, storage);
         localWrites = path.localWrites();
@@ -373,7 +375,11 @@ public final class ApplierAgent implements Agent {
             if (!isReadable(ownIndex) || cursor.index() != ownIndex && !hasSpace()) {
                 break;
             }
-            applyEntry();
+            final boolean isFrozen = longEntries.wouldDelayReads(cursor) && tryFreeze();
+            applyEntry(isFrozen);
+            if (isFrozen) {
+                longEntries.freeOriginals();
+            }
             space.onApplied(cursor.payloadLength());
             if (throttle.isBatchFull(state.logBytes)) {
                 break;
@@ -384,6 +390,14 @@ public final class ApplierAgent implements Agent {
         publishApplied();
         publishCounts(state.index - first);
         return (int)(state.index - first);
+    }
+
+    /** Publishes the earlier entries of this batch first, because an iterator waits until the index that it has seen counts as applied. */
+    private boolean tryFreeze() {
+        flush();
+        positions.appliedBytes.set(state.logBytes);
+        publishApplied();
+        return space.fitsFrozen(cursor) && longEntries.tryFreeze(cursor);
     }
 
     /** Returns the number of entries to apply before the next call. A command whose hint fails is applied like any other. */
@@ -459,7 +473,7 @@ public final class ApplierAgent implements Agent {
         counts.leases.set(application.leaseCount());
     }
 
-    private void applyEntry() {
+    private void applyEntry(final boolean isFrozen) {
         final long index = cursor.index();
         if (index != state.index + 1) {
             throw new EngineException("the log gave entry " + index + " after entry " + state.index);
@@ -482,6 +496,10 @@ public final class ApplierAgent implements Agent {
             throw new EngineException(
                 "the state machine " + storage.machineName() + " failed at entry " + index + " with " + ex + "; every start applies this entry " +
                 "again: fix the machine (try it with 'cairn wal replay'), or restore a backup from before the entry", ex);
+        } finally {
+            if (isFrozen) {
+                longEntries.unfreeze();
+            }
         }
         if (state.memory.isDamaged()) {
             // Check the flag, because the state machine may have caught the exception.

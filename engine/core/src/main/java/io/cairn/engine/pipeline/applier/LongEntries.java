@@ -1,0 +1,82 @@
+package io.cairn.engine.pipeline.applier;
+
+import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.fsm.LongCommands;
+import io.cairn.fsm.StateAdmission;
+import io.cairn.fsm.page.PageArena;
+import io.cairn.wal.LogCursor;
+import io.cairn.wal.layout.RecordDescriptor;
+
+/**
+ * Keeps the published state frozen while a long entry is applied, so that reads on other threads do not wait for that entry.
+ * docs/decisions/pages.md argues why they stay linearizable. Owner: the Applier.
+ */
+final class LongEntries {
+    /** A batch of this many rows takes a few milliseconds at most: in memory, and if each row reads its leaf from disk. */
+    private static final int SHORT_ROWS_MAX = 1_024;
+    private static final int SHORT_UNCACHED_ROWS_MAX = 64;
+    /** Range deletes with empty bounds change the most pages for their length. */
+    private static final long CHANGED_PAGES_PER_BYTE_MAX = 8;
+    /** Tiny rows in half-full leaves, each with a row of the expiry index and a note. */
+    private static final long STORED_PER_BYTE_MAX = 16;
+
+    private final LongCommands commands = new LongCommands();
+    private final AppliedState state;
+    private final long startupLastIndex;
+    /** The arena's retired pages at the last freeze. */
+    private int retiredPagesBefore;
+
+    /** @param startupLastIndex the end of the replay at startup, beside which nobody reads. */
+    LongEntries(final AppliedState state, final long startupLastIndex) {
+        this.state = state;
+        this.startupLastIndex = startupLastIndex;
+    }
+
+    /** Returns true if the cursor's entry is long, and other threads may be reading the state. */
+    boolean wouldDelayReads(final LogCursor entry) {
+        final int skipped = EntryDescriptor.commandOffset(entry.flags());
+        final int offset = entry.payloadOffset() + skipped;
+        final int length = entry.payloadLength() - skipped;
+        return entry.type() == RecordDescriptor.COMMAND && LongCommands.mayBeLong(entry.buffer(), offset, length) &&
+            state.views.live() != null && entry.index() > startupLastIndex &&
+            commands.isLong(entry.buffer(), offset, length, state.memory.mayMiss() ? SHORT_UNCACHED_ROWS_MAX : SHORT_ROWS_MAX);
+    }
+
+    /** Freezes the state before the cursor's entry. Returns false if the arena or the heap lacks room; otherwise {@link #unfreeze} must follow. */
+    boolean tryFreeze(final LogCursor entry) {
+        if (!hasPagesFor(entry.payloadLength())) {
+            return false;
+        }
+        try {
+            state.views.beginLongEntry(state.index, state.timestampMs);
+        } catch (final OutOfMemoryError ex) {
+            return false;
+        }
+        retiredPagesBefore = state.tables.arena().retiredPages();
+        return true;
+    }
+
+    /** Running out of pages is fatal, and a follower has reserved none. Each page that the entry changes may be copied and split. */
+    private boolean hasPagesFor(final int length) {
+        final PageArena arena = state.tables.arena();
+        final long changedPages = Math.min(arena.livePages(), CHANGED_PAGES_PER_BYTE_MAX * length);
+        final long newPages = STORED_PER_BYTE_MAX * length / arena.pageSize();
+        return arena.availablePages() >= 2 * changedPages + newPages + StateAdmission.headroomFor(arena.pagesMax());
+    }
+
+    /** Must precede everything that makes the entry visible. */
+    void unfreeze() {
+        state.views.endLongEntry();
+    }
+
+    /**
+     * Frees the originals of the copied pages after the entry is published, so that they do not count against the next command. Behind a larger
+     * backlog they are freed gradually, or this would cost more than the entry did.
+     */
+    void freeOriginals() {
+        final PageArena arena = state.tables.arena();
+        if (arena.retiredPages() > 2L * retiredPagesBefore) {
+            arena.reclaimAll();
+        }
+    }
+}
