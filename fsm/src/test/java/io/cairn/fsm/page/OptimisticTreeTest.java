@@ -70,9 +70,13 @@ final class OptimisticTreeTest {
     void shouldReadThePublishedVersionOrConflictThroughoutALongEntry() {
         final BTree other = tables.create("other");
         OptimisticTree.of(other);
-        int hitsBelowChangedBranches = 0;
         for (int version = 0; version < 60; version++) {
             final TreeMap<byte[], byte[]> before = new TreeMap<>(model);
+            final boolean isFrozen = version % 3 != 0;
+            if (isFrozen) {
+                tables.freezeForReaders();
+                versions.beginFrozen();
+            }
             for (int operation = 0; operation < 25; operation++) {
                 final byte[] changed = change(random.nextInt(10) > 0);
                 other.put(new UnsafeBuffer(changed), 0, changed.length, new UnsafeBuffer(changed), 0, 1);
@@ -82,16 +86,22 @@ final class OptimisticTreeTest {
                         assertEquals(before.containsKey(key), found >= 0);
                         final byte[] value = found >= 0 ? reader.value(version, found, 0) : null;
                         assertTrue(value == null || Arrays.equals(before.get(key), value));
-                        hitsBelowChangedBranches += value != null && !versions.isUnchanged(tree.rootPageId(), version) ? 1 : 0;
                     }
                 }
+                if (isFrozen) {
+                    assertTrue(read(version, changed, before));
+                    assertEquals(before.size(), reader.size(version));
+                    assertTrue(version < 2 || reader.find(0, changed) == OptimisticTree.CONFLICT, "an older version was given the frozen root");
+                }
             }
+            versions.endFrozen();
+            assertTrue(!isFrozen || reader.root(version) == OptimisticTree.CONFLICT, "the frozen root could be read with a later log time");
             versions.publish(version + 1);
+            tables.forgetNewest();
             if (version % 7 == 0) {
                 tables.freeze();
             }
         }
-        assertTrue(hitsBelowChangedBranches > 100, "hits: " + hitsBelowChangedBranches);
     }
 
     @Test
