@@ -2,6 +2,7 @@ package io.cairn.fsm;
 
 import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.BTree;
+import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;
 
@@ -13,6 +14,8 @@ final class BatchOperations {
     private static final int PREFETCHED_OPERATIONS_MIN = 4;
 
     private final Conditions conditions = new Conditions();
+    private final Bytes rangeFrom = new Bytes();
+    private final Bytes rangeTo = new Bytes();
     private final UserTables tables;
     private final KeyValueOperations operations;
     private final LeaseTable leases;
@@ -74,7 +77,7 @@ final class BatchOperations {
             } else if (batch.kind() == BatchReader.INCREMENT) {
                 increment(tree, batch, entry, reply);
             } else {
-                operations.deleteRange(tree, tables.readTable(batch.tableId()).cursor(), batch.key(), batch.value(), 0, entry.timestampMs());
+                i += deleteRanges(tree, batch, batch.operations() - i - 1, entry.timestampMs());
             }
         }
         if (batch.hasLeaseConditions()) {
@@ -95,6 +98,42 @@ final class BatchOperations {
         batch.position(position);
         lookups.load();
         return lookups.isScattered();
+    }
+
+    /**
+     * Applies the current range delete together with those after it that continue it, because a larger range has whole subtrees, whose leaves need
+     * not be read. Returns the number of further operations applied.
+     */
+    private int deleteRanges(final BTree tree, final BatchReader batch, final int remaining, final long timestampMs) {
+        final int tableId = batch.tableId();
+        final BTreeCursor cursor = tables.readTable(tableId).cursor();
+        rangeFrom.wrap(batch.key());
+        rangeTo.wrap(batch.value());
+        int joined = 0;
+        while (joined < remaining && operations.mayJoinRanges(tree)) {
+            final int position = batch.position();
+            batch.nextOperation();
+            if (batch.kind() != BatchReader.DELETE_RANGE || batch.tableId() != tableId || !continuesRange(cursor, batch.key(), batch.value())) {
+                batch.position(position);
+                break;
+            }
+            rangeTo.wrap(batch.value());
+            joined++;
+        }
+        operations.deleteRange(tree, cursor, rangeFrom, rangeTo, 0, timestampMs);
+        return joined;
+    }
+
+    /** Returns true if the four bounds ascend, and no key lies between the two ranges. */
+    private boolean continuesRange(final BTreeCursor cursor, final Bytes from, final Bytes to) {
+        if (rangeTo.isEmpty() || compare(rangeFrom, rangeTo) > 0 || compare(rangeTo, from) > 0 || compare(from, to) > 0) {
+            return false;
+        }
+        return compare(rangeTo, from) == 0 || !KeyValueOperations.seek(cursor, rangeTo) || !KeyValueOperations.isBeforeEnd(cursor.key(), from);
+    }
+
+    private static int compare(final Bytes left, final Bytes right) {
+        return Bytes.compare(left.buffer(), left.offset(), left.length(), right.buffer(), right.offset(), right.length());
     }
 
     private void increment(final BTree tree, final BatchReader batch, final LogEntry entry, final Reply reply) {

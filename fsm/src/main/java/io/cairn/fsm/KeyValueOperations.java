@@ -181,6 +181,14 @@ final class KeyValueOperations {
         return removed;
     }
 
+    /**
+     * Returns true if only the deleted keys matter, and not how many range deletes remove them. Each removes a bounded number of expiry index rows,
+     * and a listener hashes each, and both must agree between releases.
+     */
+    boolean mayJoinRanges(final BTree tree) {
+        return expiries.isEmpty() && !tree.isObserved();
+    }
+
     boolean removeHasMore() {
         return removeHasMore;
     }

@@ -3,6 +3,7 @@ package io.cairn.fsm;
 import io.cairn.fsm.page.PageFormat;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
@@ -61,6 +63,53 @@ final class RangeDeleteTest {
                 assertEquals(hasMore ? 1 : 0, reply.buffer().getByte(Long.BYTES), "round " + round);
                 assertEquals(isLive.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList(), liveKeys(fixture));
             }
+        }
+    }
+
+    @Test
+    void shouldDeleteExactlyTheRangesOfABatchWhetherTheyTouchOverlapOrAreInverted() {
+        final SplittableRandom random = new SplittableRandom(1);
+        final TreeSet<Integer> model = new TreeSet<>();
+        try (MachineFixture fixture = new MachineFixture(1_024, 1 << 10)) {
+            for (int round = 0; round < 3_000; round++) {
+                final KeyValueBatch batch = new KeyValueBatch().begin(command, 0);
+                int last = 20;
+                for (int i = 0; i < 20; i++) {
+                    final boolean isPut = i < 15 || random.nextInt(8) == 0;
+                    final int from = isPut ? random.nextInt(15, 45) : last + random.nextInt(-2, 3);
+                    final int to = from + random.nextInt(-2, 6);
+                    keys.putInt(0, from, BIG_ENDIAN);
+                    keys.putInt(4, to, BIG_ENDIAN);
+                    if (isPut) {
+                        batch.put(0, keys, 0, 4, keys, 0, 4, 0);
+                        model.add(from);
+                    } else {
+                        final boolean hasStart = random.nextInt(12) > 0;
+                        final boolean hasEnd = random.nextInt(12) > 0;
+                        batch.deleteRange(0, keys, 0, hasStart ? 4 : 0, keys, 4, hasEnd ? 4 : 0);
+                        model.removeIf(key -> (!hasStart || key >= from) && (!hasEnd || key < to));
+                        last = to;
+                    }
+                }
+                assertEquals(ApplyStatus.OK, fixture.apply(command, 0, batch.length(), reply));
+                assertEquals(List.copyOf(model), liveKeys(fixture), "round " + round);
+            }
+        }
+    }
+
+    /** Members of older releases do, and a single range removes only 128 rows of the expiry index. */
+    @Test
+    void shouldApplyEachRangeOfABatchAloneWhileKeysExpire() {
+        try (MachineFixture fixture = new MachineFixture(1_024, 1 << 10)) {
+            for (int key = 0; key < 200; key++) {
+                keys.putInt(0, key, BIG_ENDIAN);
+                fixture.apply(command, 0, commands.encodePut(command, 0, 0, keys, 0, 4, keys, 0, 4, 1_000), reply);
+            }
+            keys.putInt(0, 100, BIG_ENDIAN);
+            keys.putInt(4, 200, BIG_ENDIAN);
+            final KeyValueBatch batch = new KeyValueBatch().begin(command, 0);
+            fixture.apply(command, 0, batch.deleteRange(0, keys, 0, 0, keys, 0, 4).deleteRange(0, keys, 0, 4, keys, 4, 4).length(), reply);
+            assertEquals(0, fixture.tables().table(KeyValueStateMachine.EXPIRIES_TABLE_NAME).size());
         }
     }
 

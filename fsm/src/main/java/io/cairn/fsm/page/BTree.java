@@ -23,7 +23,7 @@ public final class BTree {
     public static final int VALUE_LENGTH_MAX = 1 << 30;
 
     /**
-     * The number of pages that a range delete frees immediately after detaching subtrees. This is enough for a small range; the rest is freed
+     * The most cached pages that a range delete frees at once after detaching subtrees. This is enough for a small range; the rest is freed
      * incrementally.
      */
     private static final int DROP_STEPS = 64;
@@ -273,7 +273,12 @@ public final class BTree {
         }
     }
 
-    private boolean isObserved() {
+    /**
+     * Returns true if a listener is told of each change.
+     *
+     * @hidden
+     */
+    public boolean isObserved() {
         return catalog != null && catalog.listener != null;
     }
 
@@ -411,11 +416,13 @@ public final class BTree {
 
     private long detachChildren(final int depth, final int end, final long limit) {
         final int from = path.indexes[depth];
-        int to = from;
-        long entries = 0;
-        SubtreeSizes.prefetch(arena, path.pages[depth], from, from + (int)Math.min(end - from, limit));
-        while (to < end) {
-            final long more = SubtreeSizes.entryCount(arena.address(SlottedPage.child(path.pages[depth], to)));
+        final long branch = path.pages[depth];
+        long entries = limit < PageDescriptor.treeSize(branch) ? 0 : SubtreeSizes.byRemainder(arena, branch, from, end);
+        int to = entries == 0 ? from : end;
+        final int readEnd = from + (int)Math.min(end - from, limit);
+        SubtreeSizes.prefetch(arena, branch, to, readEnd);
+        while (to < readEnd) {
+            final long more = SubtreeSizes.entryCount(arena.runs.child(branch, to, readEnd));
             if (more == 0 || more > limit - entries) {
                 break;
             }
@@ -433,7 +440,7 @@ public final class BTree {
             shape.removeChildren(depth, from, to);
             shape.shrink();
             finishChange(size - entries);
-            for (int step = 0; step < DROP_STEPS && arena.dropStep(); step++) {
+            for (int step = 0; step < DROP_STEPS && arena.dropStepIfCached(); step++) {
                 continue;
             }
         }

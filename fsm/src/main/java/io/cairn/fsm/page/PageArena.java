@@ -41,6 +41,8 @@ public final class PageArena implements AutoCloseable {
     private static final VarHandle AVAILABLE =
         ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "available", VarHandle.class, PageArena.class, long.class);
 
+    final PageRuns runs;
+
     private final PageMemory memory;
     private final boolean evicts;
     private final int extentShift;
@@ -108,6 +110,7 @@ public final class PageArena implements AutoCloseable {
         }
         memory = memories.get();
         evicts = memory.evicts();
+        runs = new PageRuns(memory);
         this.pageSize = pageSize;
         this.pagesMax = pagesMax;
         extentShift = Integer.numberOfTrailingZeros(extentPages);
@@ -512,6 +515,11 @@ public final class PageArena implements AutoCloseable {
         return retired;
     }
 
+    /** Like {@link #dropStep}, but returns false instead of reading from disk. */
+    boolean dropStepIfCached() {
+        return droppedHead != NULL_PAGE && addressIfCached(droppedHead) != 0 && dropStep();
+    }
+
     /** Retires one page of a dropped subtree and queues the pages that it refers to. Returns false if no dropped pages remain. */
     boolean dropStep() {
         final int pageId = droppedHead;
@@ -520,7 +528,7 @@ public final class PageArena implements AutoCloseable {
         }
         final int guard = enter();
         try {
-            final long page = address(pageId);
+            final long page = runs.head(lists, pageId);
             droppedHead = lists.link(pageId);
             droppedCount--;
             PageLinks.forEach(page, pageSize, dropChild);

@@ -13,6 +13,7 @@ import java.util.function.IntConsumer;
  */
 public final class RootPages {
     private final PageArena arena;
+    private final PageRuns runs;
     private final long epoch;
     private final IntArrayList dropped = new IntArrayList();
     private final IntConsumer push = dropped::addInt;
@@ -20,6 +21,7 @@ public final class RootPages {
     /** Creates an instance for the root that a pin holds. The pin must stay held while the instance is in use. */
     public RootPages(final Pin pin) {
         arena = pin.arena();
+        runs = new PageRuns(arena.memory());
         epoch = pin.root().epoch();
         for (final int pageId : pin.droppedPages()) {
             dropped.addInt(pageId);
@@ -44,13 +46,14 @@ public final class RootPages {
         if (dropped.isEmpty()) {
             return PageArena.NULL_PAGE;
         }
-        final int pageId = dropped.removeAt(dropped.size() - 1);
         final int guard = arena.enter();
         try {
-            PageLinks.forEach(arena.address(pageId), arena.pageSize(), push);
+            final long page = runs.top(dropped);
+            final int pageId = dropped.removeAt(dropped.size() - 1);
+            PageLinks.forEach(page, arena.pageSize(), push);
+            return pageId;
         } finally {
             arena.exit(guard);
         }
-        return pageId;
     }
 }

@@ -28,7 +28,7 @@ final class SubtreeSizes {
     static void afterSplit(final PageArena arena, final long left, final long right) {
         final long total = PageFormat.version(arena) == 1 ? 0 : PageDescriptor.treeSize(left);
         final long smaller = SlottedPage.count(left) < SlottedPage.count(right) ? left : right;
-        final long part = total == 0 ? 0 : sumOfChildren(arena, smaller);
+        final long part = total == 0 ? 0 : sumOfChildren(arena, smaller, 0, SlottedPage.count(smaller));
         PageDescriptor.treeSize(smaller, part);
         PageDescriptor.treeSize(smaller == left ? right : left, part == 0 ? 0 : total - part);
     }
@@ -52,11 +52,24 @@ final class SubtreeSizes {
         }
     }
 
-    private static long sumOfChildren(final PageArena arena, final long branch) {
-        prefetch(arena, branch, 0, SlottedPage.count(branch));
+    /** Returns the entries below a range of children by subtracting those of the others, or 0 if a count is unknown or the others are no fewer. */
+    static long byRemainder(final PageArena arena, final long branch, final int from, final int to) {
+        final int count = SlottedPage.count(branch);
+        if (PageDescriptor.treeSize(branch) == 0 || 2 * (to - from) <= count) {
+            return 0;
+        }
+        final long before = sumOfChildren(arena, branch, 0, from);
+        final long after = sumOfChildren(arena, branch, to, count);
+        final boolean isBeforeKnown = from == 0 || before > 0;
+        final boolean isAfterKnown = to == count || after > 0;
+        return isBeforeKnown && isAfterKnown ? PageDescriptor.treeSize(branch) - before - after : 0;
+    }
+
+    private static long sumOfChildren(final PageArena arena, final long branch, final int from, final int to) {
+        prefetch(arena, branch, from, to);
         long sum = 0;
-        for (int i = 0, count = SlottedPage.count(branch); i < count; i++) {
-            final long entries = entryCount(arena.address(SlottedPage.child(branch, i)));
+        for (int i = from; i < to; i++) {
+            final long entries = entryCount(arena.runs.child(branch, i, to));
             if (entries == 0) {
                 return 0;
             }
