@@ -244,4 +244,13 @@ final class ExpiryIndex {
         rowKey.putLong(0, expiryMs, BIG_ENDIAN);
         rowKey.putLong(Long.BYTES, expiryId, BIG_ENDIAN);
     }
+
+    /** Returns true if a row has one of this table's forms. A salvage relies on it, so it must accept every row that is ever written. */
+    static boolean mayHold(final byte[] key, final byte[] value, final int nextTableId) {
+        if (key.length != ROW_KEY_LENGTH || value.length <= Integer.BYTES) {
+            return false;
+        }
+        final boolean isSweep = new UnsafeBuffer(key).getLong(0, BIG_ENDIAN) == Long.MAX_VALUE;
+        return isSweep || Integer.toUnsignedLong(new UnsafeBuffer(value).getInt(0, LITTLE_ENDIAN)) < nextTableId;
+    }
 }

@@ -241,4 +241,14 @@ final class LeaseTable {
         key.putLong(1 + Long.BYTES, id, BIG_ENDIAN);
         return key;
     }
+
+    /** Returns true if a row has one of this table's forms. A salvage relies on it, so it must accept every row that is ever written. */
+    static boolean mayHold(final byte[] key, final byte[] value) {
+        return switch (key[0]) {
+            case CLOCK -> key.length == 1;
+            case DEADLINE -> value.length == 0;
+            case LEASE -> key.length == LEASE_KEY_LENGTH;
+            default -> false;
+        };
+    }
 }

@@ -316,4 +316,16 @@ final class SessionRows {
         key.putLong(ID_OFFSET, id, BIG_ENDIAN);
         key.putInt(SLOT_OFFSET, slot, BIG_ENDIAN);
     }
+
+    /** Returns true if a row has one of this table's forms. A salvage relies on it, so it must accept every row that is ever written. */
+    static boolean mayHold(final byte[] key, final byte[] value) {
+        return switch (key[0]) {
+            case HISTORY, VERSIONS -> key.length == 1;
+            case DEADLINE -> value.length == 0;
+            case NAME -> value.length == Long.BYTES;
+            case REPLY -> key.length == REPLY_KEY;
+            case SESSION -> key.length == SESSION_KEY;
+            default -> false;
+        };
+    }
 }

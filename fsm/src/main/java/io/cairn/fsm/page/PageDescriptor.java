@@ -57,6 +57,9 @@ public final class PageDescriptor {
     static final int TREE_SIZE_OFFSET = 24;
     static final int OVERFLOW_LENGTH_OFFSET = 16;
     static final int OVERFLOW_NEXT_OFFSET = 20;
+    static final int SLOT_HEAP_OFFSET = 8;
+    static final int SLOT_SUFFIX_LENGTH_OFFSET = 10;
+    static final int SLOT_VALUE_OFFSET = 12;
 
     private PageDescriptor() {
     }

@@ -72,16 +72,16 @@ final class SlottedPage {
     }
 
     static int heapOffset(final long slot) {
-        return UnsafeApi.getShort(slot + 8) & 0xFFFF;
+        return UnsafeApi.getShort(slot + PageDescriptor.SLOT_HEAP_OFFSET) & 0xFFFF;
     }
 
     static int suffixLength(final long slot) {
-        return UnsafeApi.getShort(slot + 10) & 0xFFFF;
+        return UnsafeApi.getShort(slot + PageDescriptor.SLOT_SUFFIX_LENGTH_OFFSET) & 0xFFFF;
     }
 
     /** Returns a slot's value field: the value's storage form in a leaf (see {@link LeafValues}), or the child's page id in a branch. */
     static int value(final long slot) {
-        return UnsafeApi.getInt(slot + 12);
+        return UnsafeApi.getInt(slot + PageDescriptor.SLOT_VALUE_OFFSET);
     }
 
     static int child(final long page, final int index) {
@@ -89,7 +89,7 @@ final class SlottedPage {
     }
 
     static void value(final long slot, final int value) {
-        UnsafeApi.putInt(slot + 12, value);
+        UnsafeApi.putInt(slot + PageDescriptor.SLOT_VALUE_OFFSET, value);
     }
 
     static int tailLength(final int suffixLength) {

@@ -3,14 +3,16 @@ package io.cairn.fsm.salvage;
 import io.cairn.fsm.key.RangeBounds;
 import io.cairn.fsm.salvage.StoredTrees.Subtree;
 import io.cairn.fsm.salvage.StoredTrees.Table;
+import io.cairn.fsm.salvage.TableRules.Kind;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -18,9 +20,8 @@ import java.util.stream.IntStream;
  * lost branch. It is adopted only if just one such branch fits its level, its keys and the form of its rows. Runs under the monitor of its trees.
  */
 final class Orphans {
-    private static final int EXPIRY_KEY_LENGTH = 16;
-
     private final StoredTrees trees;
+    private final TableRules rules;
     private final List<Orphan> orphans = new ArrayList<>();
     /** True if every live page is readable, or is named by a readable one. */
     private boolean areAllPagesPlaced;
@@ -28,8 +29,9 @@ final class Orphans {
     private record LostBranch(Table table, int pageId, int level, KeySpan keys) {
     }
 
-    Orphans(final StoredTrees trees) {
+    Orphans(final StoredTrees trees, final TableRules rules) {
         this.trees = trees;
+        this.rules = rules;
     }
 
     /** Returns the number of rows that no table has got. */
@@ -91,19 +93,14 @@ final class Orphans {
     }
 
     private boolean fits(final Orphan orphan, final LostBranch branch) {
-        final boolean hasForm = switch (branch.table.name()) {
-            case "$sessions", "$leases" -> orphan.mayBeSessionsOrLeases;
-            case "$expiries" -> orphan.mayBeExpiries;
-            default -> orphan.mayBeUserRows;
-        };
-        return hasForm && orphan.level < branch.level && branch.keys.contains(orphan.keys) &&
+        return orphan.kinds.contains(rules.kindOf(branch.table.name())) && orphan.level < branch.level && branch.keys.contains(orphan.keys) &&
             isDisjoint(orphan, trees.adopted.getOrDefault(branch.pageId, List.of()));
     }
 
     /** Subtrees with overlapping keys are of different tables. Others may be too, but nothing tells. */
     private void groupUnnamed() {
         final List<List<Subtree>> groups = new ArrayList<>();
-        for (final Orphan orphan : orphans.stream().filter(each -> each.mayBeUserRows).toList()) {
+        for (final Orphan orphan : orphans.stream().filter(each -> each.kinds.contains(Kind.USER)).toList()) {
             if (groups.stream().noneMatch(group -> isDisjoint(orphan, group))) {
                 groups.add(new ArrayList<>());
             }
@@ -121,35 +118,14 @@ final class Orphans {
         subtrees.sort(Comparator.comparing(subtree -> subtree.keys().from(), Arrays::compareUnsigned));
     }
 
-    /** The forms are those of docs/formats/commands.md. No true row of a table may fail its test. */
-    private static boolean isSessionOrLease(final byte[] key, final byte[] value) {
-        return switch (key[0]) {
-            case 'c', 'h', 'v' -> key.length == 1;
-            case 'd' -> value.length == 0;
-            case 'l', 's' -> key.length == 1 + Long.BYTES;
-            case 'n' -> value.length == Long.BYTES;
-            case 'r' -> key.length == 1 + Long.BYTES + Integer.BYTES;
-            default -> false;
-        };
-    }
-
-    private boolean isExpiry(final byte[] key, final byte[] value) {
-        if (key.length != EXPIRY_KEY_LENGTH || value.length <= Integer.BYTES) {
-            return false;
-        }
-        final boolean isSweep = ByteBuffer.wrap(key).getLong() == Long.MAX_VALUE;
-        return isSweep || Integer.toUnsignedLong(StoredPage.wrap(value).getInt()) < trees.nextTableId();
-    }
-
     private final class Orphan implements RowVisitor {
         private final int pageId;
         private final int level;
         private KeySpan keys;
         private long rows;
         private boolean isIntact = true;
-        private boolean mayBeUserRows = true;
-        private boolean mayBeSessionsOrLeases = true;
-        private boolean mayBeExpiries = true;
+        /** The kinds of table that all its rows fit. */
+        private final Set<Kind> kinds = EnumSet.allOf(Kind.class);
 
         Orphan(final StoredPage page) {
             pageId = page.id;
@@ -160,11 +136,7 @@ final class Orphans {
         @Override
         public boolean onRow(final byte[] key, final byte[] value) {
             keys = new KeySpan(rows++ == 0 ? key : keys.from(), RangeBounds.successor(key));
-            final boolean isPlain = value.length > 0 && value[0] == 0;
-            final boolean isExpiring = value.length > 2 * Long.BYTES && value[0] == 1;
-            mayBeUserRows &= isPlain || isExpiring;
-            mayBeSessionsOrLeases &= isSessionOrLease(key, value);
-            mayBeExpiries &= isExpiry(key, value);
+            kinds.removeIf(kind -> !rules.mayHold(kind, key, value, trees.nextTableId()));
             return true;
         }
 

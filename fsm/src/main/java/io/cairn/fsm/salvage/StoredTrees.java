@@ -1,12 +1,11 @@
 package io.cairn.fsm.salvage;
 
-import java.nio.ByteBuffer;
+import io.cairn.fsm.page.PageImage;
+
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** The tables of a snapshot that may have lost pages. A visit reports the key range of a lost page, and goes on after it. Thread-safe. */
 public final class StoredTrees implements AutoCloseable {
@@ -39,10 +38,10 @@ public final class StoredTrees implements AutoCloseable {
         visitPage(source.root().catalogRoot(), KeySpan.ALL, false, new RowVisitor() {
             @Override
             public boolean onRow(final byte[] key, final byte[] value) {
-                final int id = ByteBuffer.wrap(key).getInt();
-                nextTableId = Math.max(nextTableId, id == 0 ? StoredPage.wrap(value).getInt(Integer.BYTES) : id + 1);
-                if (id != 0) {
-                    tables.put(id, new Table(id, new String(value, Long.BYTES, value.length - Long.BYTES, UTF_8), StoredPage.wrap(value).getInt(0)));
+                final PageImage.CatalogRow row = PageImage.CatalogRow.of(key, value);
+                nextTableId = Math.max(nextTableId, row.nextTableId());
+                if (row.tableId() != 0) {
+                    tables.put(row.tableId(), new Table(row.tableId(), row.name(), row.rootId()));
                 }
                 return true;
             }
@@ -70,8 +69,8 @@ public final class StoredTrees implements AutoCloseable {
     }
 
     /** Reads every page, in order to find the subtrees below lost branches. Call it before any other visit. */
-    public synchronized void adoptOrphans() {
-        unassignedRows = new Orphans(this).adopt();
+    public synchronized void adoptOrphans(final TableRules rules) {
+        unassignedRows = new Orphans(this, rules).adopt();
     }
 
     /** Returns the number of intact rows that {@link #adoptOrphans} left out, because they could belong to several tables. */
