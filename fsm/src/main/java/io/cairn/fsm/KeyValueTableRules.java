@@ -9,6 +9,11 @@ import io.cairn.fsm.salvage.TableRules;
  */
 public final class KeyValueTableRules implements TableRules {
     @Override
+    public int tablesMax() {
+        return Limits.TABLES_MAX;
+    }
+
+    @Override
     public Kind kindOf(final String table) {
         return switch (table) {
             case SessionTable.TABLE_NAME -> Kind.SESSIONS;

@@ -20,11 +20,15 @@ import java.util.stream.IntStream;
  * lost branch. It is adopted only if just one such branch fits its level, its keys and the form of its rows. Runs under the monitor of its trees.
  */
 final class Orphans {
+    private static final String UNNAMED = "unnamed-";
+
     private final StoredTrees trees;
     private final TableRules rules;
     private final List<Orphan> orphans = new ArrayList<>();
     /** True if every live page is readable, or is named by a readable one. */
     private boolean areAllPagesPlaced;
+    /** False if every lost page is known to be a leaf or the root of the catalog. Each orphan is then the root of a table. */
+    private boolean mayLackBranches;
 
     private record LostBranch(Table table, int pageId, int level, KeySpan keys) {
     }
@@ -38,7 +42,7 @@ final class Orphans {
     long adopt() {
         find();
         if (!trees.hasCatalog()) {
-            groupUnnamed();
+            addUnnamed();
             return 0;
         }
         final List<LostBranch> branches = new ArrayList<>();
@@ -63,15 +67,24 @@ final class Orphans {
         final BitSet unplaced = (BitSet)live.clone();
         unplaced.clear(Math.max(0, trees.source.root().catalogRoot()));
         trees.tables().stream().mapToInt(Table::rootId).filter(id -> id >= 0).forEach(unplaced::clear);
+        final BitSet lost = new BitSet();
+        final BitSet leaves = new BitSet();
         live.stream().forEach(id -> {
             final byte[] bytes = trees.source.read(id);
             final StoredPage page = StoredPage.of(id, bytes, trees.source);
-            if (bytes != null && page == null) {
+            if (bytes == null) {
+                lost.set(id, id != trees.source.root().catalogRoot());
+            } else if (page == null) {
                 unplaced.clear(id);
-            } else if (page != null && page.level() > 0) {
-                IntStream.range(0, page.keys.length).map(page::child).forEach(unplaced::clear);
+            } else if (page.level() > 0) {
+                IntStream.range(0, page.keys.length).map(page::child).forEach(child -> {
+                    unplaced.clear(child);
+                    leaves.set(child, page.level() == 1);
+                });
             }
         });
+        lost.andNot(leaves);
+        mayLackBranches = !lost.isEmpty() || live.cardinality() != trees.source.root().livePages();
         unplaced.stream().mapToObj(trees::page).filter(Objects::nonNull).map(Orphan::new).filter(orphan -> orphan.rows > 0).forEach(orphans::add);
         orphans.sort(Comparator.comparingInt(orphan -> -orphan.level));
         areAllPagesPlaced = live.cardinality() == trees.source.root().livePages() &&
@@ -97,16 +110,32 @@ final class Orphans {
             isDisjoint(orphan, trees.adopted.getOrDefault(branch.pageId, List.of()));
     }
 
-    /** Subtrees with overlapping keys are of different tables. Others may be too, but nothing tells. */
-    private void groupUnnamed() {
-        final List<List<Subtree>> groups = new ArrayList<>();
-        for (final Orphan orphan : orphans.stream().filter(each -> each.kinds.contains(Kind.USER)).toList()) {
-            if (groups.stream().noneMatch(group -> isDisjoint(orphan, group))) {
-                groups.add(new ArrayList<>());
+    /**
+     * Nothing tells which orphans are of one table, so each gets its own, in key order within a level. If it may be only a part of its table, the
+     * keys around it count as lost. Parts share tables, under another name, only if there would be too many to import.
+     */
+    private void addUnnamed() {
+        orphans.removeIf(orphan -> !orphan.kinds.contains(Kind.USER));
+        orphans.sort(Comparator.comparing((final Orphan orphan) -> !isRoot(orphan)).thenComparingInt(orphan -> -orphan.level)
+            .thenComparing(orphan -> orphan.keys.from(), Arrays::compareUnsigned));
+        final List<List<Subtree>> mixed = new ArrayList<>();
+        for (final Orphan orphan : orphans) {
+            if (isRoot(orphan)) {
+                trees.addTable(UNNAMED, orphan.pageId);
+            } else if (trees.tables().size() < rules.tablesMax() / 2) {
+                trees.addTable(UNNAMED, List.of(new Subtree(orphan.pageId, orphan.keys)));
+            } else {
+                if (mixed.stream().noneMatch(group -> isDisjoint(orphan, group))) {
+                    mixed.add(new ArrayList<>());
+                }
+                insert(orphan, mixed.stream().filter(group -> isDisjoint(orphan, group)).findFirst().orElseThrow());
             }
-            insert(orphan, groups.stream().filter(group -> isDisjoint(orphan, group)).findFirst().orElseThrow());
         }
-        groups.forEach(trees::addUnnamed);
+        mixed.forEach(group -> trees.addTable(StoredTrees.MIXED, group));
+    }
+
+    private boolean isRoot(final Orphan orphan) {
+        return orphan.isRootLeaf || !mayLackBranches;
     }
 
     private static boolean isDisjoint(final Orphan orphan, final List<Subtree> subtrees) {
@@ -121,6 +150,8 @@ final class Orphans {
     private final class Orphan implements RowVisitor {
         private final int pageId;
         private final int level;
+        /** Of the leaves, only a root records the size of its tree. */
+        private final boolean isRootLeaf;
         private KeySpan keys;
         private long rows;
         private boolean isIntact = true;
@@ -130,6 +161,7 @@ final class Orphans {
         Orphan(final StoredPage page) {
             pageId = page.id;
             level = page.level();
+            isRootLeaf = level == 0 && page.treeSize() > 0;
             trees.visitPage(pageId, KeySpan.ALL, false, this);
         }
 

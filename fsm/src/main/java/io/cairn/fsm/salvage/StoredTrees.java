@@ -5,10 +5,15 @@ import io.cairn.fsm.page.PageImage;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The tables of a snapshot that may have lost pages. A visit reports the key range of a lost page, and goes on after it. Thread-safe. */
 public final class StoredTrees implements AutoCloseable {
+    /** The start of the name of a table in which {@link #adoptOrphans} may have put the rows of several. */
+    public static final String MIXED = "mixed-";
+
     private static final int CACHED_PAGES = 509;
     private static final int NO_PAGE = -1;
 
@@ -78,11 +83,21 @@ public final class StoredTrees implements AutoCloseable {
         return unassignedRows;
     }
 
-    /** Adds a table for subtrees whose own table is unknown. Its root is an id that no page has. */
-    void addUnnamed(final List<Subtree> subtrees) {
-        final int number = adopted.size() + 1;
-        adopted.put(NO_PAGE - number, subtrees);
-        tables.put(nextTableId, new Table(nextTableId, "unnamed-" + number, NO_PAGE - number));
+    /** Adds a table of which only these subtrees are known. Its root is an id that no page has. */
+    void addTable(final String prefix, final List<Subtree> subtrees) {
+        final int rootId = NO_PAGE - 1 - adopted.size();
+        adopted.put(rootId, subtrees);
+        addTable(prefix, rootId);
+    }
+
+    /** Adds a table whose name is lost, under the prefix and the lowest free number. */
+    void addTable(final String prefix, final int rootId) {
+        final Set<String> names = tables.values().stream().map(Table::name).collect(Collectors.toSet());
+        int number = 1;
+        while (names.contains(prefix + number)) {
+            number++;
+        }
+        tables.put(nextTableId, new Table(nextTableId, prefix + number, rootId));
         nextTableId++;
     }
 
@@ -130,8 +145,7 @@ public final class StoredTrees implements AutoCloseable {
 
     private boolean visitLost(final int pageId, final KeySpan range, final boolean isReverse, final RowVisitor visitor) {
         final List<Subtree> subtrees = adopted.getOrDefault(pageId, List.of());
-        final boolean isRebuilt = isAdoptionComplete && !subtrees.isEmpty();
-        final boolean hasGaps = pageId >= 0 && !isRebuilt;
+        final boolean hasGaps = !isAdoptionComplete || subtrees.isEmpty();
         KeySpan rest = range;
         for (int i = 0; i < subtrees.size(); i++) {
             final Subtree next = subtrees.get(isReverse ? subtrees.size() - 1 - i : i);

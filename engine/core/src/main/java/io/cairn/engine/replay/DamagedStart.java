@@ -66,6 +66,9 @@ record DamagedStart(SnapshotManifest manifest, StoredTrees trees, boolean isCont
         lines.add("no intact snapshot is left that the log continues; reading what remains of " + manifest.name());
         if (!trees.hasCatalog()) {
             lines.add("the list of tables is lost: their rows are in tables called unnamed-1 and so on, and any of them may be missing");
+            if (trees.tables().stream().anyMatch(table -> table.name().startsWith(StoredTrees.MIXED))) {
+                lines.add("there are too many parts to keep apart: a table called mixed-1 and so on may have the rows of several");
+            }
         }
         if (!isContinued) {
             lines.add("the rows are those of entry " + manifest.index() + ", because no later entry can be applied to them");

@@ -111,7 +111,16 @@ final class ChainDamage implements AutoCloseable {
 
     /** Destroys all overflow pages, and nothing else. */
     void hitLargeValues() throws IOException {
-        for (final Place place : places.values().stream().filter(each -> each.type == PageDescriptor.TYPE_OVERFLOW).toList()) {
+        hitAll(PageDescriptor.TYPE_OVERFLOW);
+    }
+
+    void hitOneLeaf() throws IOException {
+        zeroOnly(any(PageDescriptor.TYPE_LEAF));
+    }
+
+    /** Destroys all pages of a type, except the root of the catalog. */
+    void hitAll(final int type) throws IOException {
+        for (final Place place : placesOf(type)) {
             zeroOnly(place);
         }
     }
@@ -124,8 +133,12 @@ final class ChainDamage implements AutoCloseable {
         }
     }
 
+    private List<Place> placesOf(final int type) {
+        return places.values().stream().filter(place -> place.type == type && place != places.get(catalogRoot)).toList();
+    }
+
     private Place any(final int type) {
-        final List<Place> matching = places.values().stream().filter(place -> place.type == type && place != places.get(catalogRoot)).toList();
+        final List<Place> matching = placesOf(type);
         return matching.get(random.nextInt(matching.size()));
     }
 

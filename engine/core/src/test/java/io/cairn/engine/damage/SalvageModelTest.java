@@ -42,7 +42,7 @@ final class SalvageModelTest {
     @TempDir
     private Path root;
 
-    private record Salvaged(Map<String, NavigableMap<byte[], byte[]>> tables, long index, Losses losses, boolean isMarked) {
+    record Salvaged(Map<String, NavigableMap<byte[], byte[]>> tables, long index, Losses losses, boolean isMarked) {
     }
 
     @Test
@@ -111,7 +111,7 @@ final class SalvageModelTest {
         }
     }
 
-    private static Salvaged salvage(final Path dir) throws IOException {
+    static Salvaged salvage(final Path dir) throws IOException {
         final EffectiveConfiguration configuration = EffectiveConfiguration.builder().conclude();
         try (StoppedNode node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, true);
             Version version = node.open(0)) {
