@@ -91,6 +91,7 @@ final class LongSnapshotTest {
     @Test
     void shouldEndAnEndlessWriteBeforeItClosesTheMachine() {
         inWrite = sink -> {
+            sink.begin("state");
             while (true) {
                 sink.write(BYTES, 0, 1);
                 LockSupport.parkNanos(50_000_000);
@@ -121,7 +122,7 @@ final class LongSnapshotTest {
 
     @Test
     void shouldFailOnlyTheSnapshotIfTheWriteThrows() {
-        inWrite = sink -> sink.begin("state");
+        inWrite = sink -> List.of("state", "state").forEach(sink::begin);
         try (StorageEngine engine = StorageEngine.launch(context())) {
             assertTrue(assertThrows(CompletionException.class, engine.takeSnapshot()::join).getMessage().contains("twice"));
             inWrite = sink -> { };
@@ -150,6 +151,9 @@ final class LongSnapshotTest {
             cluster.lead(0);
             cluster.takeSnapshot(0);
             cluster.driveFor(2_000);
+            cluster.takeSnapshot(2);
+            cluster.command(new byte[1]);
+            cluster.driveFor(1_000);
             cluster.mute(2, true);
             for (int round = 0; cluster.member(0).firstIndex() <= cluster.member(2).appendedIndex() + 1; round++) {
                 assertTrue(round < 20, "the log is not compacted");
@@ -215,7 +219,6 @@ final class LongSnapshotTest {
 
                 @Override
                 public void writeTo(final SnapshotSink sink) {
-                    sink.begin("state");
                     begun.complete(null);
                     inWrite.accept(sink);
                 }
