@@ -7,10 +7,13 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.PositionedAnswer;
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.embedded.EmbeddedMachineClient;
 import io.cairn.engine.embedded.SessionOpening;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.net.driver.DriverDirectory;
@@ -20,6 +23,7 @@ import io.cairn.engine.pipeline.report.HeapWait;
 import io.cairn.engine.rpc.client.ClusterSurvey;
 import io.cairn.engine.rpc.client.LinkKind;
 import io.cairn.engine.rpc.client.RemoteAgent;
+import io.cairn.engine.rpc.client.RemotePositions;
 import io.cairn.engine.rpc.client.RemoteSettings;
 import io.cairn.engine.rpc.protocol.AdminCodec;
 import io.cairn.engine.rpc.protocol.AdminFrames;
@@ -299,6 +303,38 @@ public final class CairnClient implements AutoCloseable {
             client.close();
             throw ex;
         }
+    }
+
+    /**
+     * Returns a position that includes every write acknowledged before this call, so that a stream from it starts "now". It pins nothing.
+     *
+     * @throws KeyValueException with {@code UNAVAILABLE} if no quorum confirms it in time, or {@code UNSUPPORTED} if the members are too old.
+     */
+    public StreamPosition position() {
+        requireOpen();
+        return new RemotePositions(agent, this::doWork, timeoutNs).current();
+    }
+
+    /** Like {@link MachineClient#query}, but also returns the position of the answer. It costs two calls of {@link #position()} more. */
+    public PositionedAnswer queryWithPosition(final byte[] query) {
+        try (EmbeddedMachineClient machine = (EmbeddedMachineClient)machineClient()) {
+            return new RemotePositions(agent, this::doWork, timeoutNs).of(leftNs -> machine.withTimeout(leftNs).query(query));
+        }
+    }
+
+    /** Subscribes to the entries after a position. Polls deliver exactly those, or throw {@link io.cairn.engine.client.PositionLostException}. */
+    public ChangeStream subscribe(final StreamPosition after) {
+        return subscribe(after.index() + 1).after(after);
+    }
+
+    /** Like {@link #subscribe(StreamPosition)}, with the filter of {@link #subscribe(long, int, byte[])}. */
+    public ChangeStream subscribe(final StreamPosition after, final int tableId, final byte[] keyPrefix) {
+        return subscribe(after.index() + 1, tableId, keyPrefix).after(after);
+    }
+
+    /** Like {@link #subscribe(StreamPosition)}, but delivers a custom state machine's events whose keys start with the prefix, which may be empty. */
+    public EventStream subscribeEvents(final StreamPosition after, final byte[] keyPrefix) {
+        return subscribeEvents(after.index() + 1, keyPrefix).after(after);
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.cairn.engine;
 
+import io.cairn.engine.client.PositionLostException;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.node.changes.Changes;
 import org.agrona.DirectBuffer;
 
@@ -13,28 +15,26 @@ import java.util.function.Consumer;
  * from any available member, and continues across failovers without gaps or duplicates.
  *
  * <pre>{@code
- * try (ChangeStream stream = engine.subscribe(lastIndexSeen + 1)) {
- *     while (running) {
- *         int passed = stream.poll(handler, 1_000);
- *         if (passed == ChangeStream.COMPACTED) {
- *             // The log was compacted: copy the state from a read view, then subscribe after the view's index.
- *         }
+ * try (ChangeStream stream = engine.subscribe(saved)) {
+ *     while (stream.poll(handler, 1_000, Duration.ofSeconds(1)) != ChangeStream.CLOSED) {
+ *         saved = stream.position();
  *     }
+ * } catch (PositionLostException ex) {
+ *     // Copy the rows again with an iterator, and subscribe from its position.
  * }
  * }</pre>
  *
  * <p>Commands are delivered as they were logged, in order and once each. {@link KeyValueChanges} decodes key-value commands. By default an embedded
  * engine's stream includes commands that had no effect: those whose condition failed, and retries within a session (see {@link #sessionId()} and
  * {@link #serial()}). A cluster's stream omits them, and so does an embedded one if the handler {@link Handler#wantsEffectsOnly asks for that}. Such
- * a filtered stream returns {@link #COMPACTED} if the outcome of a command is unknown. To resume after a restart, subscribe from the saved
- * {@link #nextIndex()} and pass the saved {@link #historyId()} to {@link #requireHistory}.
+ * a filtered stream treats a command whose outcome is unknown as compacted. To resume after a restart, subscribe from the saved {@link #position()}.
  *
  * <p>Use a stream from one thread at a time. An embedded stream pins its current segment until {@link #poll} moves past it or the stream is closed. A
  * stalled reader therefore keeps one segment from being recycled, but never blocks the engine. Closing the engine or client closes its streams, after
  * waiting for any poll in progress.
  */
 public final class ChangeStream implements AutoCloseable {
-    /** Poll result: the next entry has been compacted, or its outcome is unknown. Read the state again, then subscribe after its index. */
+    /** Poll result of a stream that was opened at an index: the next entry has been compacted, or its outcome is unknown. Read the state again. */
     public static final int COMPACTED = Changes.COMPACTED;
     /** Poll result: the stream or the engine is closed. */
     public static final int CLOSED = Changes.CLOSED;
@@ -46,11 +46,19 @@ public final class ChangeStream implements AutoCloseable {
     private final Changes.Handler delivery = new Delivery();
     private Handler handler;
     private boolean isClosed;
+    /** True for a stream from a position, which throws where others return {@link #COMPACTED}. */
+    private boolean throwsIfCompacted;
     private volatile Thread waiter;
 
     ChangeStream(final Changes changes, final Consumer<ChangeStream> onClose) {
         this.changes = changes;
         this.onClose = onClose;
+    }
+
+    /** Binds a new stream, which starts after the position's index, to its history and term. */
+    ChangeStream after(final StreamPosition position) {
+        throwsIfCompacted = true;
+        return requireHistory(position.historyId()).requireTerm(position.term());
     }
 
     /** Receives the changes of a stream, on the polling thread. */
@@ -95,12 +103,19 @@ public final class ChangeStream implements AutoCloseable {
      * @param to the handler, which may close the stream.
      * @param limit the maximum number of entries to read.
      * @return the number of entries consumed, 0 if there are no new ones, {@link #COMPACTED} or {@link #CLOSED}.
+     * @throws PositionLostException after a restore, or a power loss that has undone the last entry passed. A stream that was opened at a position
+     *     also throws this instead of returning {@link #COMPACTED}.
      * @throws io.cairn.engine.client.EngineException if an entry fails its checksum, or the cluster permanently refuses this stream.
      * @throws io.cairn.wal.WalException if the log is damaged at the next entry.
      */
     public synchronized int poll(final Handler to, final int limit) {
         handler = to;
-        return to.wantsEffectsOnly() || to.wantsDetails() ? changes.pollEffects(delivery, limit) : changes.poll(delivery, limit);
+        final int passed = to.wantsEffectsOnly() || to.wantsDetails() ? changes.pollEffects(delivery, limit) : changes.poll(delivery, limit);
+        if (passed == COMPACTED && throwsIfCompacted) {
+            throw new PositionLostException("entry " + nextIndex() + " is no longer in the log, or its outcome is not: " +
+                "read the current state and start again from there; log.trailing.bytes keeps more of the log");
+        }
+        return passed;
     }
 
     /**
@@ -148,11 +163,48 @@ public final class ChangeStream implements AutoCloseable {
         return this;
     }
 
-    synchronized void requireTerm(final long term) {
+    /**
+     * Makes polls throw {@link io.cairn.engine.client.HistoryChangedException} unless the entry before the stream's first has the given term.
+     * Subscribing from a {@link StreamPosition} includes this check.
+     *
+     * @param term the {@link #term()} that was saved with the index; 0 accepts any term.
+     * @throws IllegalStateException if called after the first poll.
+     */
+    public synchronized ChangeStream requireTerm(final long term) {
+        if (term < 0) {
+            throw new IllegalArgumentException("a term must not be negative: " + term);
+        }
         if (handler != null) {
             throw new IllegalStateException("requireTerm must be called before the first poll");
         }
-        changes.requireTerm(term);
+        if (term != 0 && nextIndex() > 1) {
+            changes.requireTerm(term);
+        }
+        return this;
+    }
+
+    /** Returns the term of the entry before {@link #nextIndex()}, or 0 while the stream has no {@link #position()}. */
+    public long term() {
+        return termOf(nextIndex() - 1);
+    }
+
+    /**
+     * Returns the position from which to resume. Call it between polls.
+     *
+     * @throws IllegalStateException if the stream was opened at an index, and has not advanced yet or reads from a member that tells no terms.
+     */
+    public StreamPosition position() {
+        return positionOf(nextIndex() - 1);
+    }
+
+    StreamPosition positionOf(final long index) {
+        final long term = termOf(index);
+        final boolean isTermKnown = term != 0 || index == 0;
+        if (!isTermKnown || historyId() == 0) {
+            throw new IllegalStateException("this stream was opened at an index and has no position yet; subscribe from a position, " +
+                "or poll until it advances on a member newer than release 0.3.0");
+        }
+        return new StreamPosition(historyId(), index, term);
     }
 
     long termOf(final long index) {

@@ -1,6 +1,8 @@
 package io.cairn.engine;
 
 import io.cairn.engine.client.EventGapException;
+import io.cairn.engine.client.HistoryChangedException;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.ChangeDetails;
 import io.cairn.fsm.Event;
@@ -15,16 +17,16 @@ import java.util.function.Consumer;
  * Delivers the events that a custom state machine {@linkplain io.cairn.fsm.LogEntry#emit emits}, in order and once each, across failovers.
  *
  * <pre>{@code
- * MachineClient.Answer state = machine.query(request);
- * try (EventStream events = client.subscribeEvents(state.index() + 1, prefix)) {
+ * PositionedAnswer state = client.queryWithPosition(request);
+ * try (EventStream events = client.subscribeEvents(state.position(), prefix)) {
  *     while (events.poll(view::apply, 1_000, Duration.ofSeconds(1)) != EventStream.CLOSED) {
- *         // The view has every event before events.nextIndex().
+ *         // The view has every event up to events.position().
  *     }
  * }
  * }</pre>
  *
- * <p>To resume after a restart, save {@link #nextIndex()}, {@link #term()} and {@link #historyId()} atomically with what you derived from the
- * events. Use a stream from one thread at a time. It is built on a {@link ChangeStream}, and holds the same resources.
+ * <p>To resume after a restart, save {@link #position()} atomically with what you derived from the events.
+ * Use a stream from one thread at a time. It is built on a {@link ChangeStream}, and holds the same resources.
  */
 public final class EventStream implements AutoCloseable {
     /** Poll result: the stream, or its engine or client, is closed. */
@@ -38,8 +40,12 @@ public final class EventStream implements AutoCloseable {
 
     EventStream(final ChangeStream changes, final byte[] keyPrefix) {
         this.changes = changes;
-        changes.requireTerm(0);
         prefix.wrap(new UnsafeBuffer(keyPrefix.clone()), 0, keyPrefix.length);
+    }
+
+    /** Binds a new stream, which starts after the position's index, to its history and term. */
+    EventStream after(final StreamPosition position) {
+        return requireHistory(position.historyId()).requireTerm(position.term());
     }
 
     /**
@@ -52,8 +58,7 @@ public final class EventStream implements AutoCloseable {
      * @throws io.cairn.engine.client.EngineException if the log is damaged, or the cluster permanently refuses this stream.
      */
     public int poll(final Consumer<Event> consumer, final int limit) {
-        decoder.consumer = consumer;
-        return requireNoGap(changes.poll(decoder, limit));
+        return poll(consumer, limit, Duration.ZERO);
     }
 
     /**
@@ -63,7 +68,12 @@ public final class EventStream implements AutoCloseable {
      */
     public int poll(final Consumer<Event> consumer, final int limit, final Duration timeout) {
         decoder.consumer = consumer;
-        return requireNoGap(changes.poll(decoder, limit, timeout));
+        try {
+            return requireNoGap(timeout.isZero() ? changes.poll(decoder, limit) : changes.poll(decoder, limit, timeout));
+        } catch (final HistoryChangedException ex) {
+            final boolean isUndone = ex.expectedId() == ex.actualId();
+            throw isUndone ? new EventGapException(changes.nextIndex(), "do not follow those delivered, which a power loss has undone") : ex;
+        }
     }
 
     private int requireNoGap(final int result) {
@@ -76,6 +86,15 @@ public final class EventStream implements AutoCloseable {
     /** Returns the index from which to resume. The events of all earlier entries have been delivered. */
     public long nextIndex() {
         return Math.max(changes.nextIndex(), deliveredIndex + 1);
+    }
+
+    /**
+     * Returns the position from which to resume. Call it between polls.
+     *
+     * @throws IllegalStateException if the stream was opened at an index, and has not advanced yet.
+     */
+    public StreamPosition position() {
+        return changes.positionOf(nextIndex() - 1);
     }
 
     /** Returns the term of the entry before {@link #nextIndex()}. May be 0 until the stream has advanced. */
@@ -91,9 +110,6 @@ public final class EventStream implements AutoCloseable {
      * @throws IllegalStateException if called after the first poll.
      */
     public EventStream requireTerm(final long term) {
-        if (term < 0) {
-            throw new IllegalArgumentException("a term must not be negative: " + term);
-        }
         changes.requireTerm(term);
         return this;
     }

@@ -3,10 +3,11 @@ package io.cairn.engine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.CompactionStatus;
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.PositionedAnswer;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.EffectiveConfiguration;
@@ -42,8 +43,6 @@ import io.cairn.engine.rpc.server.VersionService;
 import io.cairn.engine.status.NodeStatus;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.engine.versions.Version;
-import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.threads.Threads;
@@ -55,8 +54,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -77,9 +74,6 @@ import java.util.stream.Stream;
  * engine: requests fail with {@link ReplyStatus#CLOSED}, {@link #failure()} returns the cause, and acknowledged writes remain safe.
  */
 public final class StorageEngine implements AutoCloseable {
-    private static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(30);
-    private static final long CATCH_UP_PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(100);
-
     private final EffectiveConfiguration configuration;
     private final NodeStorage storage;
     private final Pipeline pipeline;
@@ -89,6 +83,7 @@ public final class StorageEngine implements AutoCloseable {
     /** Null on a single node, which has no remote clients. */
     private final AdminServer adminServer;
     private final NodeSource backupSource;
+    private final EngineVersions versions;
     private final LocalReads localReads;
     private final StoreGroup stores;
     /** Null on a single node. On a member, lease renewals are a client of their own, so that they do not wait for the stores' turn. */
@@ -107,6 +102,7 @@ public final class StorageEngine implements AutoCloseable {
         monitor = parts.monitor();
         events = parts.events();
         backupSource = new NodeSource(settings, pipeline);
+        versions = new EngineVersions(pipeline);
         adminServer = cluster == null ? null : newAdminServer();
         localReads = newLocalReads(cluster != null);
         stores = newStoreGroup(cluster != null)
@@ -132,7 +128,8 @@ public final class StorageEngine implements AutoCloseable {
             new DigestService(threadingMode() == ThreadingMode.INVOKER ? null : pipeline::readView, storage::digest, pipeline::isLeader),
             new ChangeService(storage.log()::newCursor, pipeline.positions(), NodeSettings.KEY_VALUE_NAME.equals(storage.machineName()),
                 configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
-            new VersionService(this::viewForRemoteClient, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
+            new VersionService(
+                versions::openForRemoteClient, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
             new MemberProperties(storage, configuration, pipeline.counts(), pipeline.positions()));
     }
 
@@ -149,7 +146,7 @@ public final class StorageEngine implements AutoCloseable {
             isMember || configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP,
             // No local reads in invoker mode: reads must drive the engine, or log time would not advance and keys would never expire.
             threadingMode() == ThreadingMode.INVOKER ? null : localReads,
-            this::version).inCluster(() -> isMember ? historyId() : 0);
+            versions).inCluster(() -> isMember ? historyId() : 0);
     }
 
     /** Moves the future's callbacks off the engine's threads. */
@@ -195,34 +192,6 @@ public final class StorageEngine implements AutoCloseable {
      */
     public KeyValueStore keyValueStore() {
         return stores.keyValueStore();
-    }
-
-    /**
-     * Opens a view for a remote client. Refused in invoker mode, where opening a view drives the engine, which only the application's thread may do.
-     */
-    private ReadView viewForRemoteClient() {
-        if (threadingMode() == ThreadingMode.INVOKER) {
-            throw new EngineException("this member is driven by its application, and holds no state for clients of other processes");
-        }
-        return readView();
-    }
-
-    /** Waits until this member has applied {@code leastIndex}, then pins the state. Times out if the member is partitioned. */
-    private Version version(final long leastIndex) {
-        final long startNs = System.nanoTime();
-        while (pipeline.appliedIndex() < leastIndex) {
-            if (!isServing() || System.nanoTime() - startNs > CATCH_UP_NS) {
-                throw new KeyValueException(isServing() ? ReplyStatus.UNAVAILABLE : ReplyStatus.CLOSED);
-            }
-            if (threadingMode() != ThreadingMode.INVOKER || doWork() == 0) {
-                LockSupport.parkNanos(CATCH_UP_PAUSE_NS);
-            }
-        }
-        try {
-            return ViewVersion.local(readView());
-        } catch (final EngineException ex) {
-            throw isServing() ? ex : new KeyValueException(ReplyStatus.CLOSED);
-        }
     }
 
     /** Returns a thread-safe client of a custom state machine, which the caller must close. Each command takes effect exactly once. */
@@ -289,6 +258,34 @@ public final class StorageEngine implements AutoCloseable {
         return pipeline.readView();
     }
 
+    /** Returns the position of the state that this node has applied, so that a stream from it starts "now". A follower may lag behind its leader. */
+    public StreamPosition position() {
+        return versions.current();
+    }
+
+    /** Returns the position of a view, which must be from this engine. */
+    public StreamPosition positionOf(final ReadView view) {
+        return versions.requirePositionOf(view.index());
+    }
+
+    /** Like {@link MachineClient#query}, but also returns the position of the answer. */
+    public PositionedAnswer queryWithPosition(final byte[] query) {
+        try (MachineClient machine = machineClient()) {
+            final MachineClient.Answer answer = machine.query(query);
+            return new PositionedAnswer(answer, versions.requirePositionOf(answer.index()));
+        }
+    }
+
+    /** Subscribes to the entries after a position. Polls deliver exactly those, or throw {@link io.cairn.engine.client.PositionLostException}. */
+    public ChangeStream subscribe(final StreamPosition after) {
+        return subscribe(after.index() + 1).after(after);
+    }
+
+    /** Like {@link #subscribe(StreamPosition)}, but delivers a custom state machine's events whose keys start with the prefix, which may be empty. */
+    public EventStream subscribeEvents(final StreamPosition after, final byte[] keyPrefix) {
+        return subscribeEvents(after.index() + 1, keyPrefix).after(after);
+    }
+
     /**
      * Subscribes to the committed log. The stream is for one thread at a time.
      *
@@ -310,7 +307,7 @@ public final class StorageEngine implements AutoCloseable {
         }
     }
 
-    /** Like {@link #subscribe}, but delivers a custom state machine's events whose keys start with the prefix, which may be empty. */
+    /** Like {@link #subscribe(long)}, but delivers a custom state machine's events whose keys start with the prefix, which may be empty. */
     public EventStream subscribeEvents(final long fromIndex, final byte[] keyPrefix) {
         if (NodeSettings.KEY_VALUE_NAME.equals(storage.machineName())) {
             throw new EngineException(ChangeService.NO_EVENTS);

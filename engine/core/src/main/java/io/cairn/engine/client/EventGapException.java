@@ -1,7 +1,7 @@
 package io.cairn.engine.client;
 
 /** Thrown if a stream cannot deliver the events of an entry. The stream stays at that entry. Query the state, and subscribe after its index. */
-public final class EventGapException extends EngineException {
+public final class EventGapException extends PositionLostException {
     private static final long serialVersionUID = 1L;
 
     private final long index;

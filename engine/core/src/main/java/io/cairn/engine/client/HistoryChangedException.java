@@ -3,8 +3,10 @@ package io.cairn.engine.client;
 /**
  * Thrown if a log index comes from a different history than the store's current one. A restore or {@code cluster recover} starts a new history, in
  * which the same indices refer to different entries. Data derived from the old history must be read again.
+ *
+ * <p>A change stream also throws this if a power loss has undone the last entry that it passed. Both ids are then equal.
  */
-public final class HistoryChangedException extends EngineException {
+public final class HistoryChangedException extends PositionLostException {
     private static final long serialVersionUID = 1L;
 
     private final long expectedId;
@@ -20,6 +22,14 @@ public final class HistoryChangedException extends EngineException {
             " (it was restored, recovered or replaced): read the current state and start again from there");
         this.expectedId = expectedId;
         this.actualId = actualId;
+    }
+
+    /** Creates an exception for an entry that a power loss has undone. */
+    public HistoryChangedException(final StreamPosition undone) {
+        super("the store no longer has entry " + undone.index() + " of term " + undone.term() +
+            " (a power loss has undone it, which durability=group prevents): read the current state and start again from there");
+        expectedId = undone.historyId();
+        actualId = undone.historyId();
     }
 
     /** Returns the id of the history that the index came from. */

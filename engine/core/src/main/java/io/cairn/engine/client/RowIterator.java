@@ -7,8 +7,19 @@ import java.util.Iterator;
  * cannot be reused while it is open. Not thread-safe.
  */
 public interface RowIterator extends Iterator<KeyValueTable.Row>, AutoCloseable {
-    /** Returns the index of the last entry that the iterated state includes. A change stream from the next index delivers all later changes. */
+    /** Returns the index of the last entry that the iterated state includes. */
     long index();
+
+    /**
+     * Returns the position of the iterated state. A change stream from there delivers exactly the later changes.
+     *
+     * @throws KeyValueException with {@code UNSUPPORTED} in a transaction that can write, in a store that was opened read-only, and if the member
+     *     that serves the iterator runs release 0.3.0 or an earlier one.
+     */
+    default StreamPosition position() {
+        throw new KeyValueException(ReplyStatus.UNSUPPORTED,
+            "this iterator has no position; iterate outside a transaction, on a running store whose members are all newer than release 0.3.0");
+    }
 
     /**
      * Moves forward or backward within the range, in the same state. The next row is the first with a key ≥ the given key, or ≤ it in a reversed

@@ -438,7 +438,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         final LocalReads reads = blockingView.localReads(isPending());
         final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, COPIED_RANGE_BYTES_MAX, true);
         if (local != null && !local.page().hasMore()) {
-            return new VersionRows(local.index(), local.page().rows(), range);
+            return new VersionRows(local.index(), group.positionOf(local.index()), local.page().rows(), range);
         }
         return new VersionRows(calls.version(local == null ? awaitReadIndex(isPending()) : local.index()), id, range);
     }

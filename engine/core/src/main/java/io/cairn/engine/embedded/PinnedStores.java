@@ -22,7 +22,7 @@ final class PinnedStores implements AutoCloseable {
         final long index = version.index();
         final String opener = Thread.currentThread().getName();
         final VersionReaders readers = new VersionReaders(version);
-        final SharedVersion shared = new SharedVersion(readers, index, version.isSalvaged(), version.losses());
+        final SharedVersion shared = new SharedVersion(readers, index, version.position(), version.isSalvaged(), version.losses());
         open.put(readers, isOwnerClosed);
         // A concurrent close sets its flag first, so either it finds this entry or the flag is seen here.
         if (isClosed || isOwnerClosed.getAsBoolean()) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.salvage.Losses;
 
@@ -10,7 +11,8 @@ import java.util.function.Supplier;
  * The version of a pinned store, which all its reads borrow. The store, its tables and its iterators all refer to this object, so the pin is
  * abandoned once it is unreachable. Thread-safe.
  */
-record SharedVersion(VersionReaders readers, long index, boolean isSalvaged, Losses losses) implements Version, Version.Source {
+record SharedVersion(VersionReaders readers, long index, StreamPosition position, boolean isSalvaged, Losses losses)
+    implements Version, Version.Source {
     @Override
     public Version open(final long leastIndex) {
         readers.checkOpen();

@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.load.LoadTarget;
 import io.cairn.engine.load.StoreLoader;
 import io.cairn.engine.pipeline.link.MachineReader;
@@ -255,6 +256,11 @@ public final class StoreGroup implements AutoCloseable {
             throw new UnsupportedOperationException("this store holds no versions of its state");
         }
         return versions.open(leastIndex);
+    }
+
+    /** Returns the position of a local read, or null if it is unknown. */
+    StreamPosition positionOf(final long index) {
+        return versions == null ? null : versions.positionOf(index);
     }
 
     /** @param readIndex waits for and returns the index that the version must include. */

@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
@@ -34,6 +35,8 @@ final class VersionRows implements RowIterator {
     private static final int SEEK_ROWS = 8;
 
     private final long index;
+    /** Null if it is unknown. */
+    private final StreamPosition position;
     private final KeyRange range;
     /** Fetches the first page of a range. */
     private final Function<KeyRange, KeyValueTable.Page> pages;
@@ -69,6 +72,7 @@ final class VersionRows implements RowIterator {
     VersionRows(final Version version, final int tableId, final KeyRange range) {
         this.range = range;
         index = version.index();
+        position = version.position();
         pages = part -> query(version, tableId, part);
         final Release action = new Release(version);
         final Cleaner.Cleanable cleanable = CLEANER.register(this, action);
@@ -88,6 +92,7 @@ final class VersionRows implements RowIterator {
     VersionRows(final PinnedReads reads, final int tableId, final KeyRange range) {
         this.range = range;
         index = reads.version().index();
+        position = reads.version().position();
         pages = part -> reads.page(tableId, part);
         release = () -> { };
         hasSought = true;
@@ -96,8 +101,9 @@ final class VersionRows implements RowIterator {
     }
 
     /** Creates an iterator over a small range that has already been read, so no version is pinned. */
-    VersionRows(final long index, final List<Row> rows, final KeyRange range) {
+    VersionRows(final long index, final StreamPosition position, final List<Row> rows, final KeyRange range) {
         this.index = index;
+        this.position = position;
         this.range = range;
         pages = part -> {
             final KeyBounds bounds = KeyBounds.of(part);
@@ -190,6 +196,11 @@ final class VersionRows implements RowIterator {
     @Override
     public long index() {
         return index;
+    }
+
+    @Override
+    public StreamPosition position() {
+        return position != null ? position : RowIterator.super.position();
     }
 
     @Override

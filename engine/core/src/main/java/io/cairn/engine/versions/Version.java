@@ -1,5 +1,6 @@
 package io.cairn.engine.versions;
 
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.fsm.salvage.Losses;
 import org.agrona.DirectBuffer;
 
@@ -21,10 +22,20 @@ public interface Version extends AutoCloseable {
     interface Source {
         /** Pins the newest state, which must include the entry at {@code leastIndex}. The caller must close it. */
         Version open(long leastIndex);
+
+        /** Returns the position of a state that was read in this process without a pin, or null if it is unknown. */
+        default StreamPosition positionOf(final long index) {
+            return null;
+        }
     }
 
     /** Returns the index of the last entry that this version includes. */
     long index();
+
+    /** Returns the position of that entry, or null if it is unknown. */
+    default StreamPosition position() {
+        return null;
+    }
 
     /** Returns true if this state is what was left of a damaged log, so that acknowledged writes may be missing. */
     default boolean isSalvaged() {

@@ -1,5 +1,6 @@
 package io.cairn.engine.versions;
 
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.ReadView;
@@ -19,6 +20,7 @@ public final class ViewVersion implements Version {
     private final Reply reply = new Reply();
     private UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
     private int nextLength = LENGTH_USUAL;
+    private StreamPosition position;
 
     /** Creates a version that owns and closes the view. */
     public ViewVersion(final ReadView view) {
@@ -35,6 +37,17 @@ public final class ViewVersion implements Version {
         return version;
     }
 
+    /** Sets the position of the view, which may be null. Call it before the version is used. */
+    public ViewVersion at(final StreamPosition ofView) {
+        position = ofView;
+        return this;
+    }
+
+    @Override
+    public StreamPosition position() {
+        return position;
+    }
+
     public boolean hasLostPages() {
         return view.hasLostPages();
     }
@@ -46,7 +59,7 @@ public final class ViewVersion implements Version {
 
     @Override
     public Supplier<Version> copies() {
-        return () -> new ViewVersion(view.again());
+        return () -> new ViewVersion(view.again()).at(position);
     }
 
     @Override

@@ -56,10 +56,7 @@ public interface Changes extends AutoCloseable {
     /** Restricts the stream to one history, so that polling fails if the store has a different one. Must be called before the first poll. */
     void requireHistory(long historyId);
 
-    /**
-     * Makes the stream track {@link LogTerms terms}, and fail unless the entry before its first has this one; 0 accepts any. Only for a custom state
-     * machine, and before the first poll.
-     */
+    /** Makes the stream fail unless the entry before its first has this {@link LogTerms term}; 0 accepts any. Call it before the first poll. */
     void requireTerm(long term);
 
     /** Returns the term of the entry before {@link #nextIndex}, or of one whose details were delivered since; 0 while it is unknown. */

@@ -2,6 +2,7 @@ package io.cairn.engine.node.changes;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.HistoryChangedException;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.outcome.OutcomeCursor;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
@@ -33,7 +34,7 @@ public final class LogChanges implements Changes {
     private long lastTerm;
     private long cursorTerm;
     /** Non-null until the entry before the stream's first has been checked: what is known of the log before it. */
-    private LogTerms termsBeforeStart;
+    private LogTerms termsBeforeStart = LogTerms.UNKNOWN;
     private boolean isPositioned;
     private boolean isClosed;
 
@@ -76,8 +77,11 @@ public final class LogChanges implements Changes {
         if (nextIndex <= last && nextIndex < cursor.discardedBelow()) {
             return COMPACTED;
         }
-        if (termsBeforeStart != null && handler.wantsDetails() && !checkStart(last)) {
-            return nextIndex <= last ? COMPACTED : 0;
+        if (termsBeforeStart != null) {
+            final long applied = isForEffects ? last : Math.min(last, positions.outcomes.lastIndex());
+            if (!checkStart(applied, isForEffects) && lastTerm != 0) {
+                return nextIndex <= applied ? COMPACTED : 0;
+            }
         }
         cursor.releaseIfDone();
         int count = 0;
@@ -117,16 +121,22 @@ public final class LogChanges implements Changes {
     }
 
     /** Throws if the entry before the stream's first was undone. Returns false if that entry's term is not known. */
-    private boolean checkStart(final long last) {
-        final long index = Math.min(nextIndex - 1, last);
-        // Only an outcome shows that the log is the one that was applied. While a snapshot is installed, it can still have conflicting entries.
-        final long term = last > 0 && outcomes.moveTo(Math.min(nextIndex, last)) ? cursor.termAt(index) : -1;
-        if (term < 0) {
+    private boolean checkStart(final long applied, final boolean isForEffects) {
+        final long index = Math.min(nextIndex - 1, applied);
+        long term = positions.appliedTerms.termOf(index);
+        if (term == 0 && nextIndex <= applied) {
+            // While a snapshot is installed, the log can have conflicting entries. Those have no outcome, and are beyond the commit index.
+            term = !isForEffects || outcomes.moveTo(nextIndex) ? cursor.termAt(index) : 0;
+        }
+        if (term <= 0 && nextIndex > 1) {
             return false;
         }
-        termsBeforeStart = new LogTerms(term, index, term);
+        term = Math.max(0, term);
+        if (termsBeforeStart.lastIndex() != index) {
+            termsBeforeStart = new LogTerms(term, index, term);
+        }
         if (termsBeforeStart.excludes(nextIndex - 1, lastTerm)) {
-            throw LogTerms.gapAt(nextIndex);
+            throw new HistoryChangedException(new StreamPosition(historyId, nextIndex - 1, lastTerm));
         }
         if (index == nextIndex - 1) {
             earlierTerm = term;
@@ -149,7 +159,6 @@ public final class LogChanges implements Changes {
     @Override
     public void requireTerm(final long term) {
         lastTerm = term;
-        termsBeforeStart = LogTerms.UNKNOWN;
     }
 
     @Override

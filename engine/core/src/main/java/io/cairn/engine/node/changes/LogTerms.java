@@ -1,7 +1,5 @@
 package io.cairn.engine.node.changes;
 
-import io.cairn.engine.client.EventGapException;
-
 /**
  * The terms of a run of applied entries, by which a subscriber checks that the log still has the last entry that it read. 0 is an unknown term.
  *
@@ -24,10 +22,5 @@ public record LogTerms(long earlierTerm, long lastIndex, long lastTerm) {
             return false;
         }
         return index > lastIndex ? lastTerm > term : termOf(index) != 0 && termOf(index) != term;
-    }
-
-    /** Returns the error for a subscriber whose last entry is excluded. */
-    public static EventGapException gapAt(final long nextIndex) {
-        return new EventGapException(nextIndex, "do not follow those delivered, which a power loss has undone");
     }
 }

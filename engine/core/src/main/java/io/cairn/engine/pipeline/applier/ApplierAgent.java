@@ -157,6 +157,7 @@ public final class ApplierAgent implements Agent {
         body = RingMemory.allocate(replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name(), false);
         queries = new QueryServer(path, replies, reports, divergence, reply, body);
         state.use(storage.state(), positions.applied.get());
+        positions.appliedTerms.record(state.index, state.term);
         useState(storage.state());
         throttle.useCache(storage.cache());
         try {
@@ -517,6 +518,7 @@ public final class ApplierAgent implements Agent {
             enableLocalReads();
             return;
         }
+        positions.appliedTerms.record(index, state.term);
         recordOutcome(index, type);
         final boolean isMark = type == RecordDescriptor.TICK && (cursor.flags() & EntryDescriptor.FLAG_DIGEST) != 0;
         state.views.publish(index, state.timestampMs);

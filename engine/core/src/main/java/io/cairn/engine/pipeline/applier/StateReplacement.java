@@ -60,6 +60,9 @@ final class StateReplacement {
             return 1;
         }
         final long before = state.indexMax;
+        if (next.index() > before) {
+            positions.appliedTerms.skip(before, next.index(), next.term());
+        }
         final NodeState previous = replace(next);
         state.hasLogGap = false;
         if (state.index > before) {

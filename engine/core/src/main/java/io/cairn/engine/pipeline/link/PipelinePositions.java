@@ -64,6 +64,8 @@ public final class PipelinePositions {
     public final OwnHashes hashes = new OwnHashes();
     /** Whether each applied command took effect, and the details of its changes. Writer: Applier. */
     public final Outcomes outcomes;
+    /** Writer: Applier. */
+    public final AppliedTerms appliedTerms = new AppliedTerms();
     /** 0 until this node first serves as leader; then the index that must be applied to complete the replay of its log. Writer: Sequencer. */
     public final Position servingIndex = new Position(0);
     /** The size in the log of all entries applied since startup. Writer: Applier. */

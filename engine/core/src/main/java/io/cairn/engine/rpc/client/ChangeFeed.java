@@ -2,7 +2,9 @@ package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.HistoryChangedException;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.node.changes.LogTerms;
+import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 
 import java.util.List;
@@ -23,6 +25,8 @@ import java.util.concurrent.locks.LockSupport;
  * <p>Owned by the client's network thread, except for the methods that the reader (the application's thread) calls.
  */
 final class ChangeFeed {
+    static final String NO_POSITIONS = " runs a release without positions; upgrade it";
+
     private static final long INVOKER_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     final WatchRefusals refusals = new WatchRefusals();
@@ -46,9 +50,14 @@ final class ChangeFeed {
     private final Queue<WatchedEntry> bufferedEntries = new ConcurrentLinkedQueue<>();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong historyId = new AtomicLong();
-    /** For events, the term of the entries from each key up to the next key. It covers an entry before the reader can get that entry. */
+    /** The term of the entries from each key up to the next key, or 0 if unknown. It covers an entry before the reader can get that entry. */
     private final NavigableMap<Long, Long> terms = new ConcurrentSkipListMap<>();
     private volatile boolean isUndone;
+    /** True if the reader has named a term, so that no member may serve the watch without checking it. */
+    private volatile boolean requiresTerms;
+    /** True if this feed only asks for the current position. It finishes when it has that. */
+    private volatile boolean wantsPosition;
+    private volatile StreamPosition position;
     /** Every selected entry before this one has been added to {@link #bufferedEntries}. */
     private volatile long nextIndex;
     private volatile boolean wantsDetails;
@@ -74,14 +83,30 @@ final class ChangeFeed {
         watches.wake();
     }
 
+    /** Asks for the current position instead of entries. Called by the reader, in place of {@link #start}. */
+    void startForPosition() {
+        wantsPosition = true;
+        start(false);
+    }
+
+    boolean wantsPosition() {
+        return wantsPosition;
+    }
+
+    /** Returns the position that was asked for, or null. Called by the reader. */
+    StreamPosition position() {
+        return position;
+    }
+
     /** Sets the history that the watch must read from. Called by the reader, before {@link #start}. */
     void requireHistory(final long required) {
         historyId.set(required);
     }
 
-    /** Sets the term that the entry before the first must have, or 0 for any. Called by the reader, before {@link #start}. */
+    /** Sets the term that the entry before the first must have. Called by the reader, before {@link #start}. */
     void requireTerm(final long required) {
         terms.put(nextIndex - 1, required);
+        requiresTerms = true;
     }
 
     /** Returns the term of an entry that the watch has passed, or 0. Any thread may call this. */
@@ -90,13 +115,32 @@ final class ChangeFeed {
         return run == null ? 0 : run.getValue();
     }
 
-    /** Takes the terms of a reply, before its entries. Ends a watch of events if the member's log lacks the last entry that the watch has passed. */
-    void checkTerms(final LogTerms replied) {
-        if (!filter.isForEvents()) {
-            return;
-        }
+    /** Returns why this watch must not take a reply, whose terms cannot show that it continues the watch; null if it may. */
+    WatchRefusals.Refusal objectionTo(final ChangesReply reply) {
         final long index = nextIndex - 1;
-        if (replied.excludes(index, termOf(index))) {
+        if (reply.terms().lastTerm() != 0) {
+            final boolean isUnchecked = termOf(index) != 0 && index <= reply.terms().lastIndex() && reply.terms().termOf(index) == 0;
+            return isUnchecked ? new WatchRefusals.Refusal(WatchRefusals.Cause.COMPACTED, "") : null;
+        }
+        // Release 0.3.0 tells the terms of events, but may omit them while it has nothing to send.
+        final boolean isHarmless = filter.isForEvents() && reply.nextIndex() <= nextIndex;
+        final boolean needsTerms = requiresTerms || wantsPosition;
+        return !needsTerms || isHarmless ? null :
+            new WatchRefusals.Refusal(WatchRefusals.Cause.REFUSED, "member " + member.target() + NO_POSITIONS);
+    }
+
+    /** Takes the terms of a reply, before its entries. Ends the watch if the member's log lacks the last entry that the watch has passed. */
+    void checkTerms(final LogTerms replied) {
+        final long index = nextIndex - 1;
+        if (wantsPosition) {
+            position = new StreamPosition(historyId.get(), replied.lastIndex(), replied.lastTerm());
+            close();
+        } else if (replied.lastTerm() == 0) {
+            terms.tailMap(index, false).clear();
+            if (termOf(index) != 0) {
+                terms.put(index + 1, 0L);
+            }
+        } else if (replied.excludes(index, termOf(index))) {
             isUndone = true;
             failure = new WatchRefusals.Refusal(WatchRefusals.Cause.REFUSED, "");
             close();
@@ -153,11 +197,11 @@ final class ChangeFeed {
     /** Creates the exception for a {@link #failure} other than compaction. Called by the reader. */
     EngineException exception() {
         if (isUndone) {
-            return LogTerms.gapAt(nextIndex);
+            return new HistoryChangedException(new StreamPosition(historyId.get(), nextIndex - 1, termOf(nextIndex - 1)));
         }
         if (failure.cause() == WatchRefusals.Cause.LAGGING) {
             return new EngineException("no reachable member is up to date for this change stream: " + failure.text() +
-                "; check cairn cluster status, then subscribe again from nextIndex()");
+                "; check cairn cluster status, then subscribe again from position()");
         }
         if (otherHistoryId != 0) {
             return new HistoryChangedException("the change stream", historyId.get(), otherHistoryId);

@@ -91,7 +91,7 @@ final class MemberWatches {
     }
 
     private boolean mayShare(final ChangeFeed feed) {
-        if (feed.needsOwnRequest) {
+        if (feed.needsOwnRequest || feed.wantsPosition()) {
             return false;
         }
         if (!feed.filter().isSelective()) {
@@ -177,7 +177,9 @@ final class MemberWatches {
                 Math.min(BulkPace.UNIT_BYTES, watches.bufferBytes() * filters.size()), Math.min(channel.windowBytes(), watches.bufferBytes()));
             final int flags = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LAG | (wantsDetails ? ChangesRequest.DETAILS : 0) |
                 ChangesRequest.LARGE_BATCHES | ChangesRequest.flagsOfReplyBytes(replyBytes);
-            sent = ChangesRequest.of(fromIndex, waitMs, flags, filters, connection.messageBytesMax());
+            sent = group.get(0).wantsPosition() ?
+                ChangesRequest.of(fromIndex, 0, ChangesRequest.POSITION, filters, connection.messageBytesMax()) :
+                ChangesRequest.of(fromIndex, waitMs, flags, filters, connection.messageBytesMax());
             return sent.encode();
         }
 
@@ -205,8 +207,20 @@ final class MemberWatches {
             } else {
                 keyedHistoryId = sent.isSelective() ? historyId : keyedHistoryId;
                 isKeyedByEvents = sent.isSelective() ? sent.isForEvents() : isKeyedByEvents;
-                watches.onServed(target);
+                skipUnchecked(reply, nowNs);
                 delivery = new ReplyDelivery(reply, sent, activeFeeds());
+            }
+        }
+
+        /** Moves the watches to another member whose position this reply cannot check. */
+        private void skipUnchecked(final ChangesReply reply, final long nowNs) {
+            for (final ChangeFeed feed : activeFeeds()) {
+                final Refusal objection = feed.objectionTo(reply);
+                if (objection == null) {
+                    watches.onServed(target);
+                } else {
+                    watches.skipMember(feed, objection, nowNs);
+                }
             }
         }
 

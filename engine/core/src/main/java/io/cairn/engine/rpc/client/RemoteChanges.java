@@ -27,6 +27,10 @@ final class RemoteChanges implements Changes {
         nextIndex = fromIndex;
     }
 
+    ChangeFeed feed() {
+        return feed;
+    }
+
     @Override
     public int poll(final Handler handler, final int limit) {
         if (isClosed) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.client;
 
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.versions.Version;
 
@@ -15,6 +16,7 @@ final class RemoteVersion implements Version {
     private final MemberVersion memberVersion;
     private final Runnable driver;
     private final long index;
+    private final StreamPosition position;
     /** The requests that were sent ahead, by their queries. */
     private Map<ByteBuffer, MemberVersion.Request> ahead = Map.of();
 
@@ -22,7 +24,9 @@ final class RemoteVersion implements Version {
         this.memberVersion = memberVersion;
         this.driver = driver;
         try {
-            index = memberVersion.await(memberVersion.send(leastIndex, NO_QUERY), driver).index();
+            final VersionReply opened = memberVersion.await(memberVersion.send(leastIndex, NO_QUERY), driver);
+            index = opened.index();
+            position = opened.position();
         } catch (final RuntimeException ex) {
             memberVersion.end();
             throw ex;
@@ -32,6 +36,11 @@ final class RemoteVersion implements Version {
     @Override
     public long index() {
         return index;
+    }
+
+    @Override
+    public StreamPosition position() {
+        return position;
     }
 
     @Override

@@ -24,8 +24,8 @@ import java.nio.charset.StandardCharsets;
  * @param text a human-readable explanation, if the request was refused.
  * @param entries complete entries, back to back; see {@link Entry}.
  * @param hasDetails true if the entries include details. Members before version 3 of the schema send none.
- * @param terms for a custom machine's details, the terms from the entry before the request's first on. If known, they follow the message as three
- *     i64, which older clients ignore.
+ * @param terms the terms from the entry before the request's first on. If known, they follow the message as three i64, which older clients ignore.
+ *     Release 0.3.0 sends them only with a custom machine's details, and earlier ones never.
  */
 public record ChangesReply(int code, long nextIndex, String text, DirectBuffer entries, boolean hasDetails, LogTerms terms) {
     /** Success. The reply has no entries if there are no new ones yet. */

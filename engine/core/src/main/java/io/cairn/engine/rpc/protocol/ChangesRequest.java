@@ -36,6 +36,11 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     public static final int LAG = 4;
     /** Flag: the client can decode batches of feature level 6. It is in a second byte of flags after the filters, which older members ignore. */
     public static final int LARGE_BATCHES = 1 << Byte.SIZE;
+    /**
+     * Flag: instead of entries, the client wants the index and term of an applied entry that a quorum has confirmed to cover all acknowledged writes.
+     * Older members ignore it, and reply without terms.
+     */
+    public static final int POSITION = 2 << Byte.SIZE;
 
     /** The bits of the first byte from here up hold the base-2 logarithm of the reply length that the client can buffer, or 0 for no preference. */
     private static final int LENGTH_SHIFT = 3;

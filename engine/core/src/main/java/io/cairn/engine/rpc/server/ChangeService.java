@@ -42,6 +42,9 @@ public final class ChangeService implements AutoCloseable {
     private static final int READERS_MAX = 256;
     private static final int WAIT_MAX_MS = 10_000;
     private static final long PARK_MAX_NS = TimeUnit.SECONDS.toNanos(1);
+    /** How long a quorum may take to confirm a position. The client asks for no wait, so that older members reply at once. */
+    private static final int CONFIRM_MS = 3_000;
+    private static final long CONFIRM_PARK_NS = TimeUnit.MICROSECONDS.toNanos(500);
     private static final long IDLE_S = 5;
 
     private final Supplier<LogCursor> cursors;
@@ -76,14 +79,19 @@ public final class ChangeService implements AutoCloseable {
         private final String lagReason;
         private final Consumer<byte[]> answer;
         private final long deadlineNs;
+        /** Null unless the request is for the current position. It then has no reader. */
+        private final PositionRead position;
         private Reader reader;
 
-        PendingRequest(final ChangesRequest request, final boolean knowsLeader, final String lagReason, final Consumer<byte[]> answer) {
+        PendingRequest(
+            final ChangesRequest request, final boolean knowsLeader, final String lagReason, final PositionRead position,
+            final Consumer<byte[]> answer) {
+            this.position = position;
             this.request = request;
             this.lagReason = lagReason;
             this.knowsLeader = knowsLeader;
             this.answer = answer;
-            deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(request.waitMs(), WAIT_MAX_MS));
+            deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(position == null ? Math.min(request.waitMs(), WAIT_MAX_MS) : CONFIRM_MS);
         }
     }
 
@@ -113,11 +121,12 @@ public final class ChangeService implements AutoCloseable {
         }
         final MemberStatus status = control.status();
         final String lagReason = lagCheck.lag(status, control::beginRead, System.nanoTime());
+        final PositionRead position = request.has(ChangesRequest.POSITION) ? new PositionRead(positions, control.beginRead()) : null;
         final String reason;
         synchronized (this) {
             if (!isClosed && requestCount < REQUESTS_MAX) {
                 requestCount++;
-                newRequests.add(new PendingRequest(request, status.leader() >= 0, lagReason, answer));
+                newRequests.add(new PendingRequest(request, status.leader() >= 0, lagReason, position, answer));
                 if (thread == null) {
                     start();
                 }
@@ -165,7 +174,9 @@ public final class ChangeService implements AutoCloseable {
         LogChanges earliest = null;
         for (final PendingRequest pending : waiting) {
             timeoutNs = Math.min(timeoutNs, pending.deadlineNs - nowNs);
-            if (earliest == null || pending.reader.changes.nextIndex() < earliest.nextIndex()) {
+            if (pending.position != null) {
+                timeoutNs = Math.min(timeoutNs, CONFIRM_PARK_NS);
+            } else if (earliest == null || pending.reader.changes.nextIndex() < earliest.nextIndex()) {
                 earliest = pending.reader.changes;
             }
         }
@@ -215,7 +226,7 @@ public final class ChangeService implements AutoCloseable {
 
     /** Replies to the request if possible. Returns false if it must keep waiting. */
     private boolean serve(final PendingRequest pending) {
-        final ChangesReply reply = reply(pending);
+        final ChangesReply reply = pending.position == null ? reply(pending) : pending.position.reply(System.nanoTime() - pending.deadlineNs >= 0);
         if (reply != null) {
             if (pending.reader != null) {
                 pending.reader.isInUse = false;
@@ -233,7 +244,7 @@ public final class ChangeService implements AutoCloseable {
             }
             final LogChanges changes = pending.reader.changes;
             final ChangesReply reply = read(pending);
-            return reply != null && needsTerms(pending) ? reply.withTerms(changes.terms()) : reply;
+            return reply == null ? null : reply.withTerms(changes.terms());
         } catch (final RuntimeException ex) {
             // This member's copy of the log is probably damaged. Send the client to a member with an intact copy.
             discard(pending);
@@ -241,11 +252,7 @@ public final class ChangeService implements AutoCloseable {
         }
     }
 
-    /** Returns true if the request may serve a subscriber to events. Its reply ends at the first entry of a term, so that two terms describe it. */
-    private boolean needsTerms(final PendingRequest pending) {
-        return !hasKeys && pending.request.has(ChangesRequest.DETAILS);
-    }
-
+    /** A reply ends at the first entry of a term, so that two terms describe it. */
     private ChangesReply read(final PendingRequest pending) {
         final LogChanges changes = pending.reader.changes;
         writer.begin(pending.request, changes);
@@ -256,7 +263,7 @@ public final class ChangeService implements AutoCloseable {
         while (result > 0 && passed < limit && !writer.isComplete() && !isAtNewTerm) {
             result = changes.pollEffects(writer, 1);
             passed += Math.max(0, result);
-            isAtNewTerm = result > 0 && needsTerms(pending) && changes.hasEnteredTerm();
+            isAtNewTerm = result > 0 && changes.hasEnteredTerm();
         }
         final ChangesReply collected = writer.reply();
         if (collected != null) {
@@ -295,9 +302,6 @@ public final class ChangeService implements AutoCloseable {
             });
         }
         final Reader reader = new Reader(new LogChanges(cursors.get(), positions, index));
-        if (!hasKeys) {
-            reader.changes.requireTerm(0);
-        }
         readers.add(reader);
         return reader;
     }

@@ -1,11 +1,11 @@
 package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
-import io.cairn.fsm.ReadView;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.threads.Threads;
 
@@ -43,7 +43,7 @@ public final class VersionService implements AutoCloseable {
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(100);
     private static final long CLOSING_S = 30;
 
-    private final Supplier<ReadView> views;
+    private final Supplier<Version> views;
     private final Version.Source snapshots;
     private final LongSupplier appliedIndex;
     /** Version ids must be unpredictable, because the id is all that a client needs to read a version. */
@@ -58,7 +58,7 @@ public final class VersionService implements AutoCloseable {
      * @param snapshots opens a backup session; if it throws, the client is sent to another member.
      * @param appliedIndex supplies the applied index, which any new view includes.
      */
-    public VersionService(final Supplier<ReadView> views, final Version.Source snapshots, final LongSupplier appliedIndex) {
+    public VersionService(final Supplier<Version> views, final Version.Source snapshots, final LongSupplier appliedIndex) {
         this.views = views;
         this.snapshots = snapshots;
         this.appliedIndex = appliedIndex;
@@ -133,7 +133,7 @@ public final class VersionService implements AutoCloseable {
                 }
                 id = ids.nextLong(1, Long.MAX_VALUE);
                 versions.put(id, new PinnedVersion(
-                    request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.indexMin()) : new ViewVersion(views.get()),
+                    request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.indexMin()) : views.get(),
                     request.kind(), client));
                 awaitEnd(id);
             }
@@ -154,11 +154,12 @@ public final class VersionService implements AutoCloseable {
         try {
             final Version.Answer answer = request.query().length == 0 ? new Version.Answer(0, VersionReply.empty(0, "").body()) :
                 pinned.version.query(request.query());
-            return new VersionReply(VersionReply.OK, id, pinned.version.index(), answer.status(), "", answer.body());
+            final StreamPosition position = request.versionId() == 0 ? pinned.version.position() : null;
+            return new VersionReply(VersionReply.OK, id, pinned.version.index(), answer.status(), "", answer.body(), position);
         } catch (final DamagedPageException ex) {
             // Other damage ends the version, because another member or a rebuilt state may have the page.
             if (pinned.version instanceof ViewVersion view && view.hasLostPages()) {
-                return new VersionReply(VersionReply.OK, id, view.index(), ReplyStatus.DAMAGED, "", VersionReply.empty(0, "").body());
+                return new VersionReply(VersionReply.OK, id, view.index(), ReplyStatus.DAMAGED, "", VersionReply.empty(0, "").body(), null);
             }
             throw ex;
         } finally {

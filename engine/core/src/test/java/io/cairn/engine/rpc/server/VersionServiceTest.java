@@ -4,6 +4,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
+import io.cairn.engine.versions.ViewVersion;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -29,7 +30,7 @@ final class VersionServiceTest {
     @Test
     void shouldServeAnyNumberOfShortIteratorsWhileOthersWaitForAnEntry(@TempDir final Path dir) {
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small"));
-            VersionService service = new VersionService(engine::readView, null, () -> 1)) {
+            VersionService service = new VersionService(() -> new ViewVersion(engine.readView()), null, () -> 1)) {
             // Waiting for these one after the other would exceed the timeout.
             final List<CompletableFuture<VersionReply>> early = IntStream.range(0, 200).mapToObj(i -> open(service, Long.MAX_VALUE)).toList();
             for (int i = 0; i < 1_200; i++) {

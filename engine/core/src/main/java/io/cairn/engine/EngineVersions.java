@@ -1,0 +1,87 @@
+package io.cairn.engine;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.StreamPosition;
+import io.cairn.engine.config.ThreadingMode;
+import io.cairn.engine.embedded.StoreGroup;
+import io.cairn.engine.pipeline.Pipeline;
+import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.ViewVersion;
+import io.cairn.fsm.ReadView;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** Pins the state of an embedded engine, and tells its positions. Thread-safe. */
+final class EngineVersions implements Version.Source {
+    private static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final long CATCH_UP_PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(100);
+
+    private final Pipeline pipeline;
+    private final boolean isInvoker;
+
+    EngineVersions(final Pipeline pipeline) {
+        this.pipeline = pipeline;
+        isInvoker = pipeline.threadingMode() == ThreadingMode.INVOKER;
+    }
+
+    /** Waits until this member has applied {@code leastIndex}, then pins the state. Times out if the member is partitioned. */
+    @Override
+    public Version open(final long leastIndex) {
+        awaitApplied(leastIndex);
+        try {
+            StoreGroup.beforeDirectRead();
+            final ReadView view = pipeline.readView();
+            return ViewVersion.local(view).at(positionOf(view.index()));
+        } catch (final EngineException ex) {
+            throw pipeline.isOpen() ? ex : new KeyValueException(ReplyStatus.CLOSED);
+        }
+    }
+
+    /** Refused in invoker mode, where opening a view drives the engine, which only the application's thread may do. */
+    Version openForRemoteClient() {
+        if (isInvoker) {
+            throw new EngineException("this member is driven by its application, and holds no state for clients of other processes");
+        }
+        final ReadView view = pipeline.readView();
+        return new ViewVersion(view).at(positionOf(view.index()));
+    }
+
+    private void awaitApplied(final long index) {
+        final long startNs = System.nanoTime();
+        while (pipeline.appliedIndex() < index) {
+            if (!pipeline.isOpen() || System.nanoTime() - startNs > CATCH_UP_NS) {
+                throw new KeyValueException(pipeline.isOpen() ? ReplyStatus.UNAVAILABLE : ReplyStatus.CLOSED);
+            }
+            if (!isInvoker || pipeline.doWork() == 0) {
+                LockSupport.parkNanos(CATCH_UP_PAUSE_NS);
+            }
+        }
+    }
+
+    /** The last outcome covers every reply so far, but is recorded before reads see its entry. So this waits for the end of the Applier's batch. */
+    StreamPosition current() {
+        final long index = pipeline.positions().outcomes.lastIndex();
+        awaitApplied(index);
+        return requirePositionOf(index);
+    }
+
+    @Override
+    public StreamPosition positionOf(final long index) {
+        final long historyId = pipeline.positions().historyId();
+        final long term = pipeline.positions().appliedTerms.termOf(index);
+        final boolean isTermKnown = term != 0 || index == 0;
+        return historyId != 0 && isTermKnown ? new StreamPosition(historyId, index, term) : null;
+    }
+
+    StreamPosition requirePositionOf(final long index) {
+        final StreamPosition position = positionOf(index);
+        if (position == null) {
+            throw new KeyValueException(
+                ReplyStatus.UNAVAILABLE, "this node does not know the position of entry " + index + "; read again once it has joined its cluster");
+        }
+        return position;
+    }
+}
