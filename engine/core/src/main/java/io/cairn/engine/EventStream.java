@@ -78,7 +78,7 @@ public final class EventStream implements AutoCloseable {
 
     private int requireNoGap(final int result) {
         if (result == ChangeStream.COMPACTED) {
-            throw new EventGapException(changes.nextIndex(), "are no longer stored");
+            throw new EventGapException(changes.nextIndex(), "are no longer stored (log.trailing.bytes keeps more, if the disk has room)");
         }
         return result;
     }

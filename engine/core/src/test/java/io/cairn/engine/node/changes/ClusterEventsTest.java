@@ -186,7 +186,8 @@ final class ClusterEventsTest {
             final StorageEngine restored = cluster.launch(0);
             cluster.command(command("d", 1, 8));
             assertThrows(HistoryChangedException.class, () -> take(restored.subscribeEvents(nextIndex, ALL).requireHistory(historyId), 1));
-            assertThrows(EventGapException.class, () -> take(restored.subscribeEvents(1, ALL), 1));
+            final EventGapException gap = assertThrows(EventGapException.class, () -> take(restored.subscribeEvents(1, ALL), 1));
+            assertTrue(gap.getMessage().contains("log.trailing.bytes"), gap.getMessage());
             assertEquals(List.of("d4"), take(restored.subscribeEvents(nextIndex, ALL), 1));
         }
     }
