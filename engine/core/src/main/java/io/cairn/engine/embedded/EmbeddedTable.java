@@ -390,21 +390,40 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     /** Pins a version of all tables that is at least as recent as a read that begins now. Returns null if no version can be pinned. */
     PinnedReads tryPin() {
-        return group.tryPin(() -> awaitReadIndex(calls.pending.mayChangeAnything()));
+        return group.tryPin(this::indexToPin);
     }
 
     /** Like {@link #tryPin}, but neither waits for the versions of others nor makes them wait. */
     PinnedReads tryPinForOpenTransaction() {
-        return group.tryPinForOpenTransaction(() -> awaitReadIndex(calls.pending.mayChangeAnything()));
+        return group.tryPinForOpenTransaction(this::indexToPin);
     }
 
     /** Like {@link #tryPin}, but throws the reason. It takes none of the permits of transactions, because the application may keep it for long. */
     Version pinVersion() {
         try {
-            return group.version(awaitReadIndex(calls.pending.mayChangeAnything()));
+            return group.version(indexToPin());
         } catch (final EngineException ex) {
             throw PinnedReads.asReadFailure(ex);
         }
+    }
+
+    /** Returns the index that a pinned version must include. A single node needs no query for that, which would wait for a long entry. */
+    private long indexToPin() {
+        final boolean followsWrites = calls.pending.mayChangeAnything();
+        final LiveState state = followsWrites ? null : stateOfSingleNode();
+        final long index = state == null ? -1 : state.index();
+        return index < 0 ? awaitReadIndex(followsWrites) : index;
+    }
+
+    /** Returns true if a query would now wait for a long entry, whereas a version can be pinned at once. */
+    boolean isBesideLongEntry() {
+        final LiveState state = stateOfSingleNode();
+        return state != null && state.isFrozen();
+    }
+
+    private LiveState stateOfSingleNode() {
+        final LocalReads reads = calls.localReads();
+        return reads == null || reads.needsReadIndex() ? null : reads.state();
     }
 
     /** Looks up another table of the same store, blocking. Returns null if it does not exist. */

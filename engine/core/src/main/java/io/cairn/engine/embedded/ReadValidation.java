@@ -20,9 +20,12 @@ final class ReadValidation {
     private ReadValidation() {
     }
 
-    /** For an attempt that can run again on a pinned version. Also returns false if the reads are many, or if the member refuses the query. */
+    /** For an attempt that can run again on a pinned version. Also returns false if the reads are many, or the query is refused or would wait. */
     static boolean holdsCheaply(final EmbeddedKeyValueStore store, final OptimisticTransaction attempt) {
-        return holdsWithoutQuery(attempt) || findVersion(store, attempt, NewRead.NONE) != ReadSpan.UNKNOWN;
+        if (holdsWithoutQuery(attempt)) {
+            return true;
+        }
+        return !store.isBesideLongEntry() && findVersion(store, attempt, NewRead.NONE) != ReadSpan.UNKNOWN;
     }
 
     /** For an attempt that cannot. Logs the conditions if the member refuses the query, and also returns false if it refuses that too. */
