@@ -23,6 +23,7 @@ public final class LogEntry {
     private int featureLevel;
     private int machineVersion;
     private boolean startsHistory;
+    private boolean holdsTimers;
 
     /**
      * Points this flyweight at an entry.
@@ -40,6 +41,7 @@ public final class LogEntry {
         this.offset = offset;
         this.length = length;
         startsHistory = false;
+        holdsTimers = false;
         details.clear();
         return this;
     }
@@ -56,6 +58,25 @@ public final class LogEntry {
 
     boolean startsHistory() {
         return startsHistory;
+    }
+
+    /**
+     * Sets whether {@link Timers} must not fire in this entry, because no room was reserved for them. Called by the engine.
+     *
+     * @hidden
+     */
+    public LogEntry holdsTimers(final boolean value) {
+        holdsTimers = value;
+        return this;
+    }
+
+    /**
+     * Returns true if {@link Timers} do not fire in this entry.
+     *
+     * @hidden
+     */
+    public boolean holdsTimers() {
+        return holdsTimers;
     }
 
     /**

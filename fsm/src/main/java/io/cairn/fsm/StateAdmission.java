@@ -123,6 +123,11 @@ public final class StateAdmission {
         return arena.hasDroppedPages();
     }
 
+    /** Returns true if the state may grow by this many pages in ticks, which may use what is set aside for them. Sequencer thread only. */
+    public boolean hasRoomForTicks(final long pages) {
+        return arena.availablePages() - pages >= reservePages + headroomPages;
+    }
+
     private boolean fits(final long room, final int pagesBound, final int pagesGrowth) {
         if (pagesBound < 0) {
             // If the state has grown past the admission limit, deletes may use the reserve, so that the state can shrink again.

@@ -141,8 +141,8 @@ public interface StateMachine extends AutoCloseable {
     }
 
     /**
-     * Returns an upper bound on the pages that expiry may allocate, assuming that every page it modifies has to be copied. Expiry cannot be rejected,
-     * so admission control reserves these pages. A machine without timers or without tables returns 0. Called on the Applier.
+     * Returns an upper bound on the pages that expiry may allocate, assuming that every page it modifies has to be copied. Admission control reserves
+     * these pages for a tick. A machine without timers or without tables returns 0. Called on the Applier.
      */
     default long timerPagesBound() {
         return 0;

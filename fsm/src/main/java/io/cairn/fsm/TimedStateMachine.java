@@ -5,7 +5,7 @@ package io.cairn.fsm;
  * {@link #onTimer}. The default methods connect them to the timer hooks of {@link StateMachine}.
  *
  * <p>Timers fire in entries without a command. The leader logs one as soon as a timer is due, but a command may precede it. So where the exact moment
- * matters, {@link #apply} must compare the deadline with the entry's time.
+ * matters, {@link #apply} must compare the deadline with the entry's time. On a full disk or state, timers run late once their callbacks add data.
  */
 public interface TimedStateMachine extends StateMachine {
 
@@ -42,7 +42,7 @@ public interface TimedStateMachine extends StateMachine {
         return timers().ticksDue(logTimeMs, limit);
     }
 
-    /** Covers callbacks that change or remove a few rows each. If callbacks grow the state, add the pages that all pending ones may add. */
+    /** Covers callbacks that change or remove a few rows each. If they write more, add the pages for one tick, which runs up to 32. */
     @Override
     default long timerPagesBound() {
         return timers().pagesBound();

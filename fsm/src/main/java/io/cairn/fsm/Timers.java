@@ -117,6 +117,9 @@ public final class Timers {
 
     /** Crash argument: one entry removes a timer and runs its callback. A snapshot thus has both effects or neither, and a replay repeats both. */
     void fire(final LogEntry entry, final TimedStateMachine machine) {
+        if (entry.holdsTimers()) {
+            return;
+        }
         tickMs = entry.timestampMs();
         int fired = 0;
         isFiring = true;
@@ -156,9 +159,9 @@ public final class Timers {
         return (int)((due + backlogPerTick - 1) / backlogPerTick);
     }
 
-    /** A page is copied at most once per epoch, so the live pages limit the bound. */
+    /** Covers one tick. A page is copied at most once per epoch, so the live pages limit the bound. */
     long pagesBound() {
-        return Math.min(PAGES_PER_TIMER * count, tables.arena().livePages());
+        return Math.min(PAGES_PER_TIMER * Math.min(count, TIMERS_PER_TICK_MAX), tables.arena().livePages());
     }
 
     private void remove(final long timerId, final long deadlineMs) {

@@ -169,7 +169,8 @@ public final class ClusterRecovery {
             final WriteAheadLog log = storage.log();
             final long term = Math.max(log.stableStore().term(), Math.max(log.lastTerm(), lastTerm)) + 1;
             log.stableStore().store(term, selfId);
-            final ClusterConfiguration alone = oldConfiguration.withClusterId(clusterId).withFeatureLevel(FeatureLevel.CURRENT)
+            final ClusterConfiguration alone = oldConfiguration.withClusterId(clusterId)
+                .withFeatureLevel(Math.max(FeatureLevel.CURRENT, oldConfiguration.featureLevel()))
                 .withMembership(Membership.of(selfId).withIncarnation(selfId, log.incarnation()));
             append(log, term, storage.lastTimestampMs(), new UnsafeBuffer(ConfigurationCodec.encode(alone)));
             storage.bootstrapFile().write(ConfigurationCodec.encode(alone.withMembership(Membership.of(selfId))));

@@ -1,7 +1,7 @@
 package io.cairn.engine.raft;
 
 /**
- * Which commands and apply rules a log may contain. A release that adds one raises {@link #CURRENT}; a leader uses it only after a configuration
+ * Which commands and apply rules a log may contain. A release that adds one raises {@link #KNOWN}; a leader uses it only after a configuration
  * entry has raised the cluster to that level. A program that does not know the level cannot decode that entry, or a later snapshot, so it stops
  * before it could apply anything differently.
  */
@@ -22,8 +22,12 @@ public final class FeatureLevel {
     /** From this feature level on, a batch may have more than 4,096 operations or conditions. */
     public static final int LARGE_BATCHES = 6;
 
-    /** The highest feature level that this program supports. */
+    /** From this feature level on, {@code Timers} fire only in ticks without flags, which the leader can withhold for lack of room. */
+    public static final int ADMITTED_TIMERS = 7;
+    /** The feature level to which this program raises every store. */
     public static final int CURRENT = LARGE_BATCHES;
+    /** The highest feature level that this program supports. */
+    public static final int KNOWN = ADMITTED_TIMERS;
 
     private FeatureLevel() {
     }

@@ -23,9 +23,10 @@ final class AppliedHistory {
      *
      * @param command the command's bytes; null for a tick, which only advances log time.
      */
-    record Applied(long term, long timestampMs, byte[] command, int status, byte[] answer) {
+    record Applied(long term, long timestampMs, byte[] command, int status, byte[] answer, boolean holdsTimers) {
         private boolean isSameEntry(final Applied other) {
-            return term == other.term && timestampMs == other.timestampMs && Arrays.equals(command, other.command);
+            return term == other.term && timestampMs == other.timestampMs && Arrays.equals(command, other.command) &&
+                holdsTimers == other.holdsTimers;
         }
 
         boolean hasReply(final int otherStatus, final byte[] otherAnswer) {
@@ -45,11 +46,12 @@ final class AppliedHistory {
             entry.timestampMs(),
             Payloads.copy(entry.buffer(), entry.offset(), entry.length()),
             reply.hasOverflowed() ? overflowStatus : reply.status(),
-            Payloads.abbreviate(Payloads.copy(reply.buffer(), reply.offset(), reply.hasOverflowed() ? 0 : reply.length()))));
+            Payloads.abbreviate(Payloads.copy(reply.buffer(), reply.offset(), reply.hasOverflowed() ? 0 : reply.length())),
+            false));
     }
 
     void onTick(final int member, final LogEntry entry) {
-        add(member, entry.index(), new Applied(entry.term(), entry.timestampMs(), null, 0, new byte[0]));
+        add(member, entry.index(), new Applied(entry.term(), entry.timestampMs(), null, 0, new byte[0], entry.holdsTimers()));
     }
 
     void onUpgrade(final int member, final LogEntry entry) {

@@ -71,7 +71,7 @@ final class StarvationChecker implements WriteListener {
             timerMs = nextMs;
             isDeadline = nextMs >= entry.timestampMs() || machine instanceof TimedStateMachine;
             idleTicks = 0;
-        } else if (isTick && isOverdue(entry)) {
+        } else if (isTick && !entry.holdsTimers() && isOverdue(entry)) {
             idleTicks = state() == stateBeforeTick ? idleTicks + 1 : 0;
             if (idleTicks >= IDLE_TICKS_MAX && entry.timestampMs() - OVERDUE_MAX_MS >= timerMs) {
                 throw new AssertionError("a timer starves: at entry " + entry.index() + " it is " + (entry.timestampMs() - timerMs) +

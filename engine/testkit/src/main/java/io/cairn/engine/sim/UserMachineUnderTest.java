@@ -258,7 +258,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
             reply.wrap(answer, 0, ANSWER_MAX);
             starvation.beforeEntry(entry, command == null);
             if (command == null) {
-                machine.tick(entry);
+                machine.tick(entry.holdsTimers(applied.holdsTimers()));
                 upgradeIfDue();
             } else {
                 machine.apply(entry, reply);

@@ -15,6 +15,7 @@ public final class VolumeWatch {
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final EventLog log;
+    private final TimerWatch timers;
     private volatile boolean isFull;
     private volatile long fullCount;
     private volatile long freeWhenFullBytes;
@@ -29,6 +30,7 @@ public final class VolumeWatch {
 
     public VolumeWatch(final EventLog log) {
         this.log = log;
+        timers = new TimerWatch(log);
     }
 
     /** Records that the volume has become full, so that writes that add data are rejected, or that it has space again. */
@@ -44,6 +46,7 @@ public final class VolumeWatch {
 
     /** Logs any change that {@link #onVolume} has recorded, and the refusals that it does not explain. */
     public void tick(final long nowNs, final SpaceLedger ledger) {
+        timers.tick(ledger.areTimersWaiting, nowNs);
         final long refusalCount = ledger.refusalCount;
         final boolean isUnexplained = refusalCount != seenRefusalCount && !isFull && !isReportedFull && fullCount == reportedCount;
         seenRefusalCount = refusalCount;

@@ -60,6 +60,8 @@ public final class ApplierAgent implements Agent {
     private static final int APPLY_LIMIT = 256;
     /** The most ticks requested at once to work off a backlog of expired keys. Commands queue behind those ticks. */
     private static final int TICK_BURST_MAX = 16;
+    /** Commands leave the pages for a custom machine's tick from this long before it is due. */
+    private static final long TIMER_NEAR_MS = 1_000;
     /** Prefetching pays off only if at least this many entries are waiting. */
     private static final int LOOK_AHEAD_MIN = 3;
     private static final Outlined<ApplierAgent> FREE_WHEN_IDLE = (applier, unused) ->
@@ -568,6 +570,7 @@ public final class ApplierAgent implements Agent {
     private void publishApplied() {
         publishTimers();
         space.publish();
+        space.tickGrowth(application.tickGrowthPages(), application.tickStepPages());
         positions.applied.set(state.indexMax);
         replacement.publishProgress();
         positions.outcomes.signal();
@@ -594,10 +597,15 @@ public final class ApplierAgent implements Agent {
     private long readMachineTimers() {
         try {
             final long timerPages = state.machine.timerPagesBound();
-            admission.timerPages(timerPages);
             space.timerPages(timerPages);
             admission.ticksDue(state.machine.ticksDue(state.timestampMs, TICK_BURST_MAX));
-            return state.machine.hasTimers() ? Math.min(PipelinePositions.UNKNOWN_TIMER, state.machine.nextTimerMs()) : PipelinePositions.NO_TIMER;
+            final long timerMs =
+                state.machine.hasTimers() ? Math.min(PipelinePositions.UNKNOWN_TIMER, state.machine.nextTimerMs()) : PipelinePositions.NO_TIMER;
+            // The key-value machine expires keys in every entry, without admission.
+            final boolean isDistant = !(state.machine instanceof KeyValueStateMachine) && timerMs != PipelinePositions.UNKNOWN_TIMER &&
+                timerMs > state.timestampMs + TIMER_NEAR_MS;
+            admission.timerPages(isDistant ? 0 : timerPages);
+            return timerMs;
         } catch (final Throwable ex) {
             guard.onFailure(ex, state.memory);
             admission.ticksDue(0);

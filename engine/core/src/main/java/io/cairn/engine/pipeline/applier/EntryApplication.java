@@ -40,6 +40,11 @@ public final class EntryApplication {
     private long duplicateCount;
     /** Whether the last command took effect. Entries of other types leave it unchanged. */
     private boolean tookEffect;
+    /** True if the current entry is a tick without flags, the only kind for which a leader reserves room. */
+    private boolean isPlainTick;
+    /** The pages that all ticks have added, less those they freed, and what the last tick that changed this sum added, or 0. */
+    private long tickGrowthPages;
+    private long tickStepPages;
 
     /** Sets the state to which later entries are applied. */
     public void useState(final StateMachine appliedMachine, final SessionTable appliedSessions, final PageArena appliedArena) {
@@ -69,6 +74,7 @@ public final class EntryApplication {
         final Reply reply) {
         replyIndex = index;
         entry.wrap(index, term, timestampMs, null, 0, 0);
+        isPlainTick = type == RecordDescriptor.TICK && flags == 0;
         switch (type) {
             case RecordDescriptor.COMMAND -> {
                 if ((flags & IngressDescriptor.FLAG_SESSION) == 0) {
@@ -83,17 +89,35 @@ public final class EntryApplication {
         }
     }
 
+    private void tick() {
+        final int pagesBefore = arena.livePages();
+        machine.tick(entry.holdsTimers(!isPlainTick && sessions.featureLevel() >= FeatureLevel.ADMITTED_TIMERS));
+        final int addedPages = arena.livePages() - pagesBefore;
+        if (addedPages != 0) {
+            tickGrowthPages += addedPages;
+            tickStepPages = Math.max(0, addedPages);
+        }
+    }
+
+    long tickGrowthPages() {
+        return tickGrowthPages;
+    }
+
+    long tickStepPages() {
+        return tickStepPages;
+    }
+
     private void applyTick(final int flags, final DirectBuffer payload, final int offset, final int length) {
-        machine.tick(entry);
+        tick();
         if ((flags & EntryDescriptor.FLAG_RULES) != 0 && length == EntryDescriptor.RULES_LENGTH) {
             raiseVersions(EntryDescriptor.featureLevel(payload, offset), EntryDescriptor.machineVersion(payload, offset));
         }
     }
 
     private void raiseVersions(final int featureLevel, final int machineVersion) {
-        if (featureLevel > FeatureLevel.CURRENT) {
+        if (featureLevel > FeatureLevel.KNOWN) {
             throw new MachineVersions.TooOldException(
-                "entry " + entry.index() + " has feature level " + featureLevel + ", this program knows " + FeatureLevel.CURRENT +
+                "entry " + entry.index() + " has feature level " + featureLevel + ", this program knows " + FeatureLevel.KNOWN +
                     "; use a newer program");
         }
         MachineVersions.check(machine, machineVersion, "entry " + entry.index() + " switches the state machine to");
@@ -107,7 +131,10 @@ public final class EntryApplication {
 
     private void applyConfiguration(final int flags, final ClusterConfiguration configuration) {
         final boolean isNewHistory = (flags & ConfigurationCodec.FLAG_NEW_HISTORY) != 0;
-        machine.tick(isNewHistory ? entry.startHistory() : entry);
+        if (isNewHistory) {
+            entry.startHistory();
+        }
+        tick();
         if (configuration.featureLevel() > FeatureLevel.BASE) {
             PageFormat.upgrade(arena);
         }
@@ -138,7 +165,7 @@ public final class EntryApplication {
             execute(payload, offset + EntryDescriptor.SESSION_HEADER_LENGTH, length - EntryDescriptor.SESSION_HEADER_LENGTH, reply);
             sessions.record(sessionId, serial, acknowledged, entry.index(), entry.timestampMs(), reply);
         } else {
-            machine.tick(entry);
+            tick();
             if (verdict == SessionTable.DUPLICATE) {
                 replyIndex = sessions.duplicateIndex();
                 duplicateCount++;
@@ -165,7 +192,7 @@ public final class EntryApplication {
     private void applySession(final int flags, final DirectBuffer payload, final int offset, final int length, final Reply reply) {
         final long index = entry.index();
         final long timestampMs = entry.timestampMs();
-        machine.tick(entry);
+        tick();
         if (!EntryDescriptor.isValidSessionChange(flags, length)) {
             reply.only(ApplyStatus.BAD_COMMAND);
         } else if (flags == EntryDescriptor.FLAG_OPEN) {

@@ -135,6 +135,13 @@ final class SpaceCheck {
         ledger.chargedBytes.set(chargedBytes);
     }
 
+    void tickGrowth(final long totalPages, final long stepPages) {
+        if (ledger.tickGrowthPages != totalPages || ledger.tickStepPages != stepPages) {
+            ledger.tickStepPages = stepPages;
+            ledger.tickGrowthPages = totalPages;
+        }
+    }
+
     void timerPages(final long pages) {
         if (ledger.timerPages != pages) {
             ledger.timerPages = pages;

@@ -51,6 +51,7 @@ final class MembershipController {
     private final SyncerRequests syncerRequests;
     private final PipelinePositions positions;
     private final int selfId;
+    private final int wantedLevel;
     private final long incarnation;
     private final Consumer<ClusterConfiguration> onBootstrapped;
     private final PeerTable peerTable = new PeerTable();
@@ -94,6 +95,7 @@ final class MembershipController {
         routes = member.routes;
         core = member.core;
         storage = member.storage;
+        wantedLevel = storage.state().wantedFeatureLevel();
         configurations = member.configurations;
         transport = member.settings.transport();
         syncerRequests = syncer;
@@ -422,15 +424,15 @@ final class MembershipController {
     }
 
     /**
-     * Returns the highest feature level that all given members support. Members without an incarnation send no Hellos; they share one process, and so
-     * one release.
+     * Returns the highest wanted feature level that all given members support. Members without an incarnation send no Hellos; they share one process,
+     * and so one release.
      */
     private int commonLevel(final long members) {
         final long peers = members & ~(1L << selfId);
         // A founder that is lost before the first election must not keep a new cluster at the base level, so what it said at bootstrap still counts.
         final long unheardFounders = core.configurationIndex() > 1 ? 0 : peerTable.silentMembers(configurations.current().membership().members());
         final int founded = Math.min(foundersLevel, peerTable.commonLevel(peers & ~unheardFounders, nowNs, Long.MAX_VALUE));
-        return incarnation == 0 ? FeatureLevel.CURRENT : Math.max(founded, peerTable.commonLevel(peers, nowNs, SETTLED_NS));
+        return incarnation == 0 ? wantedLevel : Math.min(wantedLevel, Math.max(founded, peerTable.commonLevel(peers, nowNs, SETTLED_NS)));
     }
 
     /**
@@ -439,7 +441,7 @@ final class MembershipController {
      */
     boolean isUpgradeDue() {
         final ClusterConfiguration current = configurations.current();
-        if (current.featureLevel() >= FeatureLevel.CURRENT || commonLevel(current.membership().members()) <= current.featureLevel()) {
+        if (current.featureLevel() >= wantedLevel || commonLevel(current.membership().members()) <= current.featureLevel()) {
             return false;
         }
         return core.acceptsCommands() && core.configurationIndex() <= core.commitIndex() && core.configurationDue() == null;

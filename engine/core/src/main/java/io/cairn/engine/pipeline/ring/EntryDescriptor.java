@@ -38,6 +38,8 @@ public final class EntryDescriptor {
     public static final int FLAG_MARK = 4;
     /** Marks a tick that carries the hash that a majority computed for a range of entries. */
     public static final int FLAG_MAJORITY = 8;
+    /** Marks a tick that only advances log time, from feature level 7. Like every tick with a flag, it then fires no timers. */
+    public static final int FLAG_TIME_ONLY = 16;
     /** The payload length of an entry with {@link #FLAG_RULES}. */
     public static final int RULES_LENGTH = 8;
     /** The length of the fields before the name in an entry that opens a session. */

@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.divergence.HashVote;
 import io.cairn.engine.divergence.OwnHashes;
 import io.cairn.engine.divergence.RangeHash;
+import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.replication.Configurations;
 import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.report.AgentReports;
@@ -29,6 +30,7 @@ final class DivergenceEntries {
     private final Configurations configurations;
     private final HashVote vote;
     private final OwnHashes ownHashes;
+    private final PipelinePositions positions;
     private final LogTail tail;
     private final AgentReports reports;
     private final UnsafeBuffer payload = new UnsafeBuffer(new byte[RangeHash.LENGTH]);
@@ -46,12 +48,14 @@ final class DivergenceEntries {
     private long awaitedMarkIndex;
     private long awaitedSinceNs;
 
-    DivergenceEntries(final MemberCore member, final HashVote vote, final OwnHashes ownHashes, final LogTail tail, final AgentReports reports) {
+    DivergenceEntries(
+        final MemberCore member, final HashVote vote, final PipelinePositions positions, final LogTail tail, final AgentReports reports) {
         this.vote = vote;
-        this.ownHashes = ownHashes;
+        this.positions = positions;
         this.tail = tail;
         this.reports = reports;
         core = member.core;
+        ownHashes = positions.hashes;
         configurations = member.configurations;
     }
 
@@ -64,6 +68,10 @@ final class DivergenceEntries {
             reports.statistics().onError(new EngineException(finding));
         }
         if (!core.acceptsCommands() || !core.servesReads() || configurations.current().featureLevel() < FeatureLevel.RULES) {
+            return 0;
+        }
+        if (positions.space.areTimersWaiting && positions.stateFeatureLevel.get() < FeatureLevel.ADMITTED_TIMERS) {
+            // These entries would fire the timers, whose effects would call for the next mark.
             return 0;
         }
         if (term != core.term()) {

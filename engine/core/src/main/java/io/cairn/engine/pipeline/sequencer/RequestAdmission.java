@@ -70,6 +70,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final StateAdmission stateAdmission;
     private final SpaceAdmission spaceAdmission;
     private final EntryCost cost;
+    private final TickAdmission tickAdmission;
     private final RingBuffer ingress;
     private final IngressBacklog backlog;
     /** Null on a single node. */
@@ -128,6 +129,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         storage = member.storage;
         spaceAdmission = new SpaceAdmission(positions, settings.nanoClock());
         cost = new EntryCost(positions.space, storage.state());
+        tickAdmission = new TickAdmission(
+            core, tail, path, spaceAdmission, cost, () -> lacksRoomToGrow(RecordDescriptor.COMMAND) || core.needsFullFollower());
         machine = storage.state().machine();
         cachedAppliedIndex = positions.applied.get();
     }
@@ -136,6 +139,11 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private static int baseRecordBytesMax(final EffectiveConfiguration configuration) {
         final boolean isDefault = configuration.setting(ConfigKeys.WAL_RECORD_MAX).layer() == EffectiveConfiguration.Layer.DEFAULT;
         return isDefault ? BASE_DEFAULT_BYTES : (int)configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX);
+    }
+
+    /** Returns the admission of ticks, which shares its account of disk space with that of commands. */
+    TickAdmission tickAdmission() {
+        return tickAdmission;
     }
 
     /** Switches to the state machine of an installed snapshot. */
@@ -301,7 +309,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             appendEntry(RecordDescriptor.COMMAND, flags, clientId, correlationId, pages, growth, payloadCrc, buffer, payloadOffset, payloadLength);
         if (outcome == ADMITTED && pages >= 0) {
             ticks.endPageWait();
-            tail.appendTicks(ticks.ticksAfterCommand(tickCount));
+            tickAdmission.append(ticks.ticksAfterCommand(tickCount));
         }
         return outcome;
     }

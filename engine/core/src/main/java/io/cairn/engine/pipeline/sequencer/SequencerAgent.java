@@ -153,7 +153,7 @@ public final class SequencerAgent implements Agent {
             final Replicator replicator = new Replicator(member, durability, unapplied, positions, syncer, reports, logClock, offsetWriter);
             final SnapshotInstallation installations = new SnapshotInstallation(member, replicator, unapplied, positions, syncer, applier);
             final MemberHealth health = new MemberHealth(settings, member, replicator, syncer, positions, counts);
-            final DivergenceEntries divergence = new DivergenceEntries(member, replicator.machines().vote(), positions.hashes, tail, reports);
+            final DivergenceEntries divergence = new DivergenceEntries(member, replicator.machines().vote(), positions, tail, reports);
             peers = new ClusterPeers(
                 member, replicator, installations, health, upgrades, divergence, transfers, syncer, hardState, tail, logClock, queries);
         } else {
@@ -319,6 +319,7 @@ public final class SequencerAgent implements Agent {
         } else if (core.acceptsCommands() && ticks.isTickDue(tail.timestampMs(), tail.lastEntryMs(), tail.lastIndex(), core.term())) {
             work += appendTick();
         }
+        requests.tickAdmission().publish();
         return work + peers.appendDue(lastPollNs);
     }
 
@@ -350,16 +351,16 @@ public final class SequencerAgent implements Agent {
     }
 
     private int appendTick() {
-        final int work = tail.appendControl(RecordDescriptor.TICK, 0);
-        if (work > 0) {
-            ticks.onTick(tail.lastIndex(), core.term(), tail.timestampMs());
+        if (!requests.tickAdmission().tryAppend()) {
+            return core.acceptsCommands() ? requests.tickAdmission().appendTimeIfDue(ticks.intervalMs()) : 0;
         }
-        return work;
+        ticks.onTick(tail.lastIndex(), core.term(), tail.timestampMs());
+        return 1;
     }
 
     private int appendExpiryTicks() {
         final int due = ticks.expiryTicksDue(core.term());
-        final int count = due > 0 && core.acceptsCommands() ? tail.appendTicks(due) : 0;
+        final int count = due > 0 && core.acceptsCommands() ? requests.tickAdmission().append(due) : 0;
         if (count > 0) {
             ticks.onBurst(tail.lastIndex(), core.term());
         }

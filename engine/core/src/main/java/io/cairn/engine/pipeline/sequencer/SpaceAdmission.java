@@ -17,6 +17,9 @@ final class SpaceAdmission {
         FITS, WAIT, REFUSE
     }
 
+    /** Identifies a tick among the commands that wait. */
+    static final int TICK_CRC = -1;
+
     private static final long WAIT_MAX_NS = TimeUnit.SECONDS.toNanos(30);
 
     /** A waiting command that is not offered again within this time is taken to have lost its client. */
@@ -29,6 +32,8 @@ final class SpaceAdmission {
     /** Totals since the start: the cost of all logged entries, and of those known to be applied. The second never exceeds the first. */
     private long loggedCostBytes;
     private long appliedCostBytes;
+    /** The value of {@link #loggedCostBytes} after the last entry of a client. Ticks may never cease, so a command does not wait for those. */
+    private long clientCostBytes;
 
     /**
      * The value of {@link #loggedCostBytes} when the log ended at {@link #markIndex}. Once that index is applied, it becomes
@@ -53,7 +58,7 @@ final class SpaceAdmission {
      * @param isOverestimate true if a census of the state might lower the cost.
      */
     Verdict admit(final long costBytes, final boolean isOverestimate, final boolean isGrowth, final int crc, final long lastIndex) {
-        if (ledger.request != Request.NONE && crc != ledger.request.crc() && clock.nanoTime() - lastOfferedNs < ABANDONED_NS) {
+        if (isAnotherWaiting(crc)) {
             return Verdict.WAIT;
         }
         // The applied index is read first, so that an entry may be counted both as reserved and as charged, but is never missed.
@@ -65,7 +70,23 @@ final class SpaceAdmission {
             ledger.requestCensus();
             return Verdict.WAIT;
         }
-        return outstandingBytes > 0 ? Verdict.WAIT : awaitSpace(costBytes, isGrowth, crc);
+        return appliedCostBytes < clientCostBytes ? Verdict.WAIT : awaitSpace(costBytes, isGrowth, crc);
+    }
+
+    private boolean isAnotherWaiting(final int crc) {
+        return ledger.request != Request.NONE && crc != ledger.request.crc() && clock.nanoTime() - lastOfferedNs < ABANDONED_NS;
+    }
+
+    /** Returns true if a tick that may add data fits now. Unlike {@link #admit}, it asks for no room, and so delays no command. */
+    boolean fitsTick(final long costBytes, final long lastIndex) {
+        return !isAnotherWaiting(TICK_CRC) && outstandingBytes(lastIndex) + ledger.chargedBytes.get() + costBytes <= ledger.growthLimit;
+    }
+
+    void onTickLogged(final long costBytes) {
+        loggedCostBytes += costBytes;
+        if (ledger.request.crc() == TICK_CRC) {
+            ledger.request = Request.NONE;
+        }
     }
 
     private long outstandingBytes(final long lastIndex) {
@@ -118,6 +139,7 @@ final class SpaceAdmission {
     /** @param isCommand false for an entry of a session, which waits only for the log. */
     void onLogged(final long costBytes, final boolean isCommand, final int crc) {
         loggedCostBytes += costBytes;
+        clientCostBytes = loggedCostBytes;
         if (ledger.request != Request.NONE && (isCommand || crc == ledger.request.crc())) {
             ledger.request = Request.NONE;
         }

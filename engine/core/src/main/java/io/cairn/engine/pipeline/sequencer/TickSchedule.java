@@ -55,6 +55,10 @@ final class TickSchedule {
         admission = path.admission();
     }
 
+    long intervalMs() {
+        return intervalMs;
+    }
+
     boolean isTimerDue(final long nowMs) {
         return positions.nextTimerMs.get() <= nowMs;
     }

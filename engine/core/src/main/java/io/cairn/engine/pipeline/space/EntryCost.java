@@ -11,6 +11,8 @@ import org.agrona.DirectBuffer;
  * machine the pages are its own estimate. Each agent has its own instance.
  */
 public final class EntryCost {
+    private static final long TRIAL_BYTES_MAX = 1 << 20;
+
     private final SpaceLedger ledger;
     private final DirtyPageBound bound;
     private final int pageSize;
@@ -51,6 +53,23 @@ public final class EntryCost {
         final long bytes = recordBytes(length) + (expiryPages + pages) * pageSize;
         // A negative bound marks a delete. Its cost is capped at the reserve, or an overestimate could get it refused forever on a full volume.
         return pagesBound < 0 ? Math.min(bytes, ledger.deleteReserveBytes) : bytes;
+    }
+
+    /** Returns the cost of a tick that fires a custom machine's timers. The machine's bound is capped, because it may cover all pending timers. */
+    public long tickBytes() {
+        final long expiryBytes = boundBytes(RecordDescriptor.TICK, null, 0, 0, 0, true);
+        final long pagesMax = ledger.deleteReserveBytes / pageSize;
+        return Math.max(expiryBytes + tickGrowthPages(pagesMax) * pageSize, Math.min(ledger.timerPages, pagesMax) * pageSize);
+    }
+
+    /** Expects a tick to add as much as the last. What the machine has not declared is capped, or one large tick could hold up all later ones. */
+    public long tickGrowthPages(final long undeclaredMax) {
+        return Math.min(ledger.tickStepPages, Math.max(ledger.timerPages, undeclaredMax));
+    }
+
+    /** Returns the most pages that ticks may add on a full volume, in search of timers that free some. */
+    public long trialPagesMax() {
+        return Math.min(ledger.deleteReserveBytes / 4, TRIAL_BYTES_MAX) / pageSize;
     }
 
     /** Returns true if the last cost was computed without a current census, which might lower it. */

@@ -73,6 +73,11 @@ public final class SpaceLedger {
     /** The pages of the state, and its {@code timerPagesBound}. Writer: Applier. */
     public volatile long livePages;
     public volatile long timerPages;
+    /** The pages that ticks have added since the start, less those they freed, and what the last one to change that added. Writer: Applier. */
+    public volatile long tickGrowthPages;
+    public volatile long tickStepPages;
+    /** True while timers are late, because their ticks add data and there is no room. Writer: Sequencer. */
+    public volatile boolean areTimersWaiting;
     /** The tables of the state in which a put may also write a note for secondary indexes. Writer: Applier. */
     public volatile IntPredicate mayNote = tableId -> false;
     public volatile BooleanSupplier mayNoteAny = () -> false;

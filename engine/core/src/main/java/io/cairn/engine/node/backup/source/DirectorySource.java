@@ -145,7 +145,7 @@ public final class DirectorySource implements AutoCloseable {
     private int featureLevelOfLog(final ReadPace pace) {
         final EntryCursor entries = new EntryCursor(LogPoint.ORIGIN);
         int level = FeatureLevel.BASE;
-        while (level < FeatureLevel.CURRENT) {
+        while (level < FeatureLevel.KNOWN) {
             final DirectBuffer batch = log.read(entries.index() + 1, Long.MAX_VALUE);
             entries.wrap(batch);
             final long indexBefore = entries.index();

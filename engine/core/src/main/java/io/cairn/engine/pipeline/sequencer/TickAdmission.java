@@ -1,0 +1,178 @@
+package io.cairn.engine.pipeline.sequencer;
+
+import io.cairn.engine.pipeline.link.CommandPath;
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.engine.pipeline.sequencer.SpaceAdmission.Verdict;
+import io.cairn.engine.pipeline.space.EntryCost;
+import io.cairn.engine.pipeline.space.SpaceLedger;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.raft.RaftCore;
+import io.cairn.fsm.StateAdmission;
+import io.cairn.wal.layout.RecordDescriptor;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Appends the ticks that {@link TickSchedule} asks for. One that may fire a custom machine's timers reserves room like a command that adds data.
+ *
+ * <p>Only running a callback shows whether it needs room or frees some. So without room, ticks are logged one at a time, for as long as they do not
+ * grow the state. Each that does doubles a pause before the next, and all together may add only a small part of what is reserved for deletes.
+ *
+ * <p>Nothing here is stored, and members apply whatever was logged. A new term therefore costs one more trial. Owner: the Sequencer.
+ */
+final class TickAdmission {
+    private static final long PAUSE_MIN_MS = 1_000;
+    private static final long PAUSE_MAX_MS = TimeUnit.DAYS.toMillis(1);
+
+    private final RaftCore core;
+    private final LogTail tail;
+    private final PipelinePositions positions;
+    private final SpaceLedger ledger;
+    private final StateAdmission state;
+    private final SpaceAdmission space;
+    private final EntryCost cost;
+    private final BooleanSupplier refusesGrowth;
+    /** The term to which all later fields belong, and its last tick or 0. */
+    private long term;
+    private long tickIndex;
+    /** What the tick that was just admitted reserves once it is logged. */
+    private long admittedBytes;
+    /** True from a tick that found no room, at the log time {@link #shortSinceMs}, until one finds room. */
+    private boolean isShort;
+    private long shortSinceMs;
+    /** The ledger's {@code tickGrowthPages} when that shortage began, and their maximum since. */
+    private long basePages;
+    private long peakPages;
+    /** The next pause, and the log time at which the last one ends. */
+    private long pauseMs;
+    private long resumeMs;
+    /** True if the last tick was withheld because ticks grow the state. */
+    private boolean isPaused;
+    /** The log time before which the Snapshotter, having refused, is not asked for room again. Commands wait behind each such request. */
+    private long askMs;
+
+    TickAdmission(
+        final RaftCore core, final LogTail tail, final CommandPath path, final SpaceAdmission space, final EntryCost cost,
+        final BooleanSupplier refusesGrowth) {
+        this.core = core;
+        this.tail = tail;
+        this.space = space;
+        this.cost = cost;
+        this.refusesGrowth = refusesGrowth;
+        positions = path.positions();
+        ledger = positions.space;
+        state = path.admission();
+    }
+
+    /** Appends and publishes one tick, or returns false. */
+    boolean tryAppend() {
+        if (!admits(1) || tail.appendControl(RecordDescriptor.TICK, 0) == 0) {
+            return false;
+        }
+        onLogged();
+        return true;
+    }
+
+    /** Appends up to {@code count} ticks, and returns their number. They are published with this cycle's commands. */
+    int append(final int count) {
+        int appended = 0;
+        while (appended < count && admits(appended + 1) && tail.appendTicks(1) > 0) {
+            onLogged();
+            appended++;
+        }
+        return appended;
+    }
+
+    /** While timers wait, advances log time for queries and sessions with a tick that fires none. Returns the number of entries appended. */
+    int appendTimeIfDue(final long intervalMs) {
+        final boolean isDue = isPaused && tail.timestampMs() - tail.lastEntryMs() >= intervalMs && positions.applied.get() == tail.lastIndex();
+        final boolean isSupported = positions.stateFeatureLevel.get() >= FeatureLevel.ADMITTED_TIMERS;
+        return isDue && isSupported ? tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_TIME_ONLY) : 0;
+    }
+
+    /** Publishes whether timers wait for room. A wait that a snapshot ends at once is not reported. */
+    void publish() {
+        final boolean isWaiting =
+            isPaused && term == core.term() && core.acceptsCommands() && mayFire() && tail.timestampMs() - shortSinceMs >= PAUSE_MIN_MS;
+        if (isWaiting != ledger.areTimersWaiting) {
+            ledger.areTimersWaiting = isWaiting;
+        }
+    }
+
+    /** Returns false for the key-value machine, whose ticks only remove rows. */
+    private boolean mayFire() {
+        final long timerMs = positions.customTimerMs.get();
+        if (timerMs == PipelinePositions.NO_TIMER) {
+            return false;
+        }
+        return timerMs <= tail.timestampMs() || timerMs == PipelinePositions.UNKNOWN_TIMER || state.ticksDue() > 0;
+    }
+
+    /** @param number counts the ticks of a burst, from 1. */
+    private boolean admits(final int number) {
+        admittedBytes = 0;
+        if (!mayFire()) {
+            return true;
+        }
+        if (term != core.term()) {
+            term = core.term();
+            tickIndex = 0;
+            endShortage();
+        }
+        final long costBytes = cost.tickBytes();
+        final long pages = number * cost.tickGrowthPages(state.headroomPages());
+        if (!refusesGrowth.getAsBoolean() && state.hasRoomForTicks(pages) && hasDiskSpace(costBytes)) {
+            admittedBytes = costBytes;
+            endShortage();
+            return true;
+        }
+        // The Applier publishes what a tick has added before its index.
+        return positions.applied.get() >= tickIndex && admitsTrial(tail.timestampMs());
+    }
+
+    private void endShortage() {
+        isShort = false;
+        isPaused = false;
+        askMs = 0;
+    }
+
+    /** Only ticks that are known to need room ask the Snapshotter for it. */
+    private boolean hasDiskSpace(final long costBytes) {
+        if (!isPaused || tail.timestampMs() < askMs) {
+            return space.fitsTick(costBytes, tail.lastIndex());
+        }
+        final Verdict verdict = space.admit(costBytes, cost.isOverestimate(), true, SpaceAdmission.TICK_CRC, tail.lastIndex());
+        if (verdict == Verdict.REFUSE) {
+            askMs = tail.timestampMs() + PAUSE_MIN_MS;
+        }
+        return verdict == Verdict.FITS;
+    }
+
+    private boolean admitsTrial(final long nowMs) {
+        final long grownPages = ledger.tickGrowthPages;
+        if (!isShort) {
+            isShort = true;
+            shortSinceMs = nowMs;
+            basePages = grownPages;
+            peakPages = grownPages;
+            pauseMs = PAUSE_MIN_MS;
+            resumeMs = nowMs;
+        } else if (grownPages > peakPages) {
+            peakPages = grownPages;
+            resumeMs = nowMs + pauseMs;
+            pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
+        }
+        final long allowedPages = Math.min(cost.trialPagesMax(), state.headroomPages() / 4);
+        isPaused = nowMs < resumeMs || grownPages - basePages + ledger.tickStepPages > allowedPages;
+        return !isPaused;
+    }
+
+    private void onLogged() {
+        tickIndex = tail.lastIndex();
+        if (admittedBytes > 0) {
+            space.onTickLogged(admittedBytes);
+        }
+    }
+}
