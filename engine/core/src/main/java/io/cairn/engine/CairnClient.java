@@ -15,6 +15,7 @@ import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.EmbeddedMachineClient;
 import io.cairn.engine.embedded.SessionOpening;
+import io.cairn.engine.embedded.Silence;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.net.driver.DriverDirectory;
 import io.cairn.engine.node.LibraryVersions;
@@ -99,6 +100,9 @@ public final class CairnClient implements AutoCloseable {
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
         stores = StoreGroup.remote(() -> newLink(LinkKind.STORES), sessionTimeoutNs, isInvoker, this::pinVersion).inCluster(agent::historyId);
         urgentCalls = StoreGroup.remote(() -> newLink(LinkKind.URGENT), sessionTimeoutNs, isInvoker, null);
+        final Silence silence = new Silence(SystemNanoClock.INSTANCE, timeoutNs);
+        stores.waitingWith(silence, context.failsWhenFull());
+        urgentCalls.waitingWith(silence, false);
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
         runner = isInvoker ? null : new AgentRunner(idle, this::onError, null, agent);
         if (runner != null) {

@@ -50,6 +50,7 @@ public final class CairnClientContext {
     private int mtuLength = Datagrams.BY_NETWORK;
     private ReadFrom readFrom = ReadFrom.LEADER;
     private boolean isInvoker;
+    private boolean failsWhenFull;
     private HostAddresses.Lookup hostLookup = InetAddress::getAllByName;
     private IdleStrategy idleStrategy;
 
@@ -179,6 +180,15 @@ public final class CairnClientContext {
     }
 
     /**
+     * Makes an asynchronous call of a store or machine client return a future that has failed with {@code BACK_PRESSURED}, instead of waiting, while
+     * {@link #inFlightMax} calls or {@link #bufferLength} bytes are open. Such a call has no effect. Meant for event loops; off by default.
+     */
+    public CairnClientContext failWhenFull(final boolean value) {
+        failsWhenFull = value;
+        return this;
+    }
+
+    /**
      * Sets the size of the ring buffers that the stores share, and of those of each allocation-free client. A command may be at most an eighth of
      * this size.
      *
@@ -273,6 +283,10 @@ public final class CairnClientContext {
 
     boolean isInvoker() {
         return isInvoker;
+    }
+
+    boolean failsWhenFull() {
+        return failsWhenFull;
     }
 
     long sessionTimeoutNs() {

@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.link.RequestDeadlines;
 import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.DirectBuffer;
@@ -27,6 +28,13 @@ final class Call<T> implements CycleArbiter.Request {
         boolean isQuery() {
             return this == QUERY || this == UNORDERED_QUERY;
         }
+    }
+
+    /** What an asynchronous call of a remote client does if too many calls are open. */
+    enum AtLimit {
+        WAIT, FAIL,
+        /** For the few requests of leases, whose threads must not wait. */
+        EXCEED
     }
 
     /** Encodes and sends a request. May run more than once and on any thread, but only while the caller is waiting. */
@@ -95,8 +103,19 @@ final class Call<T> implements CycleArbiter.Request {
     Request request;
     /** A copy of an asynchronous call's encoded request, used for retries; null until the first encoding. */
     byte[] encoded;
-    /** Null if the call has no timeout. Only the caller uses it. */
+    /** Null if the call has no timeout of its own. */
     CallDeadline deadline;
+    /** When a remote call was made, by the clock of its {@link RequestDeadlines}, and how much of {@link #deadline} was left then. */
+    long startNs;
+    long limitNs = RequestDeadlines.NO_LIMIT;
+    AtLimit atLimit = AtLimit.WAIT;
+    boolean isFromCallback;
+    /** Set by an interrupted caller, so that it is not kept waiting for room. */
+    volatile boolean isInterrupted;
+    /** The position among the window's calls, which a retry keeps. */
+    long order;
+    /** The part of the window's count of copied bytes that is this call's. */
+    int countedBytes;
     int attempts;
     /** The window's count of unexecuted commands when this call was sent. If the count has grown by the reply, a query may have missed a command. */
     int notExecutedCountAtSend;
@@ -112,6 +131,7 @@ final class Call<T> implements CycleArbiter.Request {
      * field. So no wake-up is lost.
      */
     volatile Thread waiter;
+    /** True once the call is sent or, on a remote client, accepted by the {@link CallBacklog}. */
     volatile boolean isSent;
     volatile boolean isDone;
 
@@ -157,6 +177,10 @@ final class Call<T> implements CycleArbiter.Request {
 
     boolean isOverdue() {
         return deadline != null && deadline.leftNs() <= 0;
+    }
+
+    boolean isAbandoned() {
+        return isAbandoned;
     }
 
     boolean isBlocking() {

@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.link.RequestDeadlines;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
@@ -13,7 +14,11 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.Iterator;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -29,6 +34,8 @@ import java.util.concurrent.locks.LockSupport;
  * <p>A query is resent when nothing else is in flight if its reply did not fit in the reply ring, or if it overtook an unexecuted command that it
  * must see.
  *
+ * <p>A remote command that times out ends its session, which is closed before the next one opens. See docs/decisions/clients.md.
+ *
  * <p>An allocation failure fails only the call that it occurs in, so a full heap neither loses calls nor stops an engine thread.
  */
 final class CallWindow implements ReplyHandler {
@@ -40,7 +47,9 @@ final class CallWindow implements ReplyHandler {
     private static final int PIPELINED_ATTEMPTS_MAX = 2;
 
     private enum SessionState {
-        NONE, OPENING, OPEN
+        NONE, OPENING, OPEN,
+        /** A command of the session may still be on its way, so the session must be closed before another is used. */
+        STALE, CLOSING
     }
 
     private final Outlined<Call<?>> encoding = (call, unused) -> encode(call);
@@ -52,9 +61,16 @@ final class CallWindow implements ReplyHandler {
     private final Bytes[] bytes = {new Bytes(), new Bytes(), new Bytes(), new Bytes()};
     private final UnsafeBuffer[] buffers = {new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY), new UnsafeBuffer(EMPTY)};
     private final Call<?> sessionOpening;
-    /** The three retry queues never resize: they hold only calls that were in flight, and no new call is sent until they are empty. */
-    private final Deque<Call<?>> notExecuted;
-    private final Deque<Call<?>> commandRetries;
+    private final Call<?> sessionClosing;
+    /** Null unless the engine is remote. */
+    private final RequestDeadlines deadlines;
+    /** Null unless the window belongs to a {@code CairnClient}. */
+    private final Silence silence;
+    /**
+     * The retry queues never resize: they hold only calls that were in flight, and no new call is sent until they are empty. Commands are sorted,
+     * because a remote link refuses those that it has not sent before the member refuses the earlier ones.
+     */
+    private final Queue<Call<?>> commandRetries;
     private final Deque<Call<?>> queryRetries;
     private SessionState sessionState = SessionState.NONE;
     private int sessionFailure;
@@ -62,15 +78,19 @@ final class CallWindow implements ReplyHandler {
     private int notExecutedCount;
     private boolean isRecovering;
     private Call<?> toWake;
+    private long nextOrder;
+    private long copiedBytes;
 
-    CallWindow(final EmbeddedClient client, final long sessionTimeoutNs) {
+    CallWindow(final EmbeddedClient client, final long sessionTimeoutNs, final Silence silence) {
         this.client = client;
+        this.silence = silence;
+        deadlines = client.channel().deadlines();
         encoder = new CommandEncoder(client.requestBytesMax(), new AtomicReference<>());
         final long timeoutMs = TimeUnit.NANOSECONDS.toMillis(sessionTimeoutNs);
         sessionOpening = new Call<>(Call.Kind.OPEN_SESSION, out -> client.openSession(timeoutMs, Limits.SESSION_WINDOW_MAX, EMPTY), null, null);
+        sessionClosing = new Call<>(Call.Kind.CLOSE_SESSION, out -> client.closeSession(client.session().sessionId()), null, null);
         inFlight = new Call<?>[client.inFlightMax()];
-        notExecuted = new ArrayDeque<>(inFlight.length);
-        commandRetries = new ArrayDeque<>(inFlight.length);
+        commandRetries = new PriorityQueue<>(inFlight.length, Comparator.comparingLong(call -> call.order));
         queryRetries = new ArrayDeque<>(inFlight.length);
     }
 
@@ -117,7 +137,57 @@ final class CallWindow implements ReplyHandler {
      * @return true if the call was sent or has failed; false if it must be offered again.
      */
     boolean offer(final Call<?> call) {
+        call.order = nextOrder++;
         return !hasRetries() && send(call);
+    }
+
+    /** Returns the number of calls that are in flight or wait for a retry. */
+    int callCount() {
+        final boolean isChangingSession = sessionState == SessionState.OPENING || sessionState == SessionState.CLOSING;
+        return client.inFlight() - (isChangingSession ? 1 : 0) + commandRetries.size() + queryRetries.size();
+    }
+
+    /** Returns the length of the requests that were {@linkplain #countBytes counted} and are not done. */
+    long copiedBytes() {
+        return copiedBytes;
+    }
+
+    void countBytes(final Call<?> call) {
+        if (call.encoded != null && !call.isDone && call.countedBytes == 0) {
+            call.countedBytes = call.encoded.length;
+            copiedBytes += call.countedBytes;
+        }
+    }
+
+    void expireRetries(final long nowNs) {
+        expire(commandRetries, nowNs);
+        expire(queryRetries, nowNs);
+    }
+
+    /** Ends and removes the remote calls that have timed out or lost their callers. None may be in flight. */
+    void expire(final Queue<Call<?>> calls, final long nowNs) {
+        if (calls.isEmpty()) {
+            return;
+        }
+        for (final Iterator<Call<?>> each = calls.iterator(); each.hasNext();) {
+            if (expire(each.next(), nowNs)) {
+                each.remove();
+            }
+        }
+    }
+
+    /** Returns true if the call is done, now or already. */
+    boolean expire(final Call<?> call, final long nowNs) {
+        final boolean isUnwanted = call.isAbandoned() || nowNs - call.startNs >= call.limitNs || deadlines.leftNs(call.startNs, nowNs) <= 0;
+        if (isUnwanted && !call.isDone) {
+            complete(call, ReplyStatus.UNAVAILABLE, -1);
+        }
+        return call.isDone;
+    }
+
+    void fail(final Call<?> call, final Throwable cause) {
+        call.fail(cause);
+        wakeLater(call);
     }
 
     boolean hasRetries() {
@@ -132,26 +202,25 @@ final class CallWindow implements ReplyHandler {
     }
 
     private void retryCommands() {
-        while (!notExecuted.isEmpty()) {
-            commandRetries.addFirst(notExecuted.removeLast());
-        }
         while (!commandRetries.isEmpty()) {
-            final Call<?> call = commandRetries.peekFirst();
+            final Call<?> call = commandRetries.peek();
             if (call.attempts >= PIPELINED_ATTEMPTS_MAX && commandsInFlight > 0 || !send(call)) {
                 return;
             }
-            commandRetries.removeFirst();
+            commandRetries.remove();
         }
         isRecovering = false;
     }
 
     private boolean send(final Call<?> call) {
+        if (call.isDone) {
+            return true;
+        }
         final long correlationId;
         try {
             correlationId = Outlined.call(encoding, call, 0);
         } catch (final RuntimeException | VirtualMachineError | LinkageError ex) {
-            call.fail(ex);
-            wakeLater(call);
+            fail(call, ex);
             return true;
         }
         if (correlationId == ReplyStatus.BACK_PRESSURED) {
@@ -168,7 +237,7 @@ final class CallWindow implements ReplyHandler {
     private void onSent(final Call<?> call, final long correlationId) {
         inFlight[EmbeddedClient.slotOf(correlationId)] = call;
         commandsInFlight += call.kind == Call.Kind.COMMAND ? 1 : 0;
-        if (call.kind == Call.Kind.CLOSE_SESSION) {
+        if (call.kind == Call.Kind.CLOSE_SESSION && sessionState == SessionState.OPEN) {
             sessionState = SessionState.NONE;
         }
         call.notExecutedCountAtSend = notExecutedCount;
@@ -182,10 +251,13 @@ final class CallWindow implements ReplyHandler {
     }
 
     private long encode(final Call<?> call) {
+        if (call.isOverdue()) {
+            throw call.deadline.failure();
+        }
         if (call.kind == Call.Kind.COMMAND && sessionState != SessionState.OPEN) {
             return openSession();
         }
-        if (call.kind == Call.Kind.CLOSE_SESSION && (sessionState != SessionState.OPEN || commandsInFlight > 0)) {
+        if (call.kind == Call.Kind.CLOSE_SESSION && !canCloseSession()) {
             return ReplyStatus.CLOSED;
         }
         if (call.kind == Call.Kind.SYNC && commandsInFlight > 0) {
@@ -195,18 +267,28 @@ final class CallWindow implements ReplyHandler {
         return client.send(call, this);
     }
 
+    private boolean canCloseSession() {
+        final boolean hasSession = sessionState == SessionState.OPEN || sessionState == SessionState.STALE;
+        return hasSession && commandsInFlight == 0;
+    }
+
     /** Starts to open the session if necessary. Returns {@code BACK_PRESSURED} while that is in progress, or the status with which it failed. */
     private long openSession() {
         if (sessionFailure != 0) {
             return sessionFailure;
         }
-        if (sessionState == SessionState.NONE) {
-            final long correlationId = client.send(sessionOpening, this);
+        if (deadlines != null && commandsInFlight > 0) {
+            return ReplyStatus.BACK_PRESSURED;
+        }
+        if (sessionState == SessionState.NONE || sessionState == SessionState.STALE) {
+            final Call<?> step = sessionState == SessionState.NONE ? sessionOpening : sessionClosing;
+            step.startNs = deadlines == null ? 0 : deadlines.nanoTime();
+            final long correlationId = client.send(step, this);
             if (correlationId < 0) {
                 return correlationId;
             }
-            inFlight[EmbeddedClient.slotOf(correlationId)] = sessionOpening;
-            sessionState = SessionState.OPENING;
+            inFlight[EmbeddedClient.slotOf(correlationId)] = step;
+            sessionState = step == sessionOpening ? SessionState.OPENING : SessionState.CLOSING;
         }
         return ReplyStatus.BACK_PRESSURED;
     }
@@ -216,9 +298,18 @@ final class CallWindow implements ReplyHandler {
         final int slot = EmbeddedClient.slotOf(correlationId);
         final Call<?> call = inFlight[slot];
         inFlight[slot] = null;
-        if (call.kind == Call.Kind.OPEN_SESSION) {
+        if (silence != null && index >= 0) {
+            silence.onAnswer();
+        }
+        if (call == sessionClosing) {
+            final boolean isClosed = status >= 0 || status == ApplyStatus.SESSION_EXPIRED;
+            sessionState = isClosed ? SessionState.NONE : SessionState.STALE;
+            sessionFailure = isClosed ? 0 : sessionFailureOf(status);
+            return;
+        }
+        if (call == sessionOpening) {
             sessionState = status >= 0 && enterSession(buffer.getLong(offset)) ? SessionState.OPEN : SessionState.NONE;
-            sessionFailure = Math.min(status, 0);
+            sessionFailure = sessionFailureOf(status);
             return;
         }
         if (call.kind == Call.Kind.COMMAND) {
@@ -227,13 +318,23 @@ final class CallWindow implements ReplyHandler {
         if (call.kind == Call.Kind.COMMAND && isRefusedBySession(status) && ++call.attempts < ATTEMPTS_MAX) {
             isRecovering = true;
             notExecutedCount++;
-            notExecuted.addLast(call);
+            commandRetries.add(call);
         } else if (shouldRetryQuery(call, status)) {
             queryRetries.addLast(call);
         } else {
             replies.wrap(buffer, offset, length);
             complete(call, status, index);
         }
+    }
+
+    /** Returns the status that fails the waiting commands, or 0. A timeout does not, because each of them has its own deadline. */
+    private int sessionFailureOf(final int status) {
+        return isRemoteTimeout(status) && client.isOpen() ? 0 : Math.min(status, 0);
+    }
+
+    private boolean isRemoteTimeout(final int status) {
+        final boolean isUnanswered = status == ReplyStatus.UNAVAILABLE || status == ReplyStatus.UNKNOWN;
+        return isUnanswered && deadlines != null;
     }
 
     /** Returns true if the query met back pressure, which counts as an attempt, or may have missed an earlier command that has to be sent again. */
@@ -254,19 +355,20 @@ final class CallWindow implements ReplyHandler {
         }
     }
 
-    private void complete(final Call<?> call, final int status, final long index) {
+    void complete(final Call<?> call, final int status, final long index) {
         final boolean hasCause = (status == ReplyStatus.UNAVAILABLE || status == ReplyStatus.UNKNOWN) && client.channel().cause() != null;
-        if (hasCause || status == ReplyStatus.NO_SPACE) {
-            call.fail(toException(status));
+        final boolean isPastLimit = isRemoteTimeout(status) && deadlines.nanoTime() - call.startNs >= call.limitNs;
+        if (isPastLimit || hasCause || status == ReplyStatus.NO_SPACE) {
+            call.fail(toException(status, isPastLimit ? call.deadline : null));
         } else {
             call.complete(status, index, replies);
         }
         wakeLater(call);
     }
 
-    private Throwable toException(final int status) {
+    private Throwable toException(final int status, final CallDeadline missed) {
         try {
-            return new KeyValueException(status, client.explain(status));
+            return missed != null ? missed.failure() : new KeyValueException(status, client.explain(status));
         } catch (final VirtualMachineError | LinkageError ex) {
             return ex;
         }
@@ -280,7 +382,10 @@ final class CallWindow implements ReplyHandler {
         // commands. Both cases need a new session.
         final boolean hasServerLostCommands = status == ApplyStatus.SESSION_GAP && call.attempts >= PIPELINED_ATTEMPTS_MAX;
         final boolean isSessionLost = status == ReplyStatus.UNKNOWN || status == ApplyStatus.SESSION_EXPIRED || hasServerLostCommands;
-        if (isSessionLost && sessionState == SessionState.OPEN) {
+        if (isRemoteTimeout(status)) {
+            // The session is still this command's, because none is opened or closed while commands are in flight.
+            sessionState = SessionState.STALE;
+        } else if (isSessionLost && sessionState == SessionState.OPEN) {
             sessionState = SessionState.NONE;
         }
     }
@@ -290,6 +395,7 @@ final class CallWindow implements ReplyHandler {
     }
 
     private void wakeLater(final Call<?> call) {
+        copiedBytes -= call.countedBytes;
         if (call.waiter != null) {
             call.nextToWake = toWake;
             toWake = call;

@@ -25,6 +25,9 @@ import java.util.function.BiConsumer;
  * @hidden
  */
 public final class CallbackExecutor implements AutoCloseable {
+    /** The blocker of a thread that parks until its asynchronous call is accepted. That needs no callback, so the worker counts as running. */
+    static final Object SUBMITTING = new Object();
+
     private static final int THREADS_MAX = 256;
     private static final int BACKLOG_MAX = 1 << 16;
     private static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -319,7 +322,8 @@ public final class CallbackExecutor implements AutoCloseable {
 
     /** The caller holds the lock. */
     private boolean isWorkerBlocked(final int checks) {
-        return isWorkerBusy && (checks >= RUNNABLE_CHECKS_MAX || worker.getState() != Thread.State.RUNNABLE);
+        final boolean isRunning = worker.getState() == Thread.State.RUNNABLE || LockSupport.getBlocker(worker) == SUBMITTING;
+        return isWorkerBusy && (checks >= RUNNABLE_CHECKS_MAX || !isRunning);
     }
 
     /** Parks this thread. Returns true if the full idle timeout passed without a wake-up. */

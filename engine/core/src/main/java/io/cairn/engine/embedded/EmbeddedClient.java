@@ -5,6 +5,7 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
+import io.cairn.engine.pipeline.link.RequestDeadlines;
 import io.cairn.engine.pipeline.local.StackGuard;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
@@ -67,6 +68,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private final MutableDirectBuffer scratch = new ExpandableArrayBuffer(512);
     /** Null if every get goes through the pipeline. */
     private final LocalGet localGet;
+    /** Null unless the engine is remote. */
+    private final RequestDeadlines deadlines;
 
     private SessionIdentity session;
     private ReplyHandler handler;
@@ -77,6 +80,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private int queryFlags;
     private boolean belongsToStore;
     private Call<?> copyTarget;
+    private boolean isCopyOnly;
+    private long callStartNs;
+    private long callLimitNs;
 
     /**
      * Creates a client on the given link.
@@ -97,6 +103,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         localGet = reads == null || reads.needsReadIndex() ? null : new LocalGet(reads, link.channel().bodyBytesMax());
         this.ingress = link.ingress();
         this.channel = link.channel();
+        this.deadlines = channel.deadlines();
         this.isOpen = link.isOpen();
         this.hasEnded = link.hasEnded();
         this.onIngress = link.onIngress();
@@ -291,11 +298,23 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         isBlockingCall = call.isBlocking();
         queryFlags = call.kind == Call.Kind.UNORDERED_QUERY ? IngressDescriptor.FLAG_UNORDERED : NO_FLAGS;
         copyTarget = isBlockingCall || call.encoded != null ? null : call;
+        callStartNs = call.startNs;
+        callLimitNs = call.limitNs;
         try {
             return call.encode(window);
         } finally {
             queryFlags = NO_FLAGS;
             copyTarget = null;
+        }
+    }
+
+    /** Fills {@link Call#encoded} of an asynchronous call without sending it. It stays null if the request is too long. */
+    void copy(final Call<?> call, final CallWindow window) {
+        isCopyOnly = true;
+        try {
+            send(call, window);
+        } finally {
+            isCopyOnly = false;
         }
     }
 
@@ -373,7 +392,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         }
         // A client whose commands wait for their turn leaves half of the shared ring to the others.
         final boolean isCrowding = channel.hasBacklog() && ingress.size() > ingress.capacity() / 2;
-        if (inFlight >= inFlightMax || isCrowding) {
+        if (inFlight >= inFlightMax || isCrowding || isCopyOnly) {
             channel.onBackPressured();
             return ReplyStatus.BACK_PRESSURED;
         }
@@ -394,6 +413,11 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final long correlationId = occupySlot(sequenceNumber);
         final int crc = Crc32c.compute(buffer, claim + IngressDescriptor.HEADER_LENGTH, payloadLength);
         IngressDescriptor.encodeHeader(buffer, claim, correlationId, channel.id(), crc, flags);
+        if (deadlines != null && belongsToStore) {
+            deadlines.set(slotOf(correlationId), callStartNs, callLimitNs);
+        } else if (deadlines != null) {
+            deadlines.set(slotOf(correlationId), deadlines.nanoTime(), RequestDeadlines.NO_LIMIT);
+        }
         ingress.commit(claim);
         if (!isBlockingCall || callerCycle == null) {
             onIngress.run();
@@ -500,6 +524,14 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     int requestBytesMax() {
         return requestBytesMax;
+    }
+
+    int ringBytes() {
+        return ingress.capacity();
+    }
+
+    boolean isOpen() {
+        return !isClosed && isOpen.getAsBoolean();
     }
 
     int inFlightMax() {

@@ -38,6 +38,21 @@ public final class EmbeddedMachineClient implements MachineClient {
         return new EmbeddedMachineClient(new StoreCalls(calls, timeoutNs));
     }
 
+    /** Returns a view for leases. On a remote client, its calls never wait for room, and closing it does not outlast an outage. */
+    public EmbeddedMachineClient inBackground() {
+        return new EmbeddedMachineClient(calls.inBackground());
+    }
+
+    /** Returns true if the engine is reached through the network. */
+    public boolean isRemote() {
+        return calls.channel().deadlines() != null;
+    }
+
+    /** Waits for a future, unless a remote cluster does not answer or the thread is interrupted. Returns true if it is done. */
+    public boolean awaitOnClose(final CompletableFuture<?> future) {
+        return calls.awaitOnClose(future);
+    }
+
     @Override
     public CompletableFuture<Answer> commandAsync(final byte[] command) {
         return command(false, command);

@@ -67,6 +67,9 @@ public final class SessionOpening {
             if (!isServing.getAsBoolean()) {
                 throw new KeyValueException(ReplyStatus.CLOSED);
             }
+            if (client.channel().deadlines() != null && Thread.currentThread().isInterrupted()) {
+                throw new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while it waited for its session");
+            }
             LockSupport.parkNanos(WAIT_NS);
         }
     }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
@@ -46,6 +47,9 @@ final class StoreCalls {
     private final long timeoutNs;
     private final PaddedCounter incompleteFutures;
     private final PaddedCounter openCalls;
+    /** The open commands that {@link #close} awaits even in an outage. Counted only on a remote client. */
+    private final AtomicInteger openWrites;
+    private final Call.AtLimit atLimit;
     private final AtomicBoolean usesSession;
     private final AtomicBoolean isClosed;
 
@@ -62,13 +66,20 @@ final class StoreCalls {
         pending = new PendingWrites(group.writeMarks);
         incompleteFutures = new PaddedCounter();
         openCalls = new PaddedCounter();
+        openWrites = new AtomicInteger();
+        atLimit = group.atLimit();
         usesSession = new AtomicBoolean();
         isClosed = new AtomicBoolean();
     }
 
     /** Creates a view of a store's calls with a timeout. All use the connection, since a caller that reads or writes the disk could not leave. */
     StoreCalls(final StoreCalls store, final long timeoutNs) {
+        this(store, timeoutNs, store.atLimit);
+    }
+
+    private StoreCalls(final StoreCalls store, final long timeoutNs, final Call.AtLimit atLimit) {
         this.timeoutNs = timeoutNs;
+        this.atLimit = atLimit;
         localCommands = null;
         localQueries = null;
         localReads = null;
@@ -78,8 +89,24 @@ final class StoreCalls {
         pending = store.pending;
         incompleteFutures = store.incompleteFutures;
         openCalls = store.openCalls;
+        openWrites = store.openWrites;
         usesSession = store.usesSession;
         isClosed = store.isClosed;
+    }
+
+    /** Returns a view whose remote calls never wait for room, and whose commands do not delay {@link #close} in an outage. */
+    StoreCalls inBackground() {
+        return commands.isRemote() ? new StoreCalls(this, timeoutNs, Call.AtLimit.EXCEED) : this;
+    }
+
+    /** Waits for a future, unless a remote cluster does not answer or the thread is interrupted. Returns true if it is done. */
+    boolean awaitOnClose(final CompletableFuture<?> future) {
+        final Thread caller = Thread.currentThread();
+        future.whenComplete((value, failure) -> LockSupport.unpark(caller));
+        while (!future.isDone() && !commands.endsCloseWait() && !caller.isInterrupted()) {
+            LockSupport.parkNanos(this, AWAIT_CHECK_NS);
+        }
+        return future.isDone();
     }
 
     ClientChannel channel() {
@@ -227,7 +254,7 @@ final class StoreCalls {
             }
             return call.isOverdue() ? call.deadline.failure() : unknownOutcome();
         } finally {
-            openCalls.decrement();
+            endCall(call.kind);
         }
     }
 
@@ -249,14 +276,28 @@ final class StoreCalls {
     private boolean tryBeginCall(final Call.Kind kind) {
         // Increment first: either close() waits for this call, or this call sees that the store is closed.
         openCalls.increment();
+        if (isRemoteWrite(kind)) {
+            openWrites.incrementAndGet();
+        }
         if (isClosed.get()) {
-            openCalls.decrement();
+            endCall(kind);
             return false;
         }
         if (kind == Call.Kind.COMMAND && localCommands == null && !usesSession.get() && !usesSession.getAndSet(true)) {
             group.useSession();
         }
         return true;
+    }
+
+    private void endCall(final Call.Kind kind) {
+        if (isRemoteWrite(kind)) {
+            openWrites.decrementAndGet();
+        }
+        openCalls.decrement();
+    }
+
+    private boolean isRemoteWrite(final Call.Kind kind) {
+        return localCommands == null && kind == Call.Kind.COMMAND && commands.isRemote() && atLimit != Call.AtLimit.EXCEED;
     }
 
     private static <T> CompletableFuture<T> closedFuture() {
@@ -276,6 +317,8 @@ final class StoreCalls {
         }
         final CallResult<T> result = new CallResult<>(marks);
         final Call<T> call = new Call<>(kind, request, decoder, result);
+        call.atLimit = atLimit;
+        call.isFromCallback = result.isNested;
         call.deadline = CallDeadline.after(timeoutNs);
         if (call.deadline != null) {
             call.deadline.limit(result.future);
@@ -342,11 +385,11 @@ final class StoreCalls {
             if (marks != null) {
                 pending.remove(marks);
             }
-            if (done.isSent || !completeAtOnce()) {
+            if (done.isSent || done.isOverdue() || !completeAtOnce()) {
                 dispatch(this);
             }
             commands.release();
-            openCalls.decrement();
+            endCall(done.kind);
         }
 
         /**
@@ -416,15 +459,20 @@ final class StoreCalls {
     /**
      * Waits for the calls in flight, then for their callbacks. The second wait is bounded, because a callback may need a lock that the caller holds.
      * The first lasts as long as the calls do, because the caller may next close the client or the engine, which would fail those still queued.
+     * If a remote cluster does not answer, it lasts only as long as the writes.
      */
     void close() {
         if (isClosed.getAndSet(true)) {
             return;
         }
-        final boolean isInterrupted = Thread.interrupted();
+        boolean isInterrupted = Thread.interrupted();
         int idleCount = 0;
         // In invoker mode, do not wait for openCalls: an unfinished blocking call is further up this thread's stack.
         while (isInvoker ? commands.isBusy() : openCalls.get() != 0) {
+            if (commands.endsCloseWait() && openWrites.get() == 0) {
+                break;
+            }
+            isInterrupted |= Thread.interrupted();
             idleCount = commands.drive(idleCount);
         }
         final long startNs = System.nanoTime();

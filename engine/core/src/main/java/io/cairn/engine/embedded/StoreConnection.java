@@ -1,5 +1,6 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.pipeline.link.RequestDeadlines;
 import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.pipeline.local.StackGuard;
 import io.cairn.engine.pipeline.signal.Backoff;
@@ -40,7 +41,11 @@ final class StoreConnection implements AutoCloseable {
     private final CallbackExecutor callbacks;
     private final boolean isInvoker;
     private final boolean areRepliesSlow;
-    private final boolean isRemote;
+    /** These two are null unless the connection belongs to a {@code CairnClient}. */
+    private final Silence silence;
+    private final CallBacklog backlog;
+    /** Null unless the engine is remote. */
+    private final RequestDeadlines deadlines;
     private final CallQueue queued = new CallQueue();
     /** Callbacks that wait to run in invoker mode. Guarded by its own monitor. */
     private final Callback.Queue invokerTasks = new Callback.Queue();
@@ -61,7 +66,7 @@ final class StoreConnection implements AutoCloseable {
     /**
      * @param isInvoker true if the engine has no threads, so that waiting callers must drive it and complete futures.
      * @param areRepliesSlow true if replies wait for an fsync or the network, which takes longer than parking.
-     * @param isRemote true if every reply crosses the network, in which case callers park without spinning.
+     * @param silence null unless every reply crosses the network, in which case callers park without spinning.
      */
     StoreConnection(
         final EmbeddedClient client,
@@ -69,17 +74,19 @@ final class StoreConnection implements AutoCloseable {
         final CallbackExecutor callbacks,
         final boolean isInvoker,
         final boolean areRepliesSlow,
-        final boolean isRemote) {
+        final Silence silence) {
         this.client = client;
         this.callbacks = callbacks;
         this.isInvoker = isInvoker;
         this.areRepliesSlow = areRepliesSlow;
-        this.isRemote = isRemote;
-        window = new CallWindow(client, sessionTimeoutNs);
+        this.silence = silence;
+        deadlines = client.channel().deadlines();
+        window = new CallWindow(client, sessionTimeoutNs, silence);
+        backlog = silence == null ? null : new CallBacklog(window);
         arbiter = client.channel().groupCommitArbiter();
         inFlight = client::inFlight;
         client.dedicateToStore();
-        if (!isInvoker) {
+        if (!isInvoker || isRemote()) {
             client.channel().listener(this::combine);
         }
     }
@@ -88,14 +95,18 @@ final class StoreConnection implements AutoCloseable {
         return client;
     }
 
+    boolean isRemote() {
+        return backlog != null;
+    }
+
     /** Probes the stack, so that an overflow happens here and not in the middle of a round that other callers depend on. */
     void requireStack() {
         StackGuard.requireForBatch();
     }
 
     /**
-     * Submits a call and waits until it is done or, if it is asynchronous, until it is sent. The request no longer reads the caller's arrays once
-     * this method has returned or thrown.
+     * Submits a call and waits until it is done or, if it is asynchronous, until it is accepted. The request no longer reads the caller's arrays
+     * once this method has returned or thrown.
      *
      * @return false if the thread was interrupted or the call timed out. It may still take effect, and the interrupt status stays set.
      */
@@ -115,6 +126,10 @@ final class StoreConnection implements AutoCloseable {
     }
 
     private long sendOrEnqueue(final Call<?> call) {
+        if (deadlines != null) {
+            call.startNs = deadlines.nanoTime();
+            call.limitNs = call.deadline == null ? RequestDeadlines.NO_LIMIT : call.deadline.leftNs();
+        }
         if (combinerState.compareAndSet(IDLE, RUNNING)) {
             Outlined.call(roundFunction, call, 0);
         } else {
@@ -178,24 +193,43 @@ final class StoreConnection implements AutoCloseable {
 
     private void receiveAndSend(final Call<?> own) {
         window.receive();
+        if (isRemote()) {
+            backlog.advance();
+        }
         Call<?> next = queued.peek();
         // Skip calls that are already sent or done: an error can end a round between sending a call and dequeuing it.
-        while (next != null && (next.isSent || next.isDone || window.offer(next))) {
+        while (next != null && (next.isSent || next.isDone || offer(next))) {
             queued.remove();
             next = queued.peek();
         }
-        if (own != null && (next != null || !window.offer(own))) {
+        if (own != null && (next != null || !offer(own))) {
             enqueue(own);
             next = own;
+        }
+        if (isRemote() && client.inFlight() > 0) {
+            silence.onWaiting();
         }
         if (client.inFlight() > 0 && client.channel().isSignalled()) {
             return;
         }
-        if (client.inFlight() > 0 || next != null || window.hasRetries()) {
+        if (client.inFlight() > 0 || next != null || hasUnsent()) {
             scheduleRetry();
         } else if (isClosing) {
             client.close();
         }
+    }
+
+    private boolean offer(final Call<?> call) {
+        if (!isRemote()) {
+            return window.offer(call);
+        }
+        backlog.add(call);
+        return true;
+    }
+
+    private boolean hasUnsent() {
+        final boolean hasBacklog = isRemote() && !backlog.isEmpty();
+        return hasBacklog || window.hasRetries();
     }
 
     /** Schedules a delayed round, for when no reply will trigger one: other clients have filled the ingress ring, or the channel does not signal. */
@@ -230,7 +264,7 @@ final class StoreConnection implements AutoCloseable {
         }
     }
 
-    /** Waits for a submitted call. An interrupt ends the wait only after the call has been sent, which a full window can delay. */
+    /** Waits for a submitted call. In the engine's process, an interrupt ends the wait only after the call has been sent. */
     private boolean await(final Call<?> call) {
         boolean joinsGroupCommit = arbiter != null && call.kind == Call.Kind.COMMAND && call.isBlocking() && call.deadline == null;
         boolean isInterrupted = false;
@@ -241,7 +275,14 @@ final class StoreConnection implements AutoCloseable {
                 if (call.isSent && (isInterrupted || !call.isBlocking())) {
                     break;
                 }
-                if (call.isOverdue()) {
+                if (isRemote() && !call.isBlocking()) {
+                    // The backlog ends this wait, so that a call is never both failed and sent.
+                    if (isInterrupted && !call.isInterrupted) {
+                        call.isInterrupted = true;
+                        combine();
+                        continue;
+                    }
+                } else if (call.isOverdue()) {
                     return false;
                 }
                 if (joinsGroupCommit && call.isSent) {
@@ -265,7 +306,8 @@ final class StoreConnection implements AutoCloseable {
             return drive(idleCount);
         }
         if (call.waiter != null) {
-            LockSupport.parkNanos(this, call.deadline == null ? PARK_MAX_NS : Math.min(PARK_MAX_NS, call.deadline.leftNs()));
+            final Object blocker = call.isBlocking() ? this : CallbackExecutor.SUBMITTING;
+            LockSupport.parkNanos(blocker, call.deadline == null ? PARK_MAX_NS : Math.min(PARK_MAX_NS, call.deadline.leftNs()));
             if (!call.isDone) {
                 combine();
             }
@@ -287,7 +329,7 @@ final class StoreConnection implements AutoCloseable {
     }
 
     private boolean shouldPark(final Call<?> call, final int idleCount) {
-        if (isRemote || idleCount >= SPINS + YIELDS) {
+        if (isRemote() || idleCount >= SPINS + YIELDS) {
             return true;
         }
         return areRepliesSlow && call.isSent && !isPollingWorthwhile();
@@ -325,7 +367,7 @@ final class StoreConnection implements AutoCloseable {
 
     /** Returns true if any call is queued or in flight. Safe only in invoker mode. */
     boolean isBusy() {
-        return client.inFlight() > 0 || window.hasRetries() || queued.peek() != null;
+        return client.inFlight() > 0 || hasUnsent() || queued.peek() != null;
     }
 
     /** Closes the session, unless there is none or commands are in flight. The next command opens a new one. */
@@ -333,7 +375,19 @@ final class StoreConnection implements AutoCloseable {
         final Call<Void> call = new Call<>(
             Call.Kind.CLOSE_SESSION, to -> client.closeSession(client.session().sessionId()), (status, index, answer) -> null, null);
         requireStack();
-        submit(call);
+        if (!isRemote()) {
+            submit(call);
+            return;
+        }
+        Outlined.call(admitFunction, call, 0);
+        int idleCount = 0;
+        while (!call.isDone && !endsCloseWait() && !Thread.currentThread().isInterrupted()) {
+            idleCount = drive(idleCount);
+        }
+    }
+
+    boolean endsCloseWait() {
+        return isRemote() && silence.endsCloseWait();
     }
 
     /** Closes the client as soon as nothing is in flight. Later calls fail with {@code CLOSED}. */

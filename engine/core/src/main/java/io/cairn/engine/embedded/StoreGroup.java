@@ -52,6 +52,9 @@ public final class StoreGroup implements AutoCloseable {
     private volatile LongSupplier historyId = () -> 0;
     private volatile KeyQueues keyQueues;
     private volatile CommitChains commitChains;
+    /** Null unless the group is a remote client's. */
+    private volatile Silence silence;
+    private volatile Call.AtLimit atLimit = Call.AtLimit.WAIT;
     private StoreWriter localWriter;
     private LocalCommands localCommands;
     private MachineReader machineReader;
@@ -125,6 +128,21 @@ public final class StoreGroup implements AutoCloseable {
     public static StoreGroup remote(
         final Supplier<EmbeddedClient> clients, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
         return new StoreGroup(Kind.REMOTE, clients, sessionTimeoutNs, isInvoker, true, null, versions);
+    }
+
+    /**
+     * Sets how the calls of a remote group wait. Call it before the first store is created.
+     *
+     * @param failsWhenFull true if an asynchronous call fails instead of waiting for room.
+     */
+    public StoreGroup waitingWith(final Silence ofClient, final boolean failsWhenFull) {
+        silence = ofClient;
+        atLimit = failsWhenFull ? Call.AtLimit.FAIL : Call.AtLimit.WAIT;
+        return this;
+    }
+
+    Call.AtLimit atLimit() {
+        return atLimit;
     }
 
     /**
@@ -298,7 +316,7 @@ public final class StoreGroup implements AutoCloseable {
     }
 
     private StoreConnection connect() {
-        return new StoreConnection(clients.get(), sessionTimeoutNs, callbacks, isInvoker, areRepliesSlow, kind == Kind.REMOTE);
+        return new StoreConnection(clients.get(), sessionTimeoutNs, callbacks, isInvoker, areRepliesSlow, silence);
     }
 
     /** Completes the calls in flight, and releases rings and threads even if stores are still open. Call after the engine has stopped. */

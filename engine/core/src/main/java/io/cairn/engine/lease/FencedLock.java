@@ -90,7 +90,7 @@ public final class FencedLock implements AutoCloseable {
         }
         lease.onClosed(this);
         if (!isKeyGone && !lease.isLost()) {
-            lease.locksTable().delete(entry, lease.backend().ordered());
+            lease.locksTable().release(entry);
         }
     }
 

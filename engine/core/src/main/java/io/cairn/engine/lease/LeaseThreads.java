@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The real clocks and threads. Sending can block during an outage, which is when a warning is due, and a listener can block at any time. So each has
+ * The real clocks and threads. Sending can block on a busy engine, which is when a warning is due, and a listener can block at any time. So each has
  * a thread, which starts with its first task. Tasks are discarded once this is closed. Thread-safe.
  */
 final class LeaseThreads implements Scheduler, AutoCloseable {

@@ -62,6 +62,15 @@ final class LocksTable {
         return table;
     }
 
+    /** Deletes the entry of a held lock. In an outage the request stays queued behind the writes under the lock, and the caller returns. */
+    void release(final QueueEntry entry) {
+        if (backend.isRemote()) {
+            backend.awaitOnClose(backend.ordered().commandAsync(entry.delete()).whenComplete((answer, failure) -> deleteLater(entry, failure)));
+        } else {
+            delete(entry, backend.ordered());
+        }
+    }
+
     /** Waits for the first attempt only. */
     void delete(final QueueEntry entry, final MachineClient client) {
         try {

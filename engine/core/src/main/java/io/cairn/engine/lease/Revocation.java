@@ -22,6 +22,7 @@ final class Revocation {
     static final long REMOVAL_POLL_NS = TimeUnit.MILLISECONDS.toNanos(5);
     static final long REMOVAL_WAIT_NS = TimeUnit.SECONDS.toNanos(60);
 
+    private final Backend backend;
     private final MachineClient client;
     private final Scheduler scheduler;
     private boolean wasInterrupted;
@@ -29,6 +30,7 @@ final class Revocation {
     private volatile boolean isUnreachable;
 
     private Revocation(final Backend backend) {
+        this.backend = backend;
         client = backend.ordered();
         scheduler = backend.scheduler();
     }
@@ -77,11 +79,18 @@ final class Revocation {
         return answer;
     }
 
-    /** The future never fails, and completes within the client's timeout. */
+    /** Returns null if the store cannot be reached. The future never fails. */
     private Answer await(final CompletableFuture<Answer> future) {
         while (true) {
             try {
-                return client.await(future);
+                if (backend.awaitOnClose(future)) {
+                    return client.await(future);
+                }
+                if (!Thread.interrupted()) {
+                    isUnreachable = true;
+                    return null;
+                }
+                wasInterrupted = true;
             } catch (final KeyValueException interrupted) {
                 wasInterrupted |= Thread.interrupted();
             }

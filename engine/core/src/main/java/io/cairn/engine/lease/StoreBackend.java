@@ -21,6 +21,7 @@ import org.agrona.CloseHelper;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -48,7 +49,7 @@ final class StoreBackend implements Backend {
         final KeyValueStore store, final MachineClient ordered, final Supplier<MachineClient> urgentSource, final Subscriber changes,
         final LongSupplier historyId) {
         this.store = store;
-        this.ordered = (EmbeddedMachineClient)ordered;
+        this.ordered = ((EmbeddedMachineClient)ordered).inBackground();
         this.urgentSource = urgentSource;
         this.changes = changes;
         this.historyId = historyId;
@@ -95,9 +96,19 @@ final class StoreBackend implements Backend {
     @Override
     public synchronized MachineClient urgent() {
         if (urgent == null) {
-            urgent = urgentSource.get();
+            urgent = ((EmbeddedMachineClient)urgentSource.get()).inBackground();
         }
         return urgent;
+    }
+
+    @Override
+    public boolean isRemote() {
+        return ordered.isRemote();
+    }
+
+    @Override
+    public boolean awaitOnClose(final CompletableFuture<?> future) {
+        return ordered.awaitOnClose(future);
     }
 
     @Override

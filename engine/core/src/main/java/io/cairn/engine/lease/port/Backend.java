@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
 
 import java.util.NavigableMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** An embedded engine or a remote client, as leases, locks and caches use it. Thread-safe. */
@@ -27,6 +28,20 @@ public interface Backend extends AutoCloseable {
     /** Returns a client for small requests that must not wait behind the application's, such as renewals. */
     MachineClient urgent();
 
+    /** Returns true if requests can go unanswered for long, so that a close must wait through {@link #awaitOnClose}. */
+    default boolean isRemote() {
+        return false;
+    }
+
+    /**
+     * Waits for a future of {@link #ordered()} as long as a remote cluster answers, and the thread is not interrupted.
+     *
+     * @return false if the caller should not wait for the future.
+     */
+    default boolean awaitOnClose(final CompletableFuture<?> future) {
+        return true;
+    }
+
     /** Reads one version that has every acknowledged write. */
     Loaded load(String table, byte[] prefix);
 
@@ -39,7 +54,7 @@ public interface Backend extends AutoCloseable {
 
     long historyId();
 
-    /** Discards the scheduled tasks, and waits for the requests in flight. */
+    /** Discards the scheduled tasks, and waits for the requests in flight unless the store cannot be reached. */
     @Override
     void close();
 }

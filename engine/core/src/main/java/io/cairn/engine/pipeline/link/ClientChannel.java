@@ -40,9 +40,10 @@ public final class ClientChannel implements LocalWrite.Channel {
     private ClientRegistry registry;
     /** Never changes after construction. */
     private boolean isSignalled = true;
-    /** This and {@link #loadGauge} may be null, and do not change once the channel is published. */
+    /** This and the next two may be null, and do not change once the channel is published. */
     private CycleArbiter groupCommitArbiter;
     private LoadGauge loadGauge;
+    private RequestDeadlines deadlines;
 
     private final AtomicLong backPressured = new AtomicLong();
 
@@ -211,6 +212,16 @@ public final class ClientChannel implements LocalWrite.Channel {
     /** Call before the channel is published. */
     public void groupCommitArbiter(final CycleArbiter value) {
         groupCommitArbiter = value;
+    }
+
+    /** Returns null unless this is the client's end of a remote link. */
+    public RequestDeadlines deadlines() {
+        return deadlines;
+    }
+
+    /** Call before the channel is published. */
+    public void deadlines(final RequestDeadlines value) {
+        deadlines = value;
     }
 
     void registry(final ClientRegistry value) {

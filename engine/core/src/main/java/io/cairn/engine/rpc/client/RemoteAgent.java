@@ -261,6 +261,10 @@ public final class RemoteAgent implements Agent {
         return channels;
     }
 
+    NanoClock clock() {
+        return clock;
+    }
+
     ClusterView view() {
         return view;
     }

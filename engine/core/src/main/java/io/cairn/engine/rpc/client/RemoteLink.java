@@ -6,6 +6,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.InFlightLimit;
+import io.cairn.engine.pipeline.link.RequestDeadlines;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
@@ -59,6 +60,8 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private static final int SMALL_SLOT_BYTES = 128;
     /** After a leader change, the link waits for the old leader to answer commands that cannot be retried, until it has been silent for this long. */
     private static final long DRAIN_NS = 50 * NS_PER_MS;
+    /** While requests are open, the client is signalled this often, so that it can expire the calls that wait behind them. */
+    private static final long SIGNAL_INTERVAL_NS = 10 * NS_PER_MS;
 
     private final RemoteAgent agent;
     private final RemoteSettings settings;
@@ -67,6 +70,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private final ManyToOneRingBuffer ingress;
     private final ClientChannel channel;
     private final RequestStore store;
+    private final RequestExpiry expiry;
     /** Keeps a shared stream short, because the requests of the client's other users wait behind all that is in it. */
     private final InFlightLimit sendLimit = new InFlightLimit();
     private final UnsafeBuffer keepAlive = new UnsafeBuffer(BufferUtil.allocateDirectAligned(RequestEntry.alignedLength(Long.BYTES), 64));
@@ -76,14 +80,15 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     private long nextToSend;
     private int outstanding;
     private long nowNs;
-    /** The timeout after the last reply to the oldest request. No request expires earlier, because until that reply it only stood in line. */
-    private long progressDeadlineNs;
-    /** True if such a reply has arrived in this cycle. On a shared connection that is before {@link #nowNs} is updated. */
+    private long signalledNs;
+    /** True if the oldest request was answered in this cycle. On a shared connection that is before {@link #nowNs} is updated. */
     private boolean hasProgressed;
     private long sessionId = NO_SESSION;
     private long historyId;
     /** The id of this link's session in the previous history. It is cleared if the new history issues the same id. */
     private long lostSessionId = NO_SESSION;
+    /** The last session in which a command ended as UNKNOWN. That command may still arrive, and fill a gap that a member has reported. */
+    private long doubtfulSessionId = NO_SESSION;
     private long sessionTimeoutNs;
     private long sessionSentNs;
 
@@ -98,6 +103,9 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         channel = new ClientChannel(
             0, replies, settings.inFlightMax() * SMALL_SLOT_BYTES, ReplyEntry.bodyBytesMax(replies.maxMsgLength() - ClientCodec.PREFIX_LENGTH));
         store = new RequestStore(settings.bufferLength() / 2, settings.inFlightMax());
+        channel.deadlines(new RequestDeadlines(agent.clock(), settings.timeoutNs(), settings.inFlightMax()));
+        expiry = new RequestExpiry(store, channel.deadlines(), this::onExpired);
+        signalledNs = agent.clock().nanoTime();
     }
 
     private static UnsafeBuffer newRingMemory(final int length) {
@@ -119,7 +127,7 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     /** Returns the age of the oldest unanswered request, or -1 if there is none. */
     long waitedNs() {
-        return store.head() < store.tail() ? nowNs + settings.timeoutNs() - store.deadlineNs(store.head()) : -1;
+        return store.head() < store.tail() ? expiry.ageNs(store.head(), nowNs) : -1;
     }
 
     boolean awaitsSharedReplies() {
@@ -147,14 +155,20 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
         sendLimit.onRemaining(store.sentBytes(), nowNs);
         work += ingress.controlledRead(this, INGRESS_POLL_LIMIT);
+        if (hasProgressed) {
+            hasProgressed = false;
+            channel.deadlines().onProgress(nowNs);
+        }
+        work += expiry.expire(nowNs);
         if (isConnected && !isRedirecting && !delay.shouldDelay(outstanding, store.tail() - nextToSend, nowNs)) {
             work += send();
         }
         if (isConnected && !isRedirecting) {
             work += keepSessionAlive();
         }
-        work += expire();
-        if (work > 0 || channel.replies().size() > 0) {
+        final boolean isSignalDue = store.head() < store.tail() && nowNs - signalledNs >= SIGNAL_INTERVAL_NS;
+        if (work > 0 || channel.replies().size() > 0 || isSignalDue) {
+            signalledNs = nowNs;
             channel.signal();
         }
         return work;
@@ -288,12 +302,10 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
     @Override
     public Action onMessage(final int typeId, final MutableDirectBuffer buffer, final int offset, final int length) {
         final int slot = EmbeddedClient.slotOf(IngressDescriptor.correlationId(buffer, offset));
-        if (store.head() == store.tail()) {
-            progressDeadlineNs = nowNs;
-        }
-        if (!store.add(typeId, slot, buffer, offset, length, nowNs + settings.timeoutNs())) {
+        if (!store.add(typeId, slot, buffer, offset, length)) {
             return Action.ABORT;
         }
+        expiry.onAdded(store.tail() - 1, nowNs);
         if (settings.readFrom() != ReadFrom.LEADER && typeId != IngressDescriptor.QUERY) {
             refuse(store.tail() - 1, ReplyStatus.READ_ONLY);
         } else if (lostSessionId != NO_SESSION && usesSession(store.tail() - 1) && store.sessionId(store.tail() - 1) == lostSessionId) {
@@ -418,7 +430,9 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
             return;
         }
         final boolean isRetry = store.isAttempted(sequence);
-        final boolean isRefused = index < 0 || status == ApplyStatus.SESSION_EXPIRED;
+        final boolean mayGapClose =
+            status == ApplyStatus.SESSION_GAP && store.isSessionCommand(sequence) && store.sessionId(sequence) == doubtfulSessionId;
+        final boolean isRefused = index < 0 || status == ApplyStatus.SESSION_EXPIRED || mayGapClose;
         if (index < 0 && (status == ReplyStatus.NOT_LEADER || status == ReplyStatus.CLOSED)) {
             isRedirecting = true;
             store.markWaiting(sequence);
@@ -438,8 +452,9 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
 
     private void onOutcome(
         final long sequence, final int status, final long index, final DirectBuffer body, final int offset, final int length) {
-        hasProgressed |= sequence == store.head() && index >= 0;
         final int type = store.type(sequence);
+        final boolean isSessionChange = type == IngressDescriptor.OPEN_SESSION || type == IngressDescriptor.CLOSE_SESSION;
+        hasProgressed |= sequence == store.head() && index >= 0 && !isSessionChange;
         if (type == IngressDescriptor.OPEN_SESSION && status >= 0 && length >= Long.BYTES) {
             sessionId = body.getLong(offset);
             lostSessionId = sessionId == lostSessionId ? NO_SESSION : lostSessionId;
@@ -475,27 +490,18 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         }
     }
 
-    private int expire() {
-        if (hasProgressed) {
-            hasProgressed = false;
-            progressDeadlineNs = nowNs + settings.timeoutNs();
+    private void onExpired(final long sequence) {
+        if (store.type(sequence) != IngressDescriptor.QUERY && store.isInDoubt(sequence)) {
+            fail(sequence, ReplyStatus.UNKNOWN);
+        } else {
+            refuse(sequence, ReplyStatus.UNAVAILABLE);
         }
-        int work = 0;
-        while (store.head() < store.tail() && nowNs - store.deadlineNs(store.head()) > 0 && nowNs - progressDeadlineNs > 0) {
-            final long sequence = store.head();
-            final boolean isUnknown = store.type(sequence) != IngressDescriptor.QUERY &&
-                (store.state(sequence) == RequestStore.SENT || store.isAttempted(sequence));
-            if (isUnknown) {
-                fail(sequence, ReplyStatus.UNKNOWN);
-            } else {
-                refuse(sequence, ReplyStatus.UNAVAILABLE);
-            }
-            work++;
-        }
-        return work;
     }
 
     private void fail(final long sequence, final int status) {
+        if (status == ReplyStatus.UNKNOWN && store.isSessionCommand(sequence)) {
+            doubtfulSessionId = store.sessionId(sequence);
+        }
         deliver(sequence, status, NO_INDEX, keepAlive, 0, 0);
     }
 

@@ -24,7 +24,6 @@ final class RequestStore {
     private final int mask;
     private final long[] correlationIds;
     private final int[] offsets;
-    private final long[] deadlinesNs;
     private final byte[] states;
     private final boolean[] attempted;
     private final boolean[] mustFail;
@@ -45,7 +44,6 @@ final class RequestStore {
         mask = entries - 1;
         correlationIds = new long[entries];
         offsets = new int[entries];
-        deadlinesNs = new long[entries];
         states = new byte[entries];
         attempted = new boolean[entries];
         mustFail = new boolean[entries];
@@ -53,7 +51,7 @@ final class RequestStore {
     }
 
     /** Copies a request from the client's ring. Returns false if the store is full. */
-    boolean add(final int type, final int slot, final DirectBuffer ring, final int offset, final int length, final long deadlineNs) {
+    boolean add(final int type, final int slot, final DirectBuffer ring, final int offset, final int length) {
         final int payloadLength = length - IngressDescriptor.HEADER_LENGTH;
         final int entryLength = RequestEntry.alignedLength(payloadLength);
         final int at = allocate(entryLength);
@@ -73,7 +71,6 @@ final class RequestStore {
         final int entry = (int)tail & mask;
         correlationIds[entry] = correlationId;
         offsets[entry] = at;
-        deadlinesNs[entry] = deadlineNs;
         states[entry] = WAITING;
         attempted[entry] = false;
         mustFail[entry] = false;
@@ -199,8 +196,9 @@ final class RequestStore {
         return correlationIds[(int)sequence & mask];
     }
 
-    long deadlineNs(final long sequence) {
-        return deadlinesNs[(int)sequence & mask];
+    /** Returns true if a member may have received the request and not refused it. */
+    boolean isInDoubt(final long sequence) {
+        return state(sequence) == SENT || isAttempted(sequence);
     }
 
     boolean isSessionCommand(final long sequence) {
