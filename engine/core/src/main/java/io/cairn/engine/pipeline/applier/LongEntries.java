@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.applier;
 
+import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.fsm.LongCommands;
 import io.cairn.fsm.StateAdmission;
@@ -22,13 +23,17 @@ final class LongEntries {
 
     private final LongCommands commands = new LongCommands();
     private final AppliedState state;
+    private final PendingCommands pending;
+    private final int admittedPages;
     private final long startupLastIndex;
     /** The arena's retired pages at the last freeze. */
     private int retiredPagesBefore;
 
     /** @param startupLastIndex the end of the replay at startup, beside which nobody reads. */
-    LongEntries(final AppliedState state, final long startupLastIndex) {
+    LongEntries(final AppliedState state, final PendingCommands pending, final int admittedPages, final long startupLastIndex) {
         this.state = state;
+        this.pending = pending;
+        this.admittedPages = admittedPages;
         this.startupLastIndex = startupLastIndex;
     }
 
@@ -44,7 +49,7 @@ final class LongEntries {
 
     /** Freezes the state before the cursor's entry. Returns false if the arena or the heap lacks room; otherwise {@link #unfreeze} must follow. */
     boolean tryFreeze(final LogCursor entry) {
-        if (!hasPagesFor(entry.payloadLength())) {
+        if (!hasPagesFor(entry)) {
             return false;
         }
         try {
@@ -56,12 +61,17 @@ final class LongEntries {
         return true;
     }
 
-    /** Running out of pages is fatal, and a follower has reserved none. Each page that the entry changes may be copied and split. */
-    private boolean hasPagesFor(final int length) {
+    /**
+     * The copies must stay under the state's limit, or commands that arrive meanwhile would be refused. Running out of pages is even fatal, and a
+     * follower has reserved none. There each page that the entry changes may be copied and split.
+     */
+    private boolean hasPagesFor(final LogCursor entry) {
         final PageArena arena = state.tables.arena();
-        final long changedPages = Math.min(arena.livePages(), CHANGED_PAGES_PER_BYTE_MAX * length);
-        final long newPages = STORED_PER_BYTE_MAX * length / arena.pageSize();
-        return arena.availablePages() >= 2 * changedPages + newPages + StateAdmission.headroomFor(arena.pagesMax());
+        final long reserved = Math.abs((long)pending.reservedPages(entry.index(), entry.term()));
+        final long changed = Math.min(arena.livePages(), CHANGED_PAGES_PER_BYTE_MAX * entry.payloadLength());
+        final long needed = reserved != 0 ? Math.min(reserved, changed) :
+            2 * changed + STORED_PER_BYTE_MAX * entry.payloadLength() / arena.pageSize();
+        return arena.pagesMax() - arena.availablePages() + needed + StateAdmission.headroomFor(admittedPages) <= admittedPages;
     }
 
     /** Must precede everything that makes the entry visible. */
