@@ -13,9 +13,15 @@ final class Bytes {
     private Bytes() {
     }
 
-    /** Copies bytes between two ranges that must not overlap. */
+    /** Copies bytes between two ranges that must not overlap. Two words, which may cover the same bytes, cost less than a call. */
     static void copy(final Object srcBase, final long src, final Object dstBase, final long dst, final int length) {
-        UnsafeApi.copyMemory(srcBase, src, dstBase, dst, length);
+        if (length >= Long.BYTES && length <= 2 * Long.BYTES) {
+            final long last = UnsafeApi.getLong(srcBase, src + length - Long.BYTES);
+            UnsafeApi.putLong(dstBase, dst, UnsafeApi.getLong(srcBase, src));
+            UnsafeApi.putLong(dstBase, dst + length - Long.BYTES, last);
+        } else if (length != 0) {
+            UnsafeApi.copyMemory(srcBase, src, dstBase, dst, length);
+        }
     }
 
     /**

@@ -90,7 +90,9 @@ final class PageEditor {
         final int count = count(page);
         PageStateException.check(HEADER_LENGTH + (count + 1) * SLOT_LENGTH <= top && index <= count, "no room was prepared");
         final long slot = slot(page, index);
-        UnsafeApi.copyMemory(slot, slot + SLOT_LENGTH, (count - index) << 4);
+        if (index < count) {
+            UnsafeApi.copyMemory(slot, slot + SLOT_LENGTH, (count - index) << 4);
+        }
         writeSlot(slot, key.head(prefix), top, suffix, value);
         Bytes.copy(key.bytes, Bytes.ARRAY_BASE + prefix + 8, null, page + top, tail);
         header(page, count + 1, top, deadBytes(page));
