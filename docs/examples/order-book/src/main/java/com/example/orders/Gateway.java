@@ -3,9 +3,10 @@ package com.example.orders;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.EventStream;
-import io.cairn.engine.client.EventGapException;
-import io.cairn.engine.client.HistoryChangedException;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.PositionLostException;
+import io.cairn.engine.client.PositionedAnswer;
+import io.cairn.engine.client.StreamPosition;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,10 +30,8 @@ public final class Gateway {
     private final CairnClient client;
     private final Path file;
     private BookView view = new BookView();
-    private long historyId;
-    private long fromIndex;
-    private long term;
-    /** The index at which the last page was read. The view is exact once the stream has passed it. */
+    private StreamPosition position;
+    /** An index that includes the last page. The view is exact once the stream has passed it. */
     private long loadedIndex;
 
     private Gateway(final CairnClient client, final Path file) {
@@ -62,7 +61,7 @@ public final class Gateway {
         while (client.isOpen()) {
             try {
                 follow();
-            } catch (final EventGapException | HistoryChangedException ex) {
+            } catch (final PositionLostException ex) {
                 System.err.println(ex.getMessage());
                 load();
             }
@@ -70,39 +69,47 @@ public final class Gateway {
     }
 
     /** Reads the book in pages while it changes. The events after the first page correct all of them. */
-    private void load() {
+    private boolean tryLoad() {
         try (MachineClient book = client.machineClient()) {
-            MachineClient.Answer page = book.query(Messages.book(0));
-            historyId = client.historyId();
-            fromIndex = page.index() + 1;
-            term = 0;
+            final PositionedAnswer first = client.queryWithPosition(Messages.book(0));
+            MachineClient.Answer page = first.answer();
+            position = first.position();
             view = new BookView();
             for (long nextId = view.addPage(page.body()); nextId >= 0; nextId = view.addPage(page.body())) {
                 page = book.query(Messages.book(nextId));
             }
-            loadedIndex = page.index();
+        }
+        final StreamPosition end = client.position();
+        loadedIndex = end.index();
+        // Within one term of one history no entry is undone, so no page has seen one that the stream will lack.
+        return end.historyId() == position.historyId() && end.term() == position.term();
+    }
+
+    private void load() {
+        while (!tryLoad()) {
+            System.err.println("the leader changed while the book was read");
         }
         System.out.println("read the book at entry " + loadedIndex);
     }
 
     private void follow() throws IOException {
-        try (EventStream events = client.subscribeEvents(fromIndex, new byte[0]).requireHistory(historyId).requireTerm(term)) {
+        try (EventStream events = client.subscribeEvents(position, new byte[0])) {
             long savedIndex = loadedIndex;
             long savedNs = System.nanoTime();
             while (events.poll(view::apply, POLL_LIMIT, SAVE_INTERVAL) != EventStream.CLOSED) {
                 if (events.nextIndex() > savedIndex && System.nanoTime() - savedNs >= SAVE_INTERVAL.toNanos()) {
                     savedIndex = events.nextIndex();
-                    term = events.term();
-                    save(savedIndex);
+                    position = events.position();
+                    save();
                     savedNs = System.nanoTime();
                 }
             }
         }
     }
 
-    private void save(final long nextIndex) throws IOException {
+    private void save() throws IOException {
         final List<String> lines = view.lines();
-        lines.add(0, "next " + nextIndex + " " + historyId + " " + term);
+        lines.add(0, "next " + (position.index() + 1) + " after " + position);
         final Path temporary = Path.of(file + ".tmp");
         Files.write(temporary, lines, CREATE, TRUNCATE_EXISTING, SYNC);
         Files.move(temporary, file, ATOMIC_MOVE);
@@ -110,10 +117,7 @@ public final class Gateway {
 
     private void restore() throws IOException {
         final List<String> lines = Files.readAllLines(file);
-        final String[] position = lines.get(0).split(" ");
-        fromIndex = Long.parseLong(position[1]);
-        historyId = Long.parseLong(position[2]);
-        term = Long.parseLong(position[3]);
+        position = StreamPosition.parse(lines.get(0).split(" after ")[1]);
         lines.subList(1, lines.size()).forEach(view::addLine);
     }
 }

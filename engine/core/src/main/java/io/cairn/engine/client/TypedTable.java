@@ -478,6 +478,11 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
             return rows.index();
         }
 
+        /** Returns the position of the iterated state, like {@link RowIterator#position}. */
+        public StreamPosition position() {
+            return rows.position();
+        }
+
         @Override
         public void close() {
             rows.close();

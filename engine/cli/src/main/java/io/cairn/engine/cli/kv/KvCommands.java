@@ -161,7 +161,7 @@ final class KvCommands implements ReplyHandler {
         final ByteArrayOutputStream lines = new ByteArrayOutputStream(FLUSH_BYTES * 2);
         final Json json = format.isJson() ? new Json().object().array("rows") : null;
         final long[] rows = {0};
-        final long stateIndex = source.scan(tableId, prefix, reverse, (key, value) -> {
+        final KvSource.Scanned state = source.scan(tableId, prefix, reverse, (key, value) -> {
             if (console.interruption().isRequested()) {
                 throw new CliFailure("interrupted");
             }
@@ -183,7 +183,11 @@ final class KvCommands implements ReplyHandler {
             return rows[0] < limit && !console.hasOutputFailed();
         });
         if (json != null) {
-            console.printLine(json.endArray().put("count", rows[0]).put("index", stateIndex).endObject().toString());
+            json.endArray().put("count", rows[0]);
+            if (state.position() != null) {
+                json.put("position", state.position().toString());
+            }
+            console.printLine(json.put("index", state.index()).endObject().toString());
         }
         print(lines);
     }

@@ -14,6 +14,7 @@ import io.cairn.engine.cli.options.ClusterClientCommand;
 import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.storage.History;
 import io.cairn.fsm.CommandChanges;
 import io.cairn.fsm.Event;
@@ -31,7 +32,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.LongSupplier;
 import java.util.function.ToIntBiFunction;
 import java.util.stream.Stream;
 
@@ -42,9 +42,9 @@ import java.util.stream.Stream;
     footer = {
         "",
         "A line has the index, the change, the table, the key and the value, in the notation of 'cairn kv batch' and with tabs",
-        "between them. With --json, each line is a document. To resume, pass the last index plus one to --from, and the history",
-        "(in each document of --all-events --json) to --history. With --events, a line has the index, 'event', the key and the",
-        "value, and every document has the history, and the term to pass to --term."
+        "between them. With --events, a line has the index, 'event', the key and the value. With --json, each line is a document.",
+        "To resume exactly, pass to --after the position of the last entry that you have processed in full. It is in each document",
+        "of --all-events, --events and --after, and in that of 'cairn kv scan --json'."
     })
 public final class WatchCommand extends ClusterClientCommand implements Runnable {
     private static final int POLL_LIMIT = 256;
@@ -54,6 +54,10 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
 
     @Option(names = "--from", paramLabel = "INDEX", description = "First entry of the log (default: what is committed from now on).")
     private Long fromIndex;
+
+    @Option(names = "--after", paramLabel = "POSITION",
+        description = "Continue exactly after this position, or fail. It replaces --from, --history and --term.")
+    private String after;
 
     @Option(names = "--table", paramLabel = "NAME", description = "Only changes of this table.")
     private String table;
@@ -75,16 +79,20 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
     private String history;
 
     @Option(names = "--term", paramLabel = "N",
-        description = "With --events, fail unless the entry before --from has this term; a power loss may have undone it.")
+        description = "Fail unless the entry before --from has this term; a power loss may have undone it.")
     private long term;
 
     private final Map<Integer, String> tableNames = new HashMap<>();
     private long printedCount;
     private long requiredHistoryId;
-    private LongSupplier historyId;
+    /** The documents of the entry that is being polled. They wait for its position, which the stream tells afterwards. */
+    private final List<Json> unprinted = new ArrayList<>();
 
     @Override
     public void run() {
+        if (after != null) {
+            readPosition();
+        }
         if (fromIndex != null && fromIndex < 1) {
             throw usageError("--from=" + fromIndex + " is out of bounds; entries are numbered from 1");
         }
@@ -100,13 +108,15 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
         if (events && (table != null || allEvents)) {
             throw usageError("--events takes neither --table nor --all-events, which are for keys and values; select events with --prefix");
         }
-        final boolean resumesEvents = events && fromIndex != null;
-        if (resumesEvents ? term < 0 : term != 0) {
-            throw usageError("--term needs --events and --from, and takes the term that --json printed with the last event");
+        if (fromIndex != null ? term < 0 : term != 0) {
+            throw usageError("--term needs --from, and takes the term of the entry before it; or use --after");
         }
         root.console().interruption().expectSignal();
         try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
             final byte[] keyPrefix = prefix == null ? new byte[0] : Arguments.encode(prefix);
+            if (fromIndex == null) {
+                fromIndex = committedIndex(client) + 1;
+            }
             if (events) {
                 watchEvents(client, keyPrefix);
             } else {
@@ -115,14 +125,28 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
         }
     }
 
+    private void readPosition() {
+        if (fromIndex != null || history != null || term != 0) {
+            throw usageError("--after takes none of --from, --history and --term, because a position has all three");
+        }
+        try {
+            startAfter(StreamPosition.parse(after));
+        } catch (final IllegalArgumentException ex) {
+            throw usageError("--after: " + ex.getMessage());
+        }
+    }
+
+    private void startAfter(final StreamPosition position) {
+        fromIndex = position.index() + 1;
+        term = position.term();
+        requiredHistoryId = position.historyId();
+    }
+
     private void watchEvents(final CairnClient client, final byte[] keyPrefix) {
-        try (EventStream stream = client.subscribeEvents(firstIndex(client), keyPrefix).requireHistory(requiredHistoryId).requireTerm(term)) {
-            historyId = stream::historyId;
+        try (EventStream stream = client.subscribeEvents(fromIndex, keyPrefix).requireHistory(requiredHistoryId).requireTerm(term)) {
             follow((entries, timeout) -> {
-                // One entry at a time, because the stream tells the term of the last one.
-                final List<Event> emitted = new ArrayList<>();
-                final int passed = stream.poll(emitted::add, 1, timeout);
-                emitted.forEach(event -> print(event, stream.term()));
+                final int passed = stream.poll(this::print, entries, timeout);
+                printDocuments(stream.historyId(), stream.nextIndex() - 1, stream.term());
                 return passed;
             });
         }
@@ -131,14 +155,14 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
     private void watchChanges(final CairnClient client, final KeyValueStore store, final byte[] keyPrefix) {
         final int tableId = table == null ? KeyValueChanges.ALL_TABLES : store.table(table).id();
         final ChangeStream.Handler handler = new Printer(new KeyValueChanges(tableId, keyPrefix, change -> print(change, store)));
-        try (ChangeStream stream = client.subscribe(firstIndex(client), tableId, keyPrefix).requireHistory(requiredHistoryId)) {
-            historyId = stream::historyId;
+        try (ChangeStream stream = client.subscribe(fromIndex, tableId, keyPrefix).requireHistory(requiredHistoryId).requireTerm(term)) {
             follow((entries, timeout) -> {
                 final int passed = stream.poll(handler, entries, timeout);
+                printDocuments(stream.historyId(), stream.nextIndex() - 1, stream.term());
                 if (passed == ChangeStream.COMPACTED) {
                     throw new CliFailure("entry " + stream.nextIndex() +
                         " is no longer in the log of any member, or its outcome is not: " +
-                        "read the state ('cairn kv scan' tells its index), and watch from there");
+                        "read the state ('cairn kv scan --json' tells its position), and watch from there");
                 }
                 return passed;
             });
@@ -150,7 +174,7 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
             int passed = 0;
             while (!root.console().interruption().isRequested() && !root.console().hasOutputFailed() && printedCount < limit) {
                 // With --limit, poll one entry at a time and never stop inside one: resuming at the next index would skip its other changes.
-                passed = poll.applyAsInt(limit == Long.MAX_VALUE ? POLL_LIMIT : 1, passed == 0 ? POLL_TIMEOUT : Duration.ZERO);
+                passed = poll.applyAsInt(limit == Long.MAX_VALUE && !printsPositions() ? POLL_LIMIT : 1, passed == 0 ? POLL_TIMEOUT : Duration.ZERO);
                 if (passed == ChangeStream.CLOSED) {
                     throw new CliFailure("the connection to the cluster was closed");
                 }
@@ -163,8 +187,8 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
         }
     }
 
-    private long firstIndex(final CairnClient client) {
-        return fromIndex == null ? committedIndex(client) + 1 : fromIndex;
+    private boolean printsPositions() {
+        return root.isJson() && (allEvents || events || after != null);
     }
 
     /** Returns the highest commit index reported by the members listed in {@code --cluster}. */
@@ -247,12 +271,12 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
         printedCount++;
     }
 
-    private void print(final Event event, final long entryTerm) {
+    private void print(final Event event) {
         if (root.isJson()) {
             final Json json = new Json().object().put("index", event.index()).put("timestampMs", event.timestampMs()).put("change", "event");
             KvCommands.putBytes(json, "key", event.key());
             KvCommands.putBytes(json, "value", event.value());
-            print(json.put("term", entryTerm));
+            print(json);
         } else {
             root.console().out().println(
                 event.index() + "\tevent\t" + Escapes.toEscapedString(event.key()) + "\t" + Escapes.toEscapedString(event.value()));
@@ -261,10 +285,26 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
     }
 
     private void print(final Json json) {
-        if (allEvents || events) {
-            json.put("history", History.name(historyId.getAsLong()));
+        if (printsPositions()) {
+            unprinted.add(json);
+        } else {
+            root.console().out().println(json.endObject());
         }
-        root.console().out().println(json.endObject());
+    }
+
+    /** @param entryTerm 0 if the member is too old to tell it. */
+    private void printDocuments(final long historyId, final long index, final long entryTerm) {
+        for (final Json json : unprinted) {
+            if (events) {
+                json.put("term", entryTerm);
+            }
+            json.put("history", History.name(historyId));
+            if (entryTerm != 0) {
+                json.put("position", new StreamPosition(historyId, index, entryTerm).toString());
+            }
+            root.console().out().println(json.endObject());
+        }
+        unprinted.clear();
     }
 
     /** Returns a table's name, or "table-ID" if the table has since been dropped. */

@@ -101,14 +101,14 @@ final class KvCluster implements KvTarget {
     }
 
     @Override
-    public long scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
+    public Scanned scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
         try {
             return KvTarget.super.scan(tableId, prefix, reverse, rows);
         } catch (final KeyValueException ex) {
             if (ex.status() != ApplyStatus.MALFORMED) {
                 throw ex;
             }
-            return scanPages(tableId, prefix, reverse, rows);
+            return new Scanned(scanPages(tableId, prefix, reverse, rows), null);
         }
     }
 

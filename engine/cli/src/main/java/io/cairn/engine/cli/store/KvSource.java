@@ -1,6 +1,7 @@
 package io.cairn.engine.cli.store;
 
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.ScanRange;
@@ -21,13 +22,17 @@ public interface KvSource extends AutoCloseable {
     /** Returns a consistent view that includes every write acknowledged before this call. The caller must close it. */
     Version version();
 
-    /** Scans all rows whose keys start with the prefix, in key order or its reverse. Returns the log index of the state that was scanned. */
-    default long scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
+    /** The state that a scan has read. Its position is null if it is unknown. */
+    record Scanned(long index, StreamPosition position) {
+    }
+
+    /** Scans all rows whose keys start with the prefix, in key order or its reverse. */
+    default Scanned scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
         try (Version version = version()) {
             final ScanRange range = new ScanRange().reverse(reverse);
             range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
             VersionScan.rows(version, tableId, range, row -> rows.onRow(row.key(), row.value()));
-            return version.index();
+            return new Scanned(version.index(), version.position());
         }
     }
 

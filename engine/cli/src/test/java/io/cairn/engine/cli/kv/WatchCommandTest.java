@@ -5,6 +5,7 @@ import io.cairn.engine.cli.CliRun;
 import io.cairn.engine.cli.command.Arguments;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.EchoMachine;
 import io.cairn.engine.fixture.Members;
@@ -117,6 +118,26 @@ final class WatchCommandTest {
         final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), "--from=1", "--history=abc");
         assertEquals(1, run.code);
         assertTrue(run.err.matches("cairn: [^\\n]+ history abc[^\\n]+\\n"), run.err);
+    }
+
+    @Test
+    void shouldResumeAfterThePositionOfAScanOrAChange() {
+        final StreamPosition scanned = positionIn(CliRun.of("kv", "--cluster", members.endpoint(0), "scan", "--json").out);
+        try (KeyValueStore store = members.engine(members.leader()).keyValueStore()) {
+            store.put("first".getBytes(UTF_8), "x".getBytes(UTF_8));
+            store.put("second".getBytes(UTF_8), "x".getBytes(UTF_8));
+        }
+        final StreamPosition first = positionIn(watch("--after=" + scanned, "--limit=1", "--json"));
+        assertEquals("put\tdefault\tsecond\tx\n", watch("--after=" + first, "--limit=1"));
+        final StreamPosition undone = new StreamPosition(first.historyId(), first.index(), first.term() + 1);
+        final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), "--after=" + undone, "--limit=1");
+        assertTrue(run.code == 1 && run.err.contains("has undone"), run.err);
+        assertEquals(2, CliRun.of("watch", "--cluster", members.endpoint(0), "--after=" + first, "--from=1").code);
+        assertEquals(2, CliRun.of("watch", "--cluster", members.endpoint(0), "--after=12").code);
+    }
+
+    private static StreamPosition positionIn(final String json) {
+        return StreamPosition.parse(json.replaceAll("(?s).*\"position\": \"([^\"]+)\".*", "$1"));
     }
 
     @Test
