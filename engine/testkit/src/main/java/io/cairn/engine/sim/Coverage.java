@@ -105,6 +105,7 @@ final class Coverage {
         MIRROR_COMPARED,
         MIRROR_RESUMED,
         MIRROR_RELOADED,
+        UNDONE_WATCH_REFUSED,
         MIRROR_SAW_EXPIRY,
         MIRROR_SAW_RANGE,
         MIRROR_SAW_DROP,

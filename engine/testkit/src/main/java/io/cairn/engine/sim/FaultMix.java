@@ -322,6 +322,14 @@ record FaultMix(
             variant);
     }
 
+    /** Returns the mix of a {@link PowerLossScenario}, whose only node may lose acknowledged writes. */
+    FaultMix losingWrites(final String level) {
+        return new FaultMix(
+            1, 0, level, 0, 0, 0, 0, delayMaxNs, latencyNs, 0, 0, 0, 0, 0, 0, 0, false, 0, 0, snapshotEntries, timeoutMinMs, timeoutMaxMs, 0,
+            trailingEntries, sessionTimeoutMs, 1, 0, 0, 0, 0, false, 0, false, moments, bounds, new Clocks(0, 0, 0), Features.NONE,
+            new Cache(0, 0, 0), variant);
+    }
+
     /** Returns the mix of a {@link SlowPathScenario}. A delay stands for the retransmission of a datagram, and takes up to two round trips. */
     static FaultMix drawSlowPath(final SplittableRandom random) {
         final int[] sizes = {2, 3, 3, 3, 5};

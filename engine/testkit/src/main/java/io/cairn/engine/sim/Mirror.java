@@ -7,6 +7,8 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.HistoryChangedException;
 import io.cairn.engine.client.KeyValueChange;
+import io.cairn.engine.client.PositionLostException;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.wal.WalException;
 import io.cairn.wal.io.SimulatedCrash;
 import io.cairn.wal.io.StorageException;
@@ -32,11 +34,12 @@ final class Mirror {
     private StorageEngine engine;
     private ChangeStream stream;
     private Rows rows;
-    private long historyId;
-    private long nextIndex;
+    /** Where the next stream resumes. */
+    private StreamPosition position;
     private long comparedIndex;
     private long dueNs;
     private boolean isFromBeforeRestore;
+    private boolean isUndone;
 
     /** @param pauseMaxNs the maximum time between polls. A long pause spans snapshots and restarts. */
     Mirror(final List<SimulatedMember> members, final SplittableRandom random, final long pauseMaxNs, final Coverage coverage) {
@@ -63,6 +66,12 @@ final class Mirror {
         isFromBeforeRestore = true;
     }
 
+    /** Records a restart of the only node. The stream must reject this watcher's position if, and only if, the log has lost that entry. */
+    void onRecovered(final long lastIndex) {
+        unsubscribe();
+        isUndone |= position != null && position.index() > lastIndex;
+    }
+
     /** Catches up with a member's change stream and compares the mirror with its store. */
     void follow(final SimulatedMember source) {
         try {
@@ -71,10 +80,10 @@ final class Mirror {
             }
             catchUp();
         } catch (final HistoryChangedException ex) {
-            if (!isFromBeforeRestore) {
+            if (!isFromBeforeRestore && !isUndone) {
                 throw ex;
             }
-            coverage.add(Coverage.Event.OLD_WATCH_REFUSED);
+            coverage.add(isUndone ? Coverage.Event.UNDONE_WATCH_REFUSED : Coverage.Event.OLD_WATCH_REFUSED);
             load();
         } catch (final SimulatedCrash | WalException | EngineException | StorageException ex) {
             if (!source.explains(ex)) {
@@ -94,13 +103,13 @@ final class Mirror {
             load();
             return;
         }
-        stream = engine.subscribe(nextIndex).requireHistory(historyId);
+        stream = engine.subscribe(position);
         coverage.add(Coverage.Event.MIRROR_RESUMED);
     }
 
     private void unsubscribe() {
         if (stream != null) {
-            nextIndex = stream.nextIndex();
+            position = stream.position();
             if (member.engine() == engine) {
                 stream.close();
             }
@@ -111,25 +120,40 @@ final class Mirror {
     private void load() {
         unsubscribe();
         rows = Rows.copyOf(engine);
-        comparedIndex = engine.appliedIndex();
-        nextIndex = comparedIndex + 1;
-        stream = engine.subscribe(nextIndex);
-        historyId = stream.historyId();
+        position = engine.position();
+        comparedIndex = position.index();
+        stream = engine.subscribe(position);
+        isUndone = false;
         isFromBeforeRestore = false;
     }
 
+    /** Reads all that the member has applied. Returns false if the next entry is compacted. */
+    private boolean drain() {
+        try {
+            int count;
+            do {
+                count = stream.poll(changes, 1 + random.nextInt(POLL_MAX));
+            } while (count > 0);
+            return true;
+        } catch (final HistoryChangedException ex) {
+            throw ex;
+        } catch (final PositionLostException compacted) {
+            return false;
+        }
+    }
+
     private void catchUp() {
-        int count;
-        do {
-            count = stream.poll(changes, 1 + random.nextInt(POLL_MAX));
-        } while (count > 0);
+        final boolean isCompacted = !drain();
         if (isFromBeforeRestore) {
-            throw new AssertionError("watch goes on after a restore: member " + member.id() + " accepts entry " + nextIndex + " of the lost history");
+            throw new AssertionError("watch goes on after a restore: member " + member.id() + " accepts " + position + " of the lost history");
+        }
+        if (isUndone && !isCompacted) {
+            throw new AssertionError("watch goes on after a power loss: member " + member.id() + " accepts " + position + ", which was undone");
         }
         final long index = stream.nextIndex() - 1;
         // While a snapshot is installed, the state can be past the end of the old log.
         final boolean isLogComplete = !member.hasDiskFaults() && engine.appliedIndex() <= EngineAccess.log(engine).lastIndex();
-        if (count == ChangeStream.COMPACTED) {
+        if (isCompacted) {
             if (isLogComplete && index + 1 >= engine.firstIndex()) {
                 throw new AssertionError("stream is compacted too early: member " + member.id() + " has its log from entry " + engine.firstIndex() +
                     " and refuses entry " + (index + 1));

@@ -68,6 +68,9 @@ final class Simulation implements FeatureScenario.Host {
                 runHistory(RESTORED_FAULTS_NS);
             }
             new FinalChecks(shared, cluster).closeAll();
+            if (PowerLossScenario.isPartOf(cluster.mix) && machine.isKeyValue()) {
+                new PowerLossScenario(cluster.mix, Long.rotateLeft(seed, Short.SIZE), coverage).check();
+            }
             if (cluster.mix.variant().isSlowPath() && machine.isKeyValue()) {
                 new SlowPathScenario(shared, Long.rotateLeft(seed, Integer.SIZE), this).check();
             }

@@ -48,7 +48,8 @@ final class SimulationTest {
             mix.variant().passingErrorMeanNs() > 0 && mix.features() == FaultMix.Features.NONE && mix.bounds().slowAgent() < 0);
         final List<Coverage.Event> expected = List.of(
             Coverage.Event.SINGLE_NODE_STARTED, Coverage.Event.CALLER_THREAD_READ, Coverage.Event.ROW_READ_BACK,
-            Coverage.Event.TRANSACTION_COMMITTED, Coverage.Event.TRANSACTION_RETRIED, Coverage.Event.START_DURING_ERRORS);
+            Coverage.Event.TRANSACTION_COMMITTED, Coverage.Event.TRANSACTION_RETRIED, Coverage.Event.START_DURING_ERRORS,
+            Coverage.Event.UNDONE_WATCH_REFUSED);
         assertEquals(List.of(), coverage.missing().stream().filter(expected::contains).toList());
     }
 
