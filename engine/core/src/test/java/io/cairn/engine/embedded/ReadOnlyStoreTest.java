@@ -153,6 +153,7 @@ final class ReadOnlyStoreTest {
             cairn.engine().takeSnapshot().join();
             users.put(3L, "Edsger", Duration.ofHours(3));
             assertRefused(StorageException.class, "in use by process", () -> Cairn.openReadOnly(dir));
+            assertRefused(StorageException.class, "cairn checkpoint", () -> Cairn.openReadOnly(dir));
         }
         final AtomicLong nowMs = new AtomicLong(System.currentTimeMillis() + Duration.ofHours(2).toMillis());
         final KeyValueStore store = Cairn.openReadOnly(context(dir).clocks(nowMs::get, System::nanoTime));
