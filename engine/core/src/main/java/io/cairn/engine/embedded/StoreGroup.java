@@ -329,6 +329,9 @@ public final class StoreGroup implements AutoCloseable {
     }
 
     private synchronized void closeConnections() {
+        if (localCommands != null) {
+            localCommands.slots.clear();
+        }
         CloseHelper.close(commands);
         CloseHelper.close(queries);
         queries = commands;

@@ -51,6 +51,14 @@ final class WriteSlots {
         this.commandBytesMax = commandBytesMax;
     }
 
+    /** Empties the pool. Slots that are in use stay valid. */
+    void clear() {
+        sharedArray.set(null);
+        for (int i = 0; i < CAPACITY; i++) {
+            slots.set(i, null);
+        }
+    }
+
     /** Takes a free slot, or creates one. */
     @SuppressWarnings("deprecation") // Thread.threadId() requires JDK 19.
     Slot take() {

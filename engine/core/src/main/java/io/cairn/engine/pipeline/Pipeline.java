@@ -513,6 +513,7 @@ public final class Pipeline implements AutoCloseable {
             applierRequests.digests().close();
             snapshotter.releaseHandovers();
             shutdown.refuseLateRequests();
+            path.pending().release();
         } finally {
             hasEnded = true;
             path.clients().signalEnd();

@@ -9,18 +9,27 @@ import org.agrona.BitUtil;
  * only after its previous entry has been applied. The committed and applied positions thus order every access, and the arrays need no fences.
  */
 public final class PendingCommands {
-    private final int mask;
-    private final long[] index;
-    private final long[] term;
-    private final long[] correlationId;
-    private final int[] clientId;
-    private final int[] reservedPages;
+    private int mask;
+    private long[] index;
+    private long[] term;
+    private long[] correlationId;
+    private int[] clientId;
+    private int[] reservedPages;
 
     /** @param capacity the most entries that may be appended but unapplied; a power of two. */
     public PendingCommands(final int capacity) {
         if (!BitUtil.isPowerOfTwo(capacity)) {
             throw new IllegalArgumentException("capacity must be a power of two: " + capacity);
         }
+        allocate(capacity);
+    }
+
+    /** Frees the slots, so that a closed engine that is still referenced does not keep them. The agents must have stopped. */
+    public void release() {
+        allocate(1);
+    }
+
+    private void allocate(final int capacity) {
         mask = capacity - 1;
         index = new long[capacity];
         term = new long[capacity];
