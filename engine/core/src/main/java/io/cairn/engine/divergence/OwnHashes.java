@@ -8,6 +8,16 @@ public final class OwnHashes {
     private final RangeHashes hashes = new RangeHashes(RangeHashes.HISTORY);
     private volatile long firstUnmarkedIndex;
     private volatile long agreedMarkIndex;
+    private volatile boolean isActive;
+
+    /** Records that this member hashes the effects of its machine. */
+    public void activate() {
+        isActive = true;
+    }
+
+    public boolean isActive() {
+        return isActive;
+    }
 
     synchronized void add(final RangeHash hash) {
         hashes.add().set(hash);
@@ -18,7 +28,7 @@ public final class OwnHashes {
         firstUnmarkedIndex = index;
     }
 
-    /** Returns the first entry after the last applied mark that had an effect, or 0 if none had, in which case no new mark is needed. */
+    /** Returns the first entry after the last applied mark that had an effect, or 0 if none had. */
     public long firstUnmarkedIndex() {
         return firstUnmarkedIndex;
     }

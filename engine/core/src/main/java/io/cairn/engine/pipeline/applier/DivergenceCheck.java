@@ -39,6 +39,7 @@ final class DivergenceCheck {
         // Exclude the key-value machine even if it is registered as a custom one: it flushes buffered puts at different times on each member.
         isActive = isCustomMember && !(state.machine() instanceof KeyValueStateMachine);
         if (isActive) {
+            hashes.activate();
             state.tables().listen(effects);
             effects.restart(state.index());
         }

@@ -23,6 +23,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class DivergenceEntries {
     private static final long MARK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+    /** The interval while entries have no effect on the leader. They may still have one on a member that has diverged. */
+    private static final long QUIET_MARK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
     /** How long to wait for all members' hashes. It is shorter than the interval between marks, so that a member that is down causes no backlog. */
     private static final long REPORT_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(750);
 
@@ -42,6 +44,8 @@ final class DivergenceEntries {
     /** The last mark that this leader logged, or 0, and when it did so. */
     private long markIndex;
     private long markNs;
+    /** The last entry that needs no further mark: the last mark, or a majority's hash that directly follows it. */
+    private long coveredIndex;
     /** The last mark for which this leader logged the majority's hash, or 0. */
     private long settledMarkIndex;
     /** The last mark for which a majority's hash was found, and since when the leader has waited for the other members' hashes. */
@@ -77,6 +81,7 @@ final class DivergenceEntries {
         if (term != core.term()) {
             term = core.term();
             markIndex = 0;
+            coveredIndex = 0;
             markNs = nowNs - MARK_INTERVAL_NS;
             settledMarkIndex = 0;
         }
@@ -92,6 +97,7 @@ final class DivergenceEntries {
         final int appended = tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_MAJORITY, payload, RangeHash.LENGTH);
         if (appended > 0) {
             settledMarkIndex = majority.markIndex();
+            coveredIndex += coveredIndex == tail.lastIndex() - 1 ? 1 : 0;
         }
         return appended;
     }
@@ -110,11 +116,14 @@ final class DivergenceEntries {
 
     private int appendMark(final long nowNs) {
         // The last logged mark covers all earlier effects, even if this member has not applied that mark yet.
-        if (ownHashes.firstUnmarkedIndex() <= markIndex || nowNs - markNs < MARK_INTERVAL_NS || !core.acceptsCommands() ||
-            tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_MARK) == 0) {
+        final boolean hasEffects = ownHashes.firstUnmarkedIndex() > markIndex;
+        final boolean hasEntries = ownHashes.isActive() && tail.lastIndex() > coveredIndex;
+        final boolean isDue = hasEffects ? nowNs - markNs >= MARK_INTERVAL_NS : hasEntries && nowNs - markNs >= QUIET_MARK_INTERVAL_NS;
+        if (!isDue || !core.acceptsCommands() || tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_MARK) == 0) {
             return 0;
         }
         markIndex = tail.lastIndex();
+        coveredIndex = markIndex;
         markNs = nowNs;
         return 1;
     }
