@@ -3,6 +3,7 @@ package io.cairn.fsm;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.trace.ChangeGate;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -13,14 +14,15 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
  * replaced, it fires exactly once and never early. Timers fire in the order of their deadlines, and then of their ids.
  *
  * <p>Timers are rows of the state, so they survive restarts and failovers. Change them only in {@code apply}, {@code onTimer}, {@code tick} or
- * {@code upgrade}. The first timer creates their table; nothing else allocates. Owned by the Applier.
+ * {@code upgrade}; a node refuses to start if {@code open} or {@code restore} does. Start a periodic job in {@code upgrade}. The first timer creates
+ * their table; nothing else allocates. Owned by the Applier.
  */
 public final class Timers {
     /** What {@link #deadlineMs} returns for an id without a timer. */
     public static final long NONE = Long.MAX_VALUE;
 
     /** Has two rows per timer; see docs/formats/timers.md. */
-    private static final String TABLE_NAME = "$cairn.timers";
+    private static final String TABLE_NAME = ChangeGate.TIMERS_TABLE;
     private static final byte BY_DEADLINE = 0;
     private static final byte BY_ID = 1;
     private static final int FIRST_OFFSET = 1;
@@ -47,10 +49,13 @@ public final class Timers {
     private long tickMs = Long.MIN_VALUE;
     /** How many timers the last tick fired if it left others due, and otherwise 0. It too only affects when ticks are logged. */
     private int backlogPerTick;
+    /** The gate's count of changes to timers that this object knows of. If it differs, the fields above are stale. */
+    private long changeCount;
 
-    /** Opens the timers of a state, without changing it. Call this once, in {@link StateMachine#open}. */
+    /** Opens the timers of a state, without changing it. Call this once, in {@link StateMachine#open}: a node refuses a second. */
     public Timers(final StateMachineContext context) {
         tables = context.tables();
+        changeCount = tables.gate().onTimersCreated();
         deadlineKey.putByte(0, BY_DEADLINE);
         idKey.putByte(0, BY_ID);
         final BTree restored = tables.table(TABLE_NAME);
@@ -77,6 +82,7 @@ public final class Timers {
             cancel(timerId);
             return;
         }
+        beforeChange();
         if (rows == null) {
             use(tables.create(TABLE_NAME));
         }
@@ -106,6 +112,7 @@ public final class Timers {
 
     /** Returns the deadline of the timer with this id, or {@link #NONE}. A query may call this. */
     public long deadlineMs(final long timerId) {
+        checkCurrent();
         final boolean exists = count > 0 && rows.get(idKey(timerId), 0, idKey.capacity(), value, 0, Long.BYTES) >= 0;
         return exists ? getOrdered(value, 0) : NONE;
     }
@@ -120,6 +127,7 @@ public final class Timers {
         if (entry.holdsTimers()) {
             return;
         }
+        checkCurrent();
         tickMs = entry.timestampMs();
         int fired = 0;
         isFiring = true;
@@ -164,7 +172,20 @@ public final class Timers {
         return Math.min(PAGES_PER_TIMER * Math.min(count, TIMERS_PER_TICK_MAX), tables.arena().livePages());
     }
 
+    private void beforeChange() {
+        checkCurrent();
+        changeCount = tables.gate().beforeTimerChange();
+    }
+
+    /** Finds a second object that the launch could not refuse, because it was created later. One that only replaces the first is harmless. */
+    private void checkCurrent() {
+        if (changeCount != tables.gate().timerChangeCount()) {
+            throw new IllegalStateException(ChangeGate.TWO_TIMERS);
+        }
+    }
+
     private void remove(final long timerId, final long deadlineMs) {
+        beforeChange();
         rows.remove(idKey(timerId), 0, idKey.capacity());
         rows.remove(deadlineKey(deadlineMs, timerId), 0, deadlineKey.capacity());
         count--;

@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.trace.ChangeGate;
 import io.cairn.fsm.trace.WriteListener;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -22,6 +23,7 @@ final class TableCatalog {
 
     /** The listener that is notified of writes to any table, or null if there is none. */
     WriteListener listener;
+    final ChangeGate gate = new ChangeGate();
 
     private final PageArena arena;
     private final BTree tree;

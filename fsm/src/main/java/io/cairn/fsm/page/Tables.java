@@ -1,6 +1,7 @@
 package io.cairn.fsm.page;
 
 import io.cairn.fsm.census.TreeCensus;
+import io.cairn.fsm.trace.ChangeGate;
 import io.cairn.fsm.trace.WriteListener;
 
 /**
@@ -61,6 +62,15 @@ public final class Tables {
      */
     public void listen(final WriteListener listener) {
         catalog.listener = listener;
+    }
+
+    /**
+     * Returns the gate by which the engine notices changes outside a log entry.
+     *
+     * @hidden
+     */
+    public ChangeGate gate() {
+        return catalog.gate;
     }
 
     /** Returns the arena that holds these tables' pages. */

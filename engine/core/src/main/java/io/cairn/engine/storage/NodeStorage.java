@@ -249,7 +249,11 @@ public final class NodeStorage implements AutoCloseable {
 
     private void openMachine() {
         try {
-            states.complete(state());
+            if (log.lastIndex() == 0) {
+                states.completeNew(state());
+            } else {
+                states.complete(state());
+            }
         } catch (final StateFactory.RestoreException | DamagedPageException ex) {
             throw new EngineException(ex.getMessage() + "; if that happens again, move that snapshot aside to start from the one before", ex);
         }

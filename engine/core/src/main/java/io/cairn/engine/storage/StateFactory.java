@@ -141,18 +141,31 @@ public final class StateFactory {
         return complete(state, this::newMachine);
     }
 
+    /** Like {@link #complete(NodeState)}, for a node's first start. */
+    NodeState completeNew(final NodeState state) {
+        return complete(state, this::newMachine, true);
+    }
+
     NodeState complete(final NodeState state, final Supplier<StateMachine> machines) {
+        return complete(state, machines, false);
+    }
+
+    private NodeState complete(final NodeState state, final Supplier<StateMachine> machines, final boolean isNewLog) {
         final SessionTable sessions = new SessionTable(state.tables());
         final StateMachine machine = machines.get();
         boolean isRestored = false;
         try {
             MachineVersions.check(machine, sessions.machineVersion(), "the snapshot at entry " + state.index() + " has state machine");
+            final OpeningCheck check = new OpeningCheck(state, settings, isNewLog);
             machine.open(new StateMachineContext()
                 .tables(state.tables()).valueBytesMax(valueBytesMax(configuration)).machineVersion(sessions.machineVersion()).conclude());
+            check.afterCallback();
             restore(state, machine);
+            check.afterCallback();
             if (state.tables().arena().memory().isDamaged()) {
                 throw new DamagedPageException("a page was found damaged while the state machine was restored");
             }
+            check.finish();
             isRestored = true;
         } finally {
             if (!isRestored) {

@@ -19,6 +19,7 @@ import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;
+import io.cairn.fsm.trace.ChangeGate;
 import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
@@ -45,6 +46,7 @@ final class QueryServer implements ControlledMessageHandler {
     private final UnsafeBuffer body;
     /** With {@link #memory}, belongs to the current state. */
     private StateMachine machine;
+    private ChangeGate gate;
     private PageMemory memory;
     private boolean hasLostPages;
     /** The index and the log time of the state that answers the queries. Valid only while they are served. */
@@ -73,6 +75,7 @@ final class QueryServer implements ControlledMessageHandler {
 
     void useState(final NodeState state) {
         machine = state.machine();
+        gate = state.isKeyValue() ? new ChangeGate() : state.tables().gate();
         hasLostPages = state.hasLostPages();
         memory = state.tables().arena().memory();
     }
@@ -127,6 +130,7 @@ final class QueryServer implements ControlledMessageHandler {
     private boolean tryAnswer(final DirectBuffer query, final int offset, final int length, final int replyBytesMax) {
         divergence.eraseReply(reply);
         reply.wrap(body, 0, Math.min(body.capacity(), replyBytesMax));
+        gate.readOnly(true);
         try {
             machine.query(query, offset, length, timestampMs, reply);
             if (reply.hasOverflowed()) {
@@ -135,6 +139,8 @@ final class QueryServer implements ControlledMessageHandler {
         } catch (final Throwable ex) {
             MachineGuard.rethrowIfFatal(ex);
             fail(memory.isDamaged() || ex instanceof DamagedPageException ? ReplyStatus.DAMAGED : guard.onFailure(ex));
+        } finally {
+            gate.readOnly(false);
         }
         if (memory.isDamaged()) {
             if (!hasLostPages) {

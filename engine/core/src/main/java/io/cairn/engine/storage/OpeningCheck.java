@@ -1,0 +1,81 @@
+package io.cairn.engine.storage;
+
+import io.cairn.engine.client.EngineException;
+import io.cairn.fsm.ContentHash;
+import io.cairn.fsm.page.BTree;
+import io.cairn.fsm.page.BTreeCursor;
+import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.trace.ChangeGate;
+import org.agrona.ExpandableArrayBuffer;
+
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Refuses a machine whose {@code open} and {@code restore} create two {@code Timers}, change a timer, or change a member's restored rows. Each
+ * member runs these methods at another point of the log, so the members would differ. Only the result counts: a machine may write again what is
+ * there. The changes are only in memory, so a refusal loses nothing. Used by the thread that opens the state.
+ */
+final class OpeningCheck implements Consumer<String> {
+    private final Tables tables;
+    private final String machineName;
+    private final boolean checksTimers;
+    /** The rows of tables with lower ids are checked. */
+    private final int checkedIdLimit;
+    /** For each checked table that was written to, its hash before that. */
+    private final Map<String, Long> hashes = new TreeMap<>();
+    private long timersCreatedCount;
+
+    /** Starts to watch the state. An existing log that is replayed from its start may rely on timers that earlier releases let {@code open} set. */
+    OpeningCheck(final NodeState state, final NodeSettings settings, final boolean isNewLog) {
+        tables = state.tables();
+        machineName = settings.stateMachineName();
+        checksTimers = isNewLog || state.index() > 0;
+        checkedIdLimit = settings.member() && state.index() > 0 ? tables.nextTableId() : 0;
+        timersCreatedCount = tables.gate().timersCreatedCount();
+        tables.gate().watcher(settings.isKeyValue() ? null : this);
+    }
+
+    @Override
+    public void accept(final String table) {
+        if (ChangeGate.TIMERS_TABLE.equals(table) ? checksTimers : tables.tableId(table) < checkedIdLimit) {
+            hashes.computeIfAbsent(table, this::hash);
+        }
+    }
+
+    /** Call this after {@code open}, and after {@code restore}, which may replace the timers of {@code open}. */
+    void afterCallback() {
+        if (tables.gate().timersCreatedCount() - timersCreatedCount > 1) {
+            throw new EngineException(ChangeGate.TWO_TIMERS);
+        }
+        timersCreatedCount = tables.gate().timersCreatedCount();
+    }
+
+    void finish() {
+        tables.gate().watcher(null);
+        for (final Map.Entry<String, Long> before : hashes.entrySet()) {
+            if (hash(before.getKey()) != before.getValue()) {
+                final String what = ChangeGate.TIMERS_TABLE.equals(before.getKey()) ? "a timer" : "rows of the table " + before.getKey();
+                throw new EngineException("the state machine '" + machineName + "' changed " + what + " in open() or restore(), so its state " +
+                    "would depend on when a node restarts: do that in apply(), or raise version() and do it in upgrade()");
+            }
+        }
+    }
+
+    private long hash(final String name) {
+        final ContentHash hash = new ContentHash();
+        final ExpandableArrayBuffer value = new ExpandableArrayBuffer();
+        final BTree table = tables.table(name);
+        final BTreeCursor cursor = table == null ? null : table.cursor();
+        for (boolean isOn = cursor != null && cursor.seekFirst(); isOn; isOn = cursor.next()) {
+            hash.add(cursor.key(), 0, cursor.keyLength());
+            hash.endField();
+            value.checkLimit(cursor.valueLength());
+            cursor.copyValue(value, 0, cursor.valueLength());
+            hash.add(value, 0, cursor.valueLength());
+            hash.endField();
+        }
+        return hash.value();
+    }
+}
