@@ -27,6 +27,8 @@ public final class VolumeWatch {
     private long seenRefusalCount;
     private long refusalReportedNs;
     private boolean hasReportedRefusal;
+    private SpaceLedger.MemoryRefusal reportedMemoryRefusal;
+    private long memoryReportedNs;
 
     public VolumeWatch(final EventLog log) {
         this.log = log;
@@ -56,6 +58,12 @@ public final class VolumeWatch {
             refusalReportedNs = nowNs;
         }
 
+        final SpaceLedger.MemoryRefusal refusal = ledger.memoryRefusal;
+        if (refusal != reportedMemoryRefusal && (reportedMemoryRefusal == null || nowNs - memoryReportedNs >= INTERVAL_NS)) {
+            log.emit(EventTopic.WARNING, Level.WARN, "a write was refused with BATCH_TOO_LARGE: " + refusal.explain());
+            reportedMemoryRefusal = refusal;
+            memoryReportedNs = nowNs;
+        }
         final long count = fullCount;
         final boolean hasBecomeFull = !isReportedFull && count != reportedCount;
         if (hasBecomeFull && (reportedCount == 0 || nowNs - reportedNs >= INTERVAL_NS)) {

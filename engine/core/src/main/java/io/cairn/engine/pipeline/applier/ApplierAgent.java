@@ -21,6 +21,7 @@ import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
+import io.cairn.engine.pipeline.space.FootprintRequest;
 import io.cairn.engine.storage.MachineVersions;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
@@ -286,6 +287,11 @@ public final class ApplierAgent implements Agent {
             // Flush buffered puts first: queries must not modify the state, because a failed query is assumed to have changed nothing.
             work += flush();
             work += queries.serve(state.index, state.timestampMs);
+        }
+        final FootprintRequest batch = space.dueRequest(state.index);
+        if (batch != null) {
+            work += 1 + flush();
+            space.answer(batch, state.timestampMs);
         }
         work += captureIfRequested();
         work += captures.serveIncremental();

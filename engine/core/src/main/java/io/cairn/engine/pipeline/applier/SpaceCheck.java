@@ -5,18 +5,22 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.space.EntryCost;
+import io.cairn.engine.pipeline.space.FootprintRequest;
 import io.cairn.engine.pipeline.space.MemoryRoom;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.KeyValueStateMachine;
+import io.cairn.fsm.census.BatchCensus;
+import io.cairn.fsm.census.BatchFootprint;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.plan.WriteLimit;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.DirectBuffer;
 
 /**
  * The Applier's side of the {@link SpaceLedger}. A committed entry cannot be refused, so the Applier checks before each one that its cost fits, and
@@ -36,6 +40,8 @@ final class SpaceCheck {
     /** With {@link #arena}, belongs to the current state. */
     private Tables tables;
     private PageArena arena;
+    /** Null for any other machine. */
+    private KeyValueStateMachine machine;
     /** The cost of all entries applied since startup. The {@link #ledger} has its value as of the last {@link #publish}. */
     private long chargedBytes;
 
@@ -57,7 +63,9 @@ final class SpaceCheck {
         changedBytes = cache.changedBytes(arena);
         ledger.livePages = arena.livePages();
         ledger.isCensusCurrent = false;
+        machine = null;
         if (state.machine() instanceof KeyValueStateMachine keyValue) {
+            machine = keyValue;
             ledger.mayNote = keyValue::mayNote;
             ledger.mayNoteAny = keyValue::mayNoteAny;
         }
@@ -77,7 +85,8 @@ final class SpaceCheck {
             return true;
         }
         takeCensus();
-        final long costBytes = costOf(entry, isTimerDue);
+        final long costByRows = costOf(entry, isTimerDue);
+        final long costBytes = fits(costByRows) ? costByRows : Math.min(costByRows, costByLeaves(entry, isTimerDue));
         if (fits(costBytes)) {
             return true;
         }
@@ -100,9 +109,46 @@ final class SpaceCheck {
         return chargedBytes + costBytes <= ledger.applyLimit || writeLimit.isDisabled;
     }
 
-    private long costOf(final LogCursor entry, final boolean isTimerDue) {
+    /** Uses this node's own pages, which may differ from the leader's. Returns {@link Long#MAX_VALUE} unless the entry is a batch of many rows. */
+    private long costByLeaves(final LogCursor entry, final boolean isTimerDue) {
+        final int offset = entry.payloadOffset() + headerLength(entry);
+        final int length = entry.payloadLength() - headerLength(entry);
+        final boolean mayBeBatch = machine != null && entry.type() == RecordDescriptor.COMMAND;
+        final BatchCensus batch = mayBeBatch ? cost.countBatch(entry.buffer(), offset, length) : null;
+        if (batch == null || !EntryCost.isWorthLocating(batch)) {
+            return Long.MAX_VALUE;
+        }
+        return cost.batchBytes(batch, locate(entry.buffer(), offset, length, entry.timestampMs()), length, isTimerDue);
+    }
+
+    private BatchFootprint locate(final DirectBuffer command, final int offset, final int length, final long timestampMs) {
+        try {
+            return machine.locateBatch(command, offset, length, timestampMs);
+        } catch (final OutOfMemoryError ex) {
+            // Nothing was changed, and the bound by rows still holds.
+            return null;
+        }
+    }
+
+    /** Returns the Sequencer's request if it can be answered now, and otherwise null. */
+    FootprintRequest dueRequest(final long appliedIndex) {
+        final FootprintRequest request = ledger.footprintRequest;
+        return request == null || request.isAnswered || appliedIndex < request.afterIndex || machine == null ? null : request;
+    }
+
+    /** Flush the write buffer first. If a page is damaged, this throws, and the rebuilt state answers. */
+    void answer(final FootprintRequest request, final long timestampMs) {
+        request.footprint = locate(request.command, 0, request.command.capacity(), timestampMs);
+        request.isAnswered = true;
+    }
+
+    private static int headerLength(final LogCursor entry) {
         final boolean hasSession = entry.type() == RecordDescriptor.COMMAND && (entry.flags() & IngressDescriptor.FLAG_SESSION) != 0;
-        final int skipped = hasSession ? Math.min(EntryDescriptor.SESSION_HEADER_LENGTH, entry.payloadLength()) : 0;
+        return hasSession ? Math.min(EntryDescriptor.SESSION_HEADER_LENGTH, entry.payloadLength()) : 0;
+    }
+
+    private long costOf(final LogCursor entry, final boolean isTimerDue) {
+        final int skipped = headerLength(entry);
         final int length = entry.payloadLength() - skipped;
         final int reservedPages = pending.reservedPages(entry.index(), entry.term());
         final int pagesBound = reservedPages == 0 ? EntryCost.defaultPagesBound(length) : reservedPages;
@@ -153,6 +199,7 @@ final class SpaceCheck {
      * makes them clean.
      */
     void onSnapshotCaptured() {
+        ledger.isSnapshotWanted = false;
         ledger.capturedDirtyBytes = cache.dirtyBytes(arena);
         ledger.capturedChangedBytes = cache.changedBytes(arena);
         ledger.isCensusCurrent = false;

@@ -36,6 +36,7 @@ import io.cairn.fsm.Limits;
 import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.census.BatchCensus;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.salvage.PartialState;
 import io.cairn.snapshot.PageCache;
@@ -69,6 +70,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     private final QueryForwarder queries;
     private final StateAdmission stateAdmission;
     private final SpaceAdmission spaceAdmission;
+    private final BatchAdmission batchAdmission;
+    private final CommandNeeds needs;
     private final EntryCost cost;
     private final TickAdmission tickAdmission;
     private final RingBuffer ingress;
@@ -113,6 +116,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         configurations = member.configurations;
         syncBarrier = member.syncBarrier;
         stateAdmission = path.admission();
+        needs = new CommandNeeds(stateAdmission);
         pending = path.pending();
         localWrites = path.localWrites();
         localRequests = new OffHeapRequests(settings.runsMachineLocally(), path);
@@ -128,6 +132,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         baseRecordBytesMax = baseRecordBytesMax(settings.configuration());
         storage = member.storage;
         spaceAdmission = new SpaceAdmission(positions, settings.nanoClock());
+        batchAdmission = new BatchAdmission(settings, member, path);
         cost = new EntryCost(positions.space, storage.state());
         tickAdmission = new TickAdmission(
             core, tail, path, spaceAdmission, cost, () -> lacksRoomToGrow(RecordDescriptor.COMMAND) || core.needsFullFollower());
@@ -275,43 +280,46 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (storage.state().hasLostPages() || machine instanceof PartialState) {
             return ReplyStatus.DAMAGED;
         }
-        if (upgrades.isPending()) {
+        if (upgrades.isPending() || batchAdmission.mustWait(payloadCrc, payloadLength)) {
             return WAIT;
         }
         if (mustAwaitTurn(clientId, payloadLength)) {
             isTurnAwaited = true;
             return WAIT;
         }
-        final int commandOffset = payloadOffset + headerLength;
-        final int commandLength = payloadLength - headerLength;
-        final int pages;
-        final int growth;
-        final int tickCount;
+        long outcome = examine(buffer, payloadOffset + headerLength, payloadLength - headerLength);
+        if (outcome == ADMITTED) {
+            outcome = appendEntry(RecordDescriptor.COMMAND,
+                flags, clientId, correlationId, needs.pages, needs.growth, payloadCrc, buffer, payloadOffset, payloadLength);
+        }
+        if (outcome != WAIT) {
+            batchAdmission.endWait();
+        }
+        if (outcome == ADMITTED && needs.pages >= 0) {
+            ticks.endPageWait();
+            tickAdmission.append(ticks.ticksAfterCommand(needs.ticks));
+        }
+        return outcome;
+    }
+
+    /** Validates a command, and fills in its {@link #needs} if the outcome is {@link #ADMITTED}. */
+    private long examine(final DirectBuffer command, final int offset, final int length) {
         try {
-            final int verdict = machine.validate(buffer, commandOffset, commandLength);
+            final int verdict = needs.validate(machine, command, offset, length);
             if (verdict != ApplyStatus.OK) {
                 return verdict;
             }
-            final int level = machine.featureLevel(buffer, commandOffset, commandLength);
-            if (level == FeatureLevel.LARGE_BATCHES && hasTooManyRows(buffer, commandOffset, commandLength)) {
+            if (needs.featureLevel == FeatureLevel.LARGE_BATCHES && hasTooManyRows(command, offset, length)) {
                 return refuseUntilUpgraded(ApplyStatus.BATCH_TOO_LARGE);
             }
-            if (level > positions.featureLevel.get()) {
+            if (needs.featureLevel > positions.featureLevel.get()) {
                 return refuseUntilUpgraded(ReplyStatus.UNSUPPORTED);
             }
-            pages = machine.pagesBound(buffer, commandOffset, commandLength);
-            growth = pages != 0 && stateAdmission.isFull(pages) ? machine.pagesGrowth(buffer, commandOffset, commandLength) : pages;
-            tickCount = ticks.isTimerDue(tail.timestampMs()) ? machine.ticksBound(buffer, commandOffset, commandLength) : 0;
+            needs.estimate(machine, command, offset, length, ticks.isTimerDue(tail.timestampMs()));
+            return ADMITTED;
         } catch (final Throwable ex) {
             return guard.onFailure(ex);
         }
-        final long outcome =
-            appendEntry(RecordDescriptor.COMMAND, flags, clientId, correlationId, pages, growth, payloadCrc, buffer, payloadOffset, payloadLength);
-        if (outcome == ADMITTED && pages >= 0) {
-            ticks.endPageWait();
-            tickAdmission.append(ticks.ticksAfterCommand(tickCount));
-        }
-        return outcome;
     }
 
     /** Checks a command that needs the feature level of large batches. Below that level, a batch gets the same answer as from an older leader. */
@@ -320,6 +328,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (isSupported && !isMember) {
             return false;
         }
+        if (needs.batch != null) {
+            return !isSupported || !needs.batch.fitsCluster;
+        }
+        // A custom machine may pass its commands on to the key-value machine.
         final boolean isBatch = batches.read(command, offset, length, Limits.VALUE_BYTES_CAP) == BatchDecoder.TEMPLATE_ID;
         return isBatch && !(isSupported && batches.batchFitsCluster());
     }
@@ -397,8 +409,10 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         }
         final boolean isCommand = type == RecordDescriptor.COMMAND;
         final int skipped = isCommand ? EntryDescriptor.commandOffset(flags) : 0;
-        final long costBytes =
-            cost.boundBytes(type, buffer, payloadOffset + skipped, payloadLength - skipped, reservedPages, ticks.isTimerDue(tail.timestampMs()));
+        final BatchCensus batch = isCommand && needs.batch != null ? needs.batch.census : null;
+        final boolean isTimerDue = ticks.isTimerDue(tail.timestampMs());
+        final long costBytes = batch != null ? cost.batchBytes(batch, batchAdmission.footprint(), payloadLength - skipped, isTimerDue) :
+            cost.boundBytes(type, buffer, payloadOffset + skipped, payloadLength - skipped, reservedPages, isTimerDue);
         if (reservedPages > 0 && lacksRoomToGrow(type)) {
             return refuseAsFull(costBytes);
         }
@@ -409,10 +423,22 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         if (!hasPendingSlot()) {
             return WAIT;
         }
-        final Verdict verdict = isCommand ? spaceAdmission.admit(
-            costBytes, cost.isOverestimate(), reservedPages > 0, payloadCrc, tail.lastIndex()) : Verdict.FITS;
+        final boolean mayLocate = batch != null && EntryCost.isWorthLocating(batch) && !batchAdmission.isLocated();
+        final Verdict onDisk = isCommand ? spaceAdmission.admit(
+            costBytes, cost.isOverestimate(), mayLocate, reservedPages > 0, payloadCrc, tail.lastIndex()) : Verdict.FITS;
+        if (onDisk == Verdict.REFUSE) {
+            return ReplyStatus.NO_SPACE;
+        }
+        final long memoryBytes = batch == null ? 0 : Math.min(costBytes, Math.abs((long)reservedPages) * storage.cache().pageSize());
+        final Verdict verdict = onDisk == Verdict.FITS ? batchAdmission.admitToMemory(memoryBytes, tail.lastIndex()) : onDisk;
+        if (verdict == Verdict.LOCATE) {
+            batchAdmission.locate(payloadCrc, buffer, payloadOffset, payloadLength, skipped, tail.lastIndex());
+        } else if (verdict == Verdict.REFUSE) {
+            spaceAdmission.refuse(0);
+            return ApplyStatus.BATCH_TOO_LARGE;
+        }
         if (verdict != Verdict.FITS) {
-            return verdict == Verdict.REFUSE ? ReplyStatus.NO_SPACE : WAIT;
+            return WAIT;
         }
         if (reservedPages != 0 && !stateAdmission.tryReserve(reservedPages, growth)) {
             return awaitPagesOrReject(reservedPages, growth);
@@ -423,6 +449,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
             return onEntryRefused(index, costBytes, payloadCrc);
         }
         spaceAdmission.onLogged(costBytes, isCommand, payloadCrc);
+        batchAdmission.onLogged(memoryBytes, index);
         if (isMember && isCommand) {
             window.onLogged(clientId, payloadLength, index);
         }

@@ -14,7 +14,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class SpaceAdmission {
     enum Verdict {
-        FITS, WAIT, REFUSE
+        FITS, WAIT, REFUSE,
+        /** The decision needs the batch's footprint. */
+        LOCATE
     }
 
     /** Identifies a tick among the commands that wait. */
@@ -56,8 +58,10 @@ final class SpaceAdmission {
      * Decides about a command that would follow {@code lastIndex}. If it is logged, call {@link #onLogged}.
      *
      * @param isOverestimate true if a census of the state might lower the cost.
+     * @param mayLocate true if a footprint might.
      */
-    Verdict admit(final long costBytes, final boolean isOverestimate, final boolean isGrowth, final int crc, final long lastIndex) {
+    Verdict admit(
+        final long costBytes, final boolean isOverestimate, final boolean mayLocate, final boolean isGrowth, final int crc, final long lastIndex) {
         if (isAnotherWaiting(crc)) {
             return Verdict.WAIT;
         }
@@ -70,7 +74,10 @@ final class SpaceAdmission {
             ledger.requestCensus();
             return Verdict.WAIT;
         }
-        return appliedCostBytes < clientCostBytes ? Verdict.WAIT : awaitSpace(costBytes, isGrowth, crc);
+        if (appliedCostBytes < clientCostBytes) {
+            return Verdict.WAIT;
+        }
+        return mayLocate ? Verdict.LOCATE : awaitSpace(costBytes, isGrowth, crc);
     }
 
     private boolean isAnotherWaiting(final int crc) {

@@ -143,7 +143,7 @@ final class TickAdmission {
         if (!isPaused || tail.timestampMs() < askMs) {
             return space.fitsTick(costBytes, tail.lastIndex());
         }
-        final Verdict verdict = space.admit(costBytes, cost.isOverestimate(), true, SpaceAdmission.TICK_CRC, tail.lastIndex());
+        final Verdict verdict = space.admit(costBytes, cost.isOverestimate(), false, true, SpaceAdmission.TICK_CRC, tail.lastIndex());
         if (verdict == Verdict.REFUSE) {
             askMs = tail.timestampMs() + PAUSE_MIN_MS;
         }

@@ -127,9 +127,9 @@ final class TickSchedule {
         return timerMs != PipelinePositions.NO_TIMER && !isCovered && (sinceMs >= intervalMs || isExpiryDue);
     }
 
-    /** While a command waits for disk space, renewals wait behind it. Ticks would then expire the leases of live clients. */
+    /** While a command waits for disk space or memory, renewals wait behind it. Ticks would then expire the leases of live clients. */
     private boolean areRenewalsBlocked(final long nowMs) {
-        final long waitedNs = positions.space.waitedNs;
+        final long waitedNs = positions.space.waitedNs + positions.space.batchWaitedNs;
         if (waitedNs != spaceWaitedNs && leaseCount.get() > 0) {
             heldUntilMs = nowMs + HOLD_MS;
         }

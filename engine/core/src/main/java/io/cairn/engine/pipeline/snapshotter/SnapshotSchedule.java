@@ -127,7 +127,7 @@ final class SnapshotSchedule {
         input.isFailing = positions.snapshotsFailing.get() != 0;
         input.isCompacting = compaction.isRunning();
         input.isCompactionBlocked = compaction.isBlocked();
-        input.isCacheDirty = storage.cache().needsSnapshot();
+        input.isCacheDirty = storage.cache().needsSnapshot() || positions.space.isSnapshotWanted;
         input.durationNs = positions.snapshotDurationNs.get();
         input.dirtyBytes = replay.dirtyBytes();
         replay.update();

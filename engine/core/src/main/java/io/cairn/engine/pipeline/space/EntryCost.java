@@ -1,6 +1,8 @@
 package io.cairn.engine.pipeline.space;
 
 import io.cairn.engine.storage.NodeState;
+import io.cairn.fsm.census.BatchCensus;
+import io.cairn.fsm.census.BatchFootprint;
 import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.space.DirtyPageBound;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -11,6 +13,8 @@ import org.agrona.DirectBuffer;
  * machine the pages are its own estimate. Each agent has its own instance.
  */
 public final class EntryCost {
+    private static final int LOCATED_OPERATIONS_MIN = 64;
+
     private static final long TRIAL_BYTES_MAX = 1 << 20;
 
     private final SpaceLedger ledger;
@@ -40,9 +44,7 @@ public final class EntryCost {
      */
     public long boundBytes(
         final int type, final DirectBuffer buffer, final int offset, final int length, final int pagesBound, final boolean isTimerDue) {
-        isOverestimate = !ledger.isCensusCurrent;
-        bound.forState(isOverestimate ? TreeCensus.UNKNOWN : ledger.census, ledger.livePages, ledger.timerPages);
-        final long expiryPages = isTimerDue ? bound.expiry() : 0;
+        final long expiryPages = useCurrentState(isTimerDue);
         if (type != RecordDescriptor.COMMAND) {
             return recordBytes(length) + (expiryPages + (type == RecordDescriptor.SESSION ? bound.session() : 0)) * pageSize;
         }
@@ -70,6 +72,29 @@ public final class EntryCost {
     /** Returns the most pages that ticks may add on a full volume, in search of timers that free some. */
     public long trialPagesMax() {
         return Math.min(ledger.deleteReserveBytes / 4, TRIAL_BYTES_MAX) / pageSize;
+    }
+
+    /** Returns the cost of a batch of the key-value machine. The footprint may be null. */
+    public long batchBytes(final BatchCensus batch, final BatchFootprint footprint, final int length, final boolean isTimerDue) {
+        final long expiryPages = useCurrentState(isTimerDue);
+        return recordBytes(length) + (expiryPages + bound.batch(batch, footprint)) * pageSize;
+    }
+
+    /** Returns null unless the command is a valid batch. */
+    public BatchCensus countBatch(final DirectBuffer buffer, final int offset, final int length) {
+        return bound.count(buffer, offset, length);
+    }
+
+    /** Returns true if a batch has enough rows for its footprint to lower its cost much. All members must agree, or a follower could pause alone. */
+    public static boolean isWorthLocating(final BatchCensus batch) {
+        return batch.operations >= LOCATED_OPERATIONS_MIN;
+    }
+
+    /** Returns the pages that expiry can change before the entry. */
+    private long useCurrentState(final boolean isTimerDue) {
+        isOverestimate = !ledger.isCensusCurrent;
+        bound.forState(isOverestimate ? TreeCensus.UNKNOWN : ledger.census, ledger.livePages, ledger.timerPages);
+        return isTimerDue ? bound.expiry() : 0;
     }
 
     /** Returns true if the last cost was computed without a current census, which might lower it. */

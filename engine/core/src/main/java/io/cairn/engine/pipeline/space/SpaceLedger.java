@@ -23,6 +23,14 @@ public final class SpaceLedger {
         public static final Request NONE = new Request(0, false, 0);
     }
 
+    /** A batch that was refused because its pages would not fit in memory. */
+    public record MemoryRefusal(int commandLength, long neededBytes, long availableBytes) {
+        public String explain() {
+            return "the pages that this commit changes need about " + (neededBytes + (1 << 20) - 1 >> 20) + " MiB of memory, and the process has " +
+                (availableBytes >> 20) + " MiB for them; split it, or give the process more memory";
+        }
+    }
+
     /** The cost of all entries applied since the start. Writer: Applier, before it publishes the applied index. */
     public final Position chargedBytes = new Position(0);
 
@@ -62,6 +70,13 @@ public final class SpaceLedger {
 
     /** The total time for which commands have waited. Writer: Sequencer. */
     public volatile long waitedNs;
+
+    /** The batch that waits to be logged, or null; the total time for which batches have waited; and the last refusal. Writer: Sequencer. */
+    public volatile FootprintRequest footprintRequest;
+    public volatile long batchWaitedNs;
+    public volatile MemoryRefusal memoryRefusal;
+    /** Set by the Sequencer while a batch needs the memory of the dirty pages. The Applier clears it at each snapshot, so that it cannot stay set. */
+    public volatile boolean isSnapshotWanted;
 
     /** The last count of the state's pages, if any, and whether it was made since the last snapshot began. Writer: Applier. */
     public volatile TreeCensus census = TreeCensus.UNKNOWN;
@@ -109,6 +124,12 @@ public final class SpaceLedger {
     /** Asks the Applier for a current {@link #census}. Any agent may call this. */
     public void requestCensus() {
         isCensusWanted = true;
+        applierWakeup.signal();
+    }
+
+    /** Sequencer only. */
+    public void requestFootprint(final FootprintRequest batch) {
+        footprintRequest = batch;
         applierWakeup.signal();
     }
 
