@@ -42,8 +42,11 @@ final class PrefixFollower implements AutoCloseable {
     private int tableId;
     private long historyId;
     private long loadedIndex;
+    private long loadedTerm;
     private CompletableFuture<MachineClient.Answer> probe;
     private long probeSentNs;
+    /** The stream's index when the probe was sent. An answer from before it shows that a power loss has undone entries of the cache. */
+    private long probedIndex;
     private volatile boolean isClosed;
 
     PrefixFollower(final Backend backend, final String tableName, final byte[] prefix, final Consumer<Boolean> onProgress) {
@@ -108,6 +111,7 @@ final class PrefixFollower implements AutoCloseable {
         tableId = loaded.tableId();
         historyId = loaded.historyId();
         loadedIndex = loaded.index();
+        loadedTerm = loaded.term();
         probe = null;
         probeSentNs = startNs;
         currentAtNs = startNs;
@@ -117,7 +121,7 @@ final class PrefixFollower implements AutoCloseable {
     /** Returns when the keys must be loaded again. */
     private void follow() {
         final List<KeyValueChange> changes = new ArrayList<>();
-        try (Watch stream = backend.watch(loadedIndex + 1, historyId, tableId, prefix, changes::add)) {
+        try (Watch stream = backend.watch(loadedIndex + 1, historyId, loadedTerm, tableId, prefix, changes::add)) {
             while (!isClosed && stream.poll(POLL_NS)) {
                 changes.removeIf(change -> change.tableId() != tableId);
                 synchronized (this) {
@@ -137,14 +141,18 @@ final class PrefixFollower implements AutoCloseable {
     private void confirm(final long appliedIndex) {
         if (probe == null && scheduler.nanoTime() - probeSentNs >= PROBE_NS) {
             probeSentNs = scheduler.nanoTime();
+            probedIndex = appliedIndex;
             probe = Requests.probe(backend.urgent());
         } else if (probe != null && probe.isDone()) {
             try {
-                if (backend.urgent().await(probe).index() > appliedIndex || backend.historyId() != historyId) {
+                final MachineClient.Answer answer = backend.urgent().await(probe);
+                if (answer.index() > appliedIndex || backend.historyId() != historyId) {
                     return;
                 }
-                currentAtNs = probeSentNs;
-                failure = null;
+                if (answer.index() >= probedIndex) {
+                    currentAtNs = probeSentNs;
+                    failure = null;
+                }
             } catch (final RuntimeException ex) {
                 failure = ex;
             }

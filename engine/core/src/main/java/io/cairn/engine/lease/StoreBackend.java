@@ -7,10 +7,12 @@ import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueChange;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.embedded.EmbeddedMachineClient;
 import io.cairn.engine.lease.port.Backend;
@@ -116,16 +118,26 @@ final class StoreBackend implements Backend {
         final KeyValueTable table = store.table(name);
         final long history = historyId();
         try (RowIterator iterator = table.iterate(KeyRange.prefix(prefix))) {
-            final Loaded loaded = new Loaded(table.id(), history, iterator.index(), new TreeMap<>(Arrays::compareUnsigned));
+            final Loaded loaded = emptyAt(iterator, table.id(), history);
             iterator.forEachRemaining(row -> loaded.rows().put(row.key(), row.value()));
             return loaded;
         }
     }
 
+    private static Loaded emptyAt(final RowIterator iterator, final int tableId, final long history) {
+        try {
+            final StreamPosition at = iterator.position();
+            return new Loaded(tableId, at.historyId(), at.index(), at.term(), new TreeMap<>(Arrays::compareUnsigned));
+        } catch (final KeyValueException olderMember) {
+            return new Loaded(tableId, history, iterator.index(), 0, new TreeMap<>(Arrays::compareUnsigned));
+        }
+    }
+
     @Override
-    public Watch watch(final long fromIndex, final long history, final int tableId, final byte[] prefix, final Consumer<KeyValueChange> consumer) {
+    public Watch watch(
+        final long fromIndex, final long history, final long term, final int tableId, final byte[] prefix, final Consumer<KeyValueChange> consumer) {
         final KeyValueChanges handler = new KeyValueChanges(tableId, prefix, consumer).withAllEvents();
-        final ChangeStream stream = changes.subscribe(fromIndex, tableId, prefix).requireHistory(history);
+        final ChangeStream stream = changes.subscribe(fromIndex, tableId, prefix).requireHistory(history).requireTerm(term);
         return new Watch() {
             @Override
             public boolean poll(final long timeoutNs) {

@@ -5,11 +5,13 @@ import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.lease.port.Backend;
 import io.cairn.engine.lease.port.Scheduler;
 import io.cairn.engine.lease.port.Watch;
 import io.cairn.fsm.lease.LeaseCommands;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -67,6 +69,18 @@ final class LeaseTimingTest {
         assertEquals(Lease.State.IN_DOUBT, lease.state());
         time.advance(0);
         assertEquals(Lease.State.VALID, lease.state());
+    }
+
+    @Test
+    @Tag("full")
+    void shouldNotCallACacheCurrentThatIsAheadOfItsStore() {
+        final Backend real = StoreBackend.of(cairn.engine());
+        final SilentWatches ahead = new SilentWatches(real, real.scheduler());
+        ahead.undoneEntries = 1_000_000;
+        ahead.onPoll = timeoutNs -> { };
+        try (PrefixCache cache = PrefixCache.on(ahead, cairn.name(), new byte[0], changed -> { })) {
+            Members.await(() -> cache.staleness().toMillis() > 1_500);
+        }
     }
 
     @Test
@@ -171,6 +185,8 @@ final class LeaseTimingTest {
         private final Queue<Runnable> beforeRequests = new ArrayDeque<>();
         private Consumer<Long> onPoll;
         private int requests;
+        /** How many entries the watches have passed that the store lacks. */
+        private int undoneEntries;
 
         SilentWatches(final Backend real, final Scheduler scheduler) {
             this.real = real;
@@ -216,7 +232,9 @@ final class LeaseTimingTest {
         }
 
         @Override
-        public Watch watch(final long fromIndex, final long historyId, final int tableId, final byte[] prefix, final Consumer<KeyValueChange> sink) {
+        public Watch watch(
+            final long fromIndex, final long historyId, final long term, final int tableId, final byte[] prefix,
+            final Consumer<KeyValueChange> sink) {
             return new Watch() {
                 @Override
                 public boolean poll(final long timeoutNs) {
@@ -227,7 +245,7 @@ final class LeaseTimingTest {
 
                 @Override
                 public long nextIndex() {
-                    return fromIndex;
+                    return fromIndex + undoneEntries;
                 }
 
                 @Override

@@ -117,7 +117,7 @@ final class SimulatedBackend implements Backend {
             return false;
         }
         final int tableId = QueueRequests.replyOf(table).tableId();
-        loaded = new Loaded(tableId, historyId(), member.engine().appliedIndex(), new TreeMap<>(Arrays::compareUnsigned));
+        loaded = new Loaded(tableId, historyId(), member.engine().appliedIndex(), 0, new TreeMap<>(Arrays::compareUnsigned));
         try {
             Rows.copyOf(member.engine(), tableId).forEach((key, value) -> {
                 if (key.startsWith(Rows.text(prefix))) {
@@ -132,7 +132,9 @@ final class SimulatedBackend implements Backend {
     }
 
     @Override
-    public Watch watch(final long fromIndex, final long historyId, final int tableId, final byte[] prefix, final Consumer<KeyValueChange> consumer) {
+    public Watch watch(
+        final long fromIndex, final long historyId, final long term, final int tableId, final byte[] prefix,
+        final Consumer<KeyValueChange> consumer) {
         return new SimulatedWatch(process, shared.members(), fromIndex, new KeyValueChanges(tableId, prefix, consumer).withAllEvents());
     }
 

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 
 /** An embedded engine or a remote client, as leases, locks and caches use it. Thread-safe. */
 public interface Backend extends AutoCloseable {
-    /** The keys with a prefix, as of the entry at {@code index}. */
-    record Loaded(int tableId, long historyId, long index, NavigableMap<byte[], byte[]> rows) {
+    /** The keys with a prefix, as of the entry at {@code index}. Its term is 0 if the member is too old to tell. */
+    record Loaded(int tableId, long historyId, long index, long term, NavigableMap<byte[], byte[]> rows) {
     }
 
     Scheduler scheduler();
@@ -49,8 +49,9 @@ public interface Backend extends AutoCloseable {
      * Follows all events of the keys with a prefix.
      *
      * @param historyId the history that the index belongs to; 0 for any.
+     * @param term the term that the entry before the index must have; 0 for any.
      */
-    Watch watch(long fromIndex, long historyId, int tableId, byte[] prefix, Consumer<KeyValueChange> consumer);
+    Watch watch(long fromIndex, long historyId, long term, int tableId, byte[] prefix, Consumer<KeyValueChange> consumer);
 
     long historyId();
 
