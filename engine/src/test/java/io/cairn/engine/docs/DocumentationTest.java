@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -60,6 +61,29 @@ final class DocumentationTest {
 
     private static List<String> words(final String text) {
         return Arrays.asList(text.strip().split("\\s+"));
+    }
+
+    @Test
+    void shouldNameExistingTestsInEachRowOfTheGuarantees() throws IOException {
+        final List<Path> sources = new ArrayList<>();
+        for (final String module : List.of("engine", "engine/core", "engine/cli", "engine/testkit")) {
+            try (Stream<Path> files = Files.walk(Page.root().resolve(module + "/src/test/java"))) {
+                files.forEach(sources::add);
+            }
+        }
+        final List<String> rows =
+            Files.readAllLines(Page.root().resolve("docs/guarantees.md")).stream().filter(line -> line.startsWith("|")).skip(2).toList();
+        assertFalse(rows.isEmpty());
+        for (final String row : rows) {
+            for (final String test : row.substring(row.lastIndexOf(" | ")).replaceAll("[ |`]", "").split("<br>")) {
+                final String[] name = test.split("#");
+                boolean exists = false;
+                for (final Path source : sources) {
+                    exists |= source.endsWith(name[0] + ".java") && Files.readString(source).contains("void " + name[1] + "(");
+                }
+                assertTrue(exists, "docs/guarantees.md names the missing test '" + test + "'");
+            }
+        }
     }
 
     @ParameterizedTest
