@@ -22,6 +22,7 @@ final class CachedArenas {
     private final SnapshotContext context;
     private final SnapshotInventory inventory;
     private final ScratchSpace scratch;
+    private final SnapshotScrub scrub;
     private final List<Attached> arenas = new ArrayList<>();
     private long seenChanges = -1;
     private boolean isWarming = true;
@@ -43,6 +44,7 @@ final class CachedArenas {
         this.context = context;
         this.inventory = inventory;
         scratch = new ScratchSpace(context, inventory, maintenance);
+        scrub = maintenance.scrub;
     }
 
     void onRestored(final LoadedSnapshot loaded) {
@@ -190,6 +192,7 @@ final class CachedArenas {
                 arena.top = manifests.get(0);
                 arena.chain = names(manifests);
             } else {
+                SnapshotFinding.of(chain).forEach(finding -> scrub.suspect(finding.snapshot()));
                 onUnreadable(manifests.get(0), SnapshotFinding.of(chain).get(0).toString());
             }
         } catch (final StorageException ex) {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 
 /**
  * The source files of a {@link SnapshotCopy}. They are opened together, so that they stay readable if a running node deletes them. A deleted file
@@ -34,6 +35,7 @@ final class OpenChain implements AutoCloseable {
     private final StorageIo io;
     private final Path dir;
     private final SnapshotCopy.Holds holds;
+    private final Consumer<String> onSuspect;
     /** Guards the use of the open files. The node never waits for it, because a read may wait for the disk. */
     private final ReentrantLock lock = new ReentrantLock();
     /** The snapshots whose files are open, by name. Guarded by {@link #lock}. */
@@ -42,7 +44,8 @@ final class OpenChain implements AutoCloseable {
     private long uncheckedBytes;
     private volatile boolean isUrgent;
 
-    OpenChain(final SnapshotContext context, final SnapshotCopy.Holds holds) {
+    OpenChain(final SnapshotContext context, final SnapshotCopy.Holds holds, final Consumer<String> onSuspect) {
+        this.onSuspect = onSuspect;
         this.context = context;
         io = context.storageIo();
         dir = context.dir();
@@ -88,6 +91,7 @@ final class OpenChain implements AutoCloseable {
                 throw explain(manifest, e);
             }
             if (length <= 0) {
+                onSuspect.accept(manifest.name());
                 throw new SnapshotException(source.path() + ": it ends at " + position + " of " + manifest.files().get(file).lengthBytes() +
                     " bytes");
             }
@@ -101,7 +105,11 @@ final class OpenChain implements AutoCloseable {
     }
 
     private RuntimeException explain(final SnapshotManifest manifest, final StorageException failure) {
-        return io.exists(dir.resolve(manifest.name())) ? failure : new VanishedException(failure.getMessage());
+        if (!io.exists(dir.resolve(manifest.name()))) {
+            return new VanishedException(failure.getMessage());
+        }
+        onSuspect.accept(manifest.name());
+        return failure;
     }
 
     /** Returns true if the copy should ignore its rate limit, and fsync each file only at its end. */

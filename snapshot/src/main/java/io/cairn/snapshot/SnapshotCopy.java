@@ -3,7 +3,9 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.directory.LeftoverDirectories;
 import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
+import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.parity.ParityLayout;
+import io.cairn.snapshot.parity.Repair;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.NativeMemory;
@@ -50,6 +52,7 @@ public final class SnapshotCopy {
     private Progress progress = (name, copiedBytes, allBytes) -> { };
     private Target owner = incoming -> { };
     private Holds holds = Holds.NONE;
+    private Consumer<String> onSuspect = snapshot -> { };
     private CopyThrottle throttle;
     private boolean isThrottled;
     private int retain;
@@ -123,6 +126,16 @@ public final class SnapshotCopy {
     }
 
     /**
+     * Sets who is told the name of each source snapshot that seems damaged, whether or not the copy succeeds.
+     *
+     * @hidden
+     */
+    public SnapshotCopy onSuspect(final Consumer<String> value) {
+        onSuspect = value;
+        return this;
+    }
+
+    /**
      * Copies the named snapshot, or the newest one if {@code name} is null.
      *
      * @return the snapshot now in the target, and how many bytes had to be copied.
@@ -130,7 +143,7 @@ public final class SnapshotCopy {
      * @throws StorageException if an I/O operation fails. Snapshots that were intact in the target remain intact.
      */
     public Result run(final String name) {
-        final OpenChain files = new OpenChain(sourceContext, holds);
+        final OpenChain files = new OpenChain(sourceContext, holds, onSuspect);
         for (int i = 1; ; i++) {
             try (files) {
                 final List<SnapshotManifest> chain = chain(name);
@@ -146,6 +159,7 @@ public final class SnapshotCopy {
                 }
             } finally {
                 throttle.suspendWhile(null);
+                suspectRepaired();
             }
         }
     }
@@ -163,7 +177,36 @@ public final class SnapshotCopy {
             return 0;
         }
         reportRepairs();
+        suspectRepaired();
         return chain.stream().mapToLong(SnapshotManifest::lengthBytes).sum();
+    }
+
+    /**
+     * Verifies every byte that {@link #link} has put into the target. The source may have deleted its own names for them by now.
+     *
+     * @throws SnapshotException if there is damage beyond the parity.
+     * @hidden
+     */
+    public void verifyLinked() {
+        final SnapshotVerifier verifier = new SnapshotVerifier(io, throttle);
+        try {
+            for (final String name : verifier.names(target)) {
+                final List<SnapshotFinding> found = verifier.findDamage(target, new Findings(name, sourceContext.repairs));
+                if (!found.isEmpty()) {
+                    throttle.checkInterrupt();
+                    onSuspect.accept(name);
+                    throw new SnapshotException(source + ": a snapshot is damaged (" + found.get(0) +
+                        "); try again once a running node has replaced it, or else restore a backup or use 'cairn export --salvage'");
+                }
+            }
+            reportRepairs();
+        } finally {
+            suspectRepaired();
+        }
+    }
+
+    private void suspectRepaired() {
+        sourceContext.repairs.pending().stream().map(Repair::snapshot).distinct().forEach(onSuspect);
     }
 
     private void reportRepairs() {
@@ -188,7 +231,15 @@ public final class SnapshotCopy {
     public long restore(final String name, final long limitBytes) {
         final SnapshotSplit split = new SnapshotSplit(sourceIo, source, name, io, target);
         if (split.isNeeded(limitBytes)) {
-            split.run(throttle, progress);
+            try {
+                split.run(throttle, progress);
+            } catch (final SnapshotException failure) {
+                if (failure.getCause() instanceof DamagedChainException damage) {
+                    damage.names().forEach(onSuspect);
+                }
+                throw failure;
+            }
+            split.repairs().forEach(repair -> onSuspect.accept(repair.snapshot()));
             split.repairs().forEach(repair -> owner.onRepaired(source + ": " + repair));
         } else {
             run(name);
@@ -209,6 +260,8 @@ public final class SnapshotCopy {
     /** Returns a snapshot and its bases, oldest first. */
     private List<SnapshotManifest> chain(final String name) {
         final SnapshotArchive archive = new SnapshotArchive(sourceContext);
+        archive.findings().stream().filter(finding -> SnapshotManifest.FILE_NAME.equals(finding.file()))
+            .forEach(finding -> onSuspect.accept(finding.snapshot()));
         final List<SnapshotManifest> manifests = new ArrayList<>(archive.chain(name));
         Collections.reverse(manifests);
         return manifests;
@@ -382,6 +435,9 @@ public final class SnapshotCopy {
             installer.complete();
         } finally {
             NativeMemory.release(memory);
+            if (installer.isCorrupt()) {
+                onSuspect.accept(manifest.name());
+            }
         }
     }
 

@@ -127,6 +127,27 @@ public final class SnapshotDamage {
         return maintenance.scrub.isBusy();
     }
 
+    /** Has the scrub check a snapshot next, because a reader has met damage in it. Only that check decides what happens. Thread-safe. */
+    public void suspect(final String name) {
+        maintenance.scrub.suspect(name);
+    }
+
+    /** Returns true until every suspected or damaged snapshot has been checked, and set aside if it is beyond repair. Thread-safe. */
+    public boolean hasSuspects() {
+        return maintenance.scrub.hasSuspects() || maintenance.hasUnhandledDamage();
+    }
+
+    /** Does one slice of that work without the rate limit. Must not be called while a snapshot is being written or received. */
+    public void checkSuspects() {
+        maintenance.quarantineDamaged();
+        maintenance.scrub.checkSuspect();
+    }
+
+    /** Returns the bytes that checks and repairs have read since the store was opened. Thread-safe. */
+    public long scrubbedBytes() {
+        return maintenance.scrub.bytesRead();
+    }
+
     /** Returns true if a published snapshot lacks a file. On another thread than the store's, retention may just have deleted it. Thread-safe. */
     public boolean hasMissingFiles() {
         return missing.isAny();

@@ -41,6 +41,7 @@ public final class SnapshotInstaller implements AutoCloseable {
     private ParityWriter parity;
     private long syncBytes;
     private boolean isEnded;
+    private boolean isCorrupt;
 
     /** @param isPart true if the snapshot is needed only as the base of a newer one, and its own chain is incomplete on this node. */
     SnapshotInstaller(
@@ -161,6 +162,7 @@ public final class SnapshotInstaller implements AutoCloseable {
             final Findings findings = new Findings(manifest.name());
             new SnapshotVerifier(io, pace).checkFiles(context.dir(), publication.directory(), manifest, findings, isPart);
             if (!findings.isEmpty()) {
+                isCorrupt = true;
                 throw new SnapshotException("what was received is not what was announced: " + SnapshotFinding.of(findings).get(0));
             }
             if (isPart) {
@@ -174,6 +176,11 @@ public final class SnapshotInstaller implements AutoCloseable {
         isEnded = true;
         listener.onInstalled(manifest);
         return manifest;
+    }
+
+    /** Returns true if {@link #complete} has failed because the files do not match their checksums. */
+    boolean isCorrupt() {
+        return isCorrupt;
     }
 
     /** Aborts the installation and deletes the received files. Does nothing if it has already ended. */

@@ -56,6 +56,7 @@ final class SnapshotRepair implements AutoCloseable {
     private Outcome outcome;
     private int round;
     private boolean needsParity;
+    private boolean isReadable;
     private ParityFile oldParity;
     private int group;
     private ParityWriter newParity;
@@ -99,6 +100,11 @@ final class SnapshotRepair implements AutoCloseable {
     Outcome doWork() {
         step.run();
         return outcome;
+    }
+
+    /** Returns true once every byte has been verified, with or without the help of the parity. */
+    boolean isReadable() {
+        return isReadable;
     }
 
     List<SnapshotFinding> findings() {
@@ -168,6 +174,7 @@ final class SnapshotRepair implements AutoCloseable {
         }
         check.close();
         check = null;
+        isReadable = findings.isEmpty();
         if (!findings.isEmpty()) {
             outcome = Outcome.LOST;
         } else if (repaired.isEmpty()) {

@@ -11,15 +11,17 @@ import io.cairn.wal.io.StorageException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Decides which of a store's snapshots is {@linkplain SnapshotRepair checked and repaired} next: those that a read had to repair, those that had no
- * parity when the store was opened, and all on request. Work that cannot be finished is tried again after a growing pause. Nothing is stored about
- * it, so after a crash a read or the next pass finds the damage again. Runs on the store's thread.
+ * Decides which of a store's snapshots is {@linkplain SnapshotRepair checked and repaired} next: those that a reader suspects or had to repair, those
+ * that had no parity when the store was opened, and all on request. Work that cannot be finished is tried again after a growing pause. Nothing is
+ * stored about it, so after a crash a read or the next pass finds the damage again. Runs on the store's thread, unless a method says otherwise.
  */
 final class SnapshotScrub implements SnapshotRepair.Owner {
     /** Nobody waits for this work, so it gets only a share of the rate of snapshots. */
@@ -43,8 +45,12 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
     /** The snapshots whose required check has not ended with intact parity, and those of them that are not verified either. */
     private final Set<String> unprotected = new HashSet<>();
     private final Set<String> unverified = new HashSet<>();
+    /** Any thread adds to it. A name stays until a check that began after its report has a verdict, and a loss has been passed on. */
+    private final NavigableSet<String> suspects = new ConcurrentSkipListSet<>();
     private SnapshotRepair current;
-    private long bytesRead;
+    /** True while {@link #current} is such a check. */
+    private boolean isCheckingSuspect;
+    private volatile long bytesRead;
     private long nowNs;
     private long postponedNs;
     private long retryNs = RETRY_MIN_NS;
@@ -88,8 +94,35 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
         inventory.catalog.withParts().stream().map(SnapshotManifest::name).filter(name -> !queue.contains(name)).forEach(queue::add);
     }
 
+    /** Has a snapshot checked next, if it is published. Thread-safe. */
+    void suspect(final String name) {
+        if (inventory.published().stream().anyMatch(manifest -> manifest.name().equals(name))) {
+            suspects.add(name);
+        }
+    }
+
+    /** Thread-safe. */
+    boolean hasSuspects() {
+        return !suspects.isEmpty();
+    }
+
+    /** Thread-safe. */
+    long bytesRead() {
+        return bytesRead;
+    }
+
+    /** Checks one slice of a suspect, ahead of other work and without a pause. */
+    void checkSuspect() {
+        if (isCheckingSuspect) {
+            step();
+        } else if (hasSuspects()) {
+            interrupt();
+            begin(suspects.first());
+        }
+    }
+
     boolean isBusy() {
-        return current != null || !queue.isEmpty();
+        return current != null || !queue.isEmpty() || hasSuspects();
     }
 
     boolean isRepairing() {
@@ -123,7 +156,7 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
         }
         final long before = bytesRead;
         if (current == null) {
-            begin(queue.remove());
+            begin(hasSuspects() ? suspects.first() : queue.remove());
         } else {
             step();
         }
@@ -153,7 +186,9 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
         final SnapshotManifest manifest = inventory.catalog.get(name);
         if (manifest == null) {
             context.repairs.forget(name);
+            suspects.remove(name);
         } else {
+            isCheckingSuspect = suspects.contains(name);
             current = new SnapshotRepair(context, manifest, this);
         }
     }
@@ -164,6 +199,7 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
             interrupt();
             return;
         }
+        final boolean isSuspect = isCheckingSuspect;
         try {
             final SnapshotRepair.Outcome outcome = current.doWork();
             if (outcome != null) {
@@ -174,6 +210,11 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
             inventory.reportError("the snapshot " + name + " cannot be verified now: " + e.getMessage());
             postpone(name);
             end();
+        }
+        final boolean hasVerdict = current == null || current.isReadable();
+        if (isSuspect && hasVerdict) {
+            isCheckingSuspect = false;
+            suspects.remove(name);
         }
     }
 
@@ -233,6 +274,7 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
     private void end() {
         current.close();
         current = null;
+        isCheckingSuspect = false;
         inventory.leftovers.requestScan();
     }
 

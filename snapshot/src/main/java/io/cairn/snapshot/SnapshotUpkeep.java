@@ -58,7 +58,7 @@ public final class SnapshotUpkeep {
     private SnapshotRewrite rewrite;
     private String failedRewriteName;
     /** Damage that has been detected but not yet handled. It is quarantined once no snapshot is being written. */
-    private DamagedChainException damage;
+    private volatile DamagedChainException damage;
     private int readFailures;
     private boolean isShortOfSpace;
     private boolean isCompactionPaused;
@@ -481,13 +481,19 @@ public final class SnapshotUpkeep {
         cancelRewrite();
     }
 
+    /** Thread-safe. */
+    boolean hasUnhandledDamage() {
+        return damage != null;
+    }
+
     void quarantineDamaged() {
         if (damage != null) {
             final DamagedChainException found = damage;
-            damage = null;
             cancelRewrite();
             inventory.rejectAndQuarantine(
                 found.names().stream().filter(name -> inventory.catalog.get(name) != null).toList(), new ArrayList<>(found.findings()));
+            // Cleared last, so that a closing thread sees either the damage or its result.
+            damage = null;
             inventory.report(found.findings().get(0));
         }
     }

@@ -451,6 +451,7 @@ public final class LogCursor implements AutoCloseable {
             readFailure = null;
             return new WalException(WalException.Kind.IO, failure.getMessage() + "; entry " + index + " cannot be read now: check the disk", failure);
         }
+        repairs.onDamagedRead(index);
         return new WalException(
             WalException.Kind.CORRUPT,
             segment.path() + ": offset " + at + ": the record of index " + index +
@@ -546,10 +547,14 @@ public final class LogCursor implements AutoCloseable {
 
     /**
      * Returns true if both the header and the payload of the current entry match their checksums. {@link #next()} alone does not verify the headers
-     * of recently written segments.
+     * of recently written segments. A mismatch is reported to {@link WriteAheadLog#repairs()}.
      */
     public boolean verifyRecord() {
-        return RecordDescriptor.isHeaderValid(address + offset, segment.crcState()) && verifyPayload();
+        final boolean isValid = RecordDescriptor.isHeaderValid(address + offset, segment.crcState()) && verifyPayload();
+        if (!isValid) {
+            repairs.onDamagedRead(nextIndex - 1);
+        }
+        return isValid;
     }
 
     /**

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
 /**
@@ -48,6 +49,7 @@ public final class LogRepair {
     private static final long NO_SUSPECT = -1;
 
     private final WalContext context;
+    private final AtomicLong lastDamagedIndex = new AtomicLong();
     private final LongFunction<Segment> segmentOf;
     private final LogMetadata metadata;
     private final SegmentAllocator allocator;
@@ -82,6 +84,25 @@ public final class LogRepair {
     /** Reports an entry that could not be read or failed its checksum, for {@link #examineSuspect()} to check. Any thread may call this. */
     public void suspect(final long index) {
         suspect = index;
+    }
+
+    /** Records that a cursor has met a damaged entry. A member examines it. Any thread may call this. */
+    void onDamagedRead(final long index) {
+        if (context.singleMember()) {
+            lastDamagedIndex.accumulateAndGet(index, Math::max);
+        } else {
+            suspect(index);
+        }
+    }
+
+    /**
+     * Returns the highest entry of a single node's log that a cursor has found damaged, or 0. The log opens again only if a snapshot covers it. Any
+     * thread may call this.
+     *
+     * @hidden
+     */
+    public long lastDamagedIndex() {
+        return lastDamagedIndex.get();
     }
 
     /** Returns true if the entry has been reported as suspect and {@link #examineSuspect()} has not checked it yet. Any thread may call this. */

@@ -212,8 +212,8 @@ public final class Backup {
                 throw new EngineException(source + " is a backup with writes after its newest snapshot; copy it as ordinary files to keep them");
             }
         }
-        return write(new BackupSource(storageIo, source, LogSource.NONE, null, 0, 0, ClockFile.UNKNOWN, SnapshotCopy.Holds.NONE, source,
-            SourceId.ofDirectory(storageIo, source)));
+        return write(new BackupSource(storageIo, source, LogSource.NONE, null, 0, 0, ClockFile.UNKNOWN, SnapshotCopy.Holds.NONE, name -> { },
+            source, SourceId.ofDirectory(storageIo, source)));
     }
 
     /**
@@ -273,8 +273,8 @@ public final class Backup {
         member.takeSnapshot(pause);
         final LogSource log = isLevelZero ? LogSource.NONE : member::readLog;
         final long currentAtMs = isStaleAllowed ? 0 : startMs;
-        final BackupSource source =
-            new BackupSource(member, MemberSnapshots.ROOT, log, null, leastIndex, currentAtMs, offsetMs, MemberSnapshots.HOLDS, null, sourceId);
+        final BackupSource source = new BackupSource(
+            member, MemberSnapshots.ROOT, log, null, leastIndex, currentAtMs, offsetMs, MemberSnapshots.HOLDS, member::suspect, null, sourceId);
         return write(source, null, this::nowMs);
     }
 

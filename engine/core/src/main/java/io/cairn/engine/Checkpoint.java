@@ -25,14 +25,15 @@ import java.util.List;
  * Makes an independent store from a running or stopped one, for a test, a report or a rollback. {@link Cairn#open} opens the result as a single
  * node in a new history. Use {@link StorageEngine#checkpoint} for a node in this process.
  *
- * <p>On the source's file system the snapshot files are hard-linked and not read, so a checkpoint is no protection against a bad disk, and those
- * files free no space until both stores have deleted them. On another file system they are copied and verified, at the source's
+ * <p>On the source's file system the snapshot files are hard-linked, so a checkpoint is no protection against a bad disk, and those files free no
+ * space until both stores have deleted them. On another file system they are copied. Either way they are verified, at the source's
  * {@code snapshot.rate}. If a checkpoint is interrupted, no node opens the directory until it has been repeated. Not thread-safe.
  */
 public final class Checkpoint {
     private final Path directory;
     private SnapshotCopy.Progress progress = (name, copiedBytes, allBytes) -> { };
     private boolean isStaleAllowed;
+    private boolean verifiesLinks = true;
 
     /** @param directory a new or empty directory. It gets all files, whatever the source's {@code wal.dir} and {@code snapshot.dir}. */
     public Checkpoint(final Path directory) {
@@ -54,6 +55,12 @@ public final class Checkpoint {
         return this;
     }
 
+    /** Sets whether linked files are read and verified. The default is true. Without that, a checkpoint is quick at any size, but may be damaged. */
+    public Checkpoint verify(final boolean value) {
+        verifiesLinks = value;
+        return this;
+    }
+
     /** Like {@link #take(EngineContext)}, for a store with the default settings. */
     public Report take(final Path dataDirectory) {
         return take(new EngineContext().dataDirectory(dataDirectory));
@@ -64,7 +71,7 @@ public final class Checkpoint {
      *
      * @param source the directory and the settings that its node runs with; the state machine may be omitted. Cannot be reused.
      * @throws EngineException if the target is not empty, or the source's log cannot be read.
-     * @throws io.cairn.snapshot.SnapshotException if a snapshot file is missing, or is damaged and had to be copied.
+     * @throws io.cairn.snapshot.SnapshotException if a snapshot file is missing, or is found damaged.
      */
     public Report take(final EngineContext source) {
         JvmFlags.check();
@@ -93,7 +100,7 @@ public final class Checkpoint {
         final List<String> warnings = new ArrayList<>();
         final BackupOptions options = new BackupOptions(
             settings.storageIo(), directory, throttle, Retention.ALL, false, isStaleAllowed, progress, settings.epochClock(), warnings::add);
-        final CheckpointWriter.Outcome outcome = new CheckpointWriter(options, settings, source).run();
+        final CheckpointWriter.Outcome outcome = new CheckpointWriter(options, settings, source, verifiesLinks).run();
         warnings.addAll(outcome.warnings());
         return new Report(
             outcome.index(), Instant.ofEpochMilli(outcome.timestampMs()), outcome.linkedBytes(), outcome.isCurrent(), warnings);

@@ -101,7 +101,7 @@ public final class StorageEngine implements AutoCloseable {
         pipeline = parts.pipeline();
         monitor = parts.monitor();
         events = parts.events();
-        backupSource = new NodeSource(settings, pipeline);
+        backupSource = new NodeSource(settings, pipeline, storage.snapshots().damage()::suspect);
         versions = new EngineVersions(pipeline);
         adminServer = cluster == null ? null : newAdminServer();
         localReads = newLocalReads(cluster != null);

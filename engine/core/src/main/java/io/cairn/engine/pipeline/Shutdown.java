@@ -63,6 +63,10 @@ record Shutdown(
             saveState();
         }
         awaitLastSnapshot();
+        if (!failure.isFailed() && path.positions().hasPeers.get() == 0) {
+            // That snapshot's cleaning may have found damage.
+            saveState();
+        }
         final long startNs = System.nanoTime();
         final long waitNs = isMember || log.diskBytes() < SHRUNK_LOG_BYTES_MIN ? 0 : Math.min(timeoutNs, SHRINK_MAX_NS);
         while (System.nanoTime() - startNs < waitNs && !failure.isFailed() && !snapshotter.shrinkLog()) {
@@ -74,28 +78,28 @@ record Shutdown(
 
     /** Replaces deleted or damaged snapshots that the log cannot make up for. The timeout does not apply, because the close would lose the data. */
     private void saveState() {
-        String problem = awaitWhileWriting(snapshotter.replaceDeletedFiles());
+        String problem = awaitWhileWriting(snapshotter.checkFiles());
         boolean isUnsaved = problem != null || snapshotter.isStateUnsaved();
         for (int attempt = 0; isUnsaved && attempt < SAVE_ATTEMPTS && !failure.isFailed() && !needsPeers(); attempt++) {
             problem = awaitWhileWriting(snapshotter.requestFinal());
-            isUnsaved = snapshotter.isStateUnsaved() || !snapshotter.replaceDeletedFiles().isDone();
+            isUnsaved = snapshotter.isStateUnsaved() || !snapshotter.checkFiles().isDone();
         }
         if (isUnsaved && !failure.isFailed() && path.positions().hasPeers.get() == 0) {
-            throw new EngineException("snapshot files are deleted or damaged, and the close could not write them again" +
+            throw new EngineException("log or snapshot files are deleted or damaged, and the close could not write them again" +
                 (problem == null ? "" : " (" + problem + ")") + ": bring them back, or restore a backup");
         }
     }
 
     /** Waits for the Snapshotter as long as it makes progress. Returns null if the work has succeeded, or else what went wrong. */
     private String awaitWhileWriting(final CompletableFuture<?> work) {
-        long writtenBytes = snapshotter.writtenBytes();
+        long progressBytes = snapshotter.progressBytes();
         long progressNs = System.nanoTime();
         while (!work.isDone() && !failure.isFailed() && System.nanoTime() - progressNs < Math.max(timeoutNs, SAVE_STALL_NS)) {
             if (dutyCycle.getAsInt() == 0) {
                 LockSupport.parkNanos(POLL_NS);
             }
-            if (snapshotter.writtenBytes() != writtenBytes) {
-                writtenBytes = snapshotter.writtenBytes();
+            if (snapshotter.progressBytes() != progressBytes) {
+                progressBytes = snapshotter.progressBytes();
                 progressNs = System.nanoTime();
             }
         }

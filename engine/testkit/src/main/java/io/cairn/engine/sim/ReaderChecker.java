@@ -205,7 +205,6 @@ final class ReaderChecker {
         }
     }
 
-    /** Linked files are not read, so damage in them shows only when the checkpoint is opened. */
     private Outcome checkpoint(final StorageIo io) {
         return open(io, COPY, new Checkpoint(COPY).take(context(io, DATA)).warnings());
     }

@@ -21,8 +21,8 @@ import java.util.List;
     description = "Makes an independent store from a running or stopped one, with every write acknowledged so far.",
     footer = {
         "",
-        "On the same file system the snapshot files are hard-linked, which is fast but no protection against a bad disk: use 'cairn backup' for "
-            + "that. Pass the --profile, --config and --set that the source runs with."
+        "On the same file system the snapshot files are hard-linked, which saves space but is no protection against a bad disk: use "
+            + "'cairn backup' for that. Pass the --profile, --config and --set that the source runs with."
     })
 public final class CheckpointCommand extends DirectoryCommand implements Runnable {
     @Parameters(arity = "0..1", paramLabel = "DIR", description = "Data directory of the source.")
@@ -34,6 +34,9 @@ public final class CheckpointCommand extends DirectoryCommand implements Runnabl
     @Option(names = "--allow-stale", description = "Accept a source that may lack acknowledged writes, such as a cluster member's directory.")
     private boolean isStaleAllowed;
 
+    @Option(names = "--no-verify", description = "Do not read the linked files. That is quick at any size, but damage goes unnoticed.")
+    private boolean isUnverified;
+
     @Mixin
     private ConfigurationOptions configuration;
 
@@ -43,7 +46,8 @@ public final class CheckpointCommand extends DirectoryCommand implements Runnabl
         if (!source.positionals().isEmpty()) {
             throw usageError("name the source with DIR or --data-dir, not both");
         }
-        final Checkpoint checkpoint = new Checkpoint(target).allowStale(isStaleAllowed).progress(new CopyProgress(root.console()));
+        final Checkpoint checkpoint = new Checkpoint(target).allowStale(isStaleAllowed).verify(!isUnverified)
+            .progress(new CopyProgress(root.console()));
         final Checkpoint.Report report = KvNode.conclude(() -> checkpoint.take(configuration.context(source.directory())));
         KvNode.warn(report.warnings(), root.console());
         root.console().printLine(root.isJson() ?

@@ -41,6 +41,8 @@ final class Scrubber {
     private long lastIndex;
     /** True if damage was found since the last {@link #takeDamaged}. */
     private boolean hasFoundDamage;
+    /** The highest damaged entry that has been reported. */
+    private long reportedIndex;
 
     /**
      * @param intervalNs the pause between the end of one pass and the start of the next, or 0 to disable scrubbing.
@@ -122,6 +124,7 @@ final class Scrubber {
         } else {
             statistics.onDamage(failure);
             hasFoundDamage = true;
+            reportedIndex = log.repairs().lastDamagedIndex();
         }
         endLogPhase();
     }
@@ -184,8 +187,14 @@ final class Scrubber {
         phase = Phase.RESTING;
     }
 
-    /** Returns true if damage was found since the last call. */
+    /** Returns true if the scrub or another reader has found damage in the log since the last call. */
     boolean takeDamaged() {
+        if (log.repairs().lastDamagedIndex() > reportedIndex) {
+            reportedIndex = log.repairs().lastDamagedIndex();
+            hasFoundDamage = true;
+            statistics.onDamage(new WalException(WalException.Kind.CORRUPT,
+                "a reader has found entry " + reportedIndex + " of the log damaged; a snapshot takes its place, but check the disk"));
+        }
         final boolean taken = hasFoundDamage;
         hasFoundDamage = false;
         return taken;

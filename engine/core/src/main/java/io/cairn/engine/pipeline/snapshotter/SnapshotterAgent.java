@@ -67,6 +67,7 @@ public final class SnapshotterAgent implements Agent {
     private final EngineStatistics statistics;
     private final Scrubber scrubber;
     private final DeletionWatch deletions;
+    private final SuspectWatch suspects;
     private final OutcomeWriter outcomes;
     private final DiskSpace space;
     private final SnapshotSchedule schedule;
@@ -150,6 +151,7 @@ public final class SnapshotterAgent implements Agent {
         readAhead = new ReplayReadAhead(settings, storage, positions, schedule.replay, statistics::onError);
         planner = schedule.planner;
         plan = planner.plan;
+        suspects = new SuspectWatch(settings, storage, positions, planner.history, statistics, nextMaintenanceNs);
         store.damage().reportTo(this::onDamage, message -> statistics.onError(new SnapshotException(message)));
         store.damage().reportRepairsTo(statistics::onRepair, statistics::onSnapshotNotice);
         store.damage().reportDeadDataTo(this::onDeadDataDamaged);
@@ -247,24 +249,26 @@ public final class SnapshotterAgent implements Agent {
         return isLogShrunk || hasLostPages();
     }
 
-    /** Has a closing node deal with the snapshot files that another program has deleted. Any thread may call this. */
-    public CompletableFuture<Void> replaceDeletedFiles() {
-        if (hasLostPages() || !deletions.isAnythingMissing()) {
+    /** Has a closing node deal with the snapshot files that are deleted, or that a reader suspects. Any thread may call this. */
+    public CompletableFuture<Void> checkFiles() {
+        final boolean areFilesSound = !suspects.isAnyUnchecked() && !deletions.isAnythingMissing();
+        if (hasLostPages() || areFilesSound) {
             return CompletableFuture.completedFuture(null);
         }
         isClosing = true;
-        return submit(deletions.requests);
+        return CompletableFuture.allOf(submit(deletions.requests), submit(suspects.requests));
     }
 
     /** Returns true if the state is whole, but a restart could not restore it from the snapshots and the log. Any thread may call this. */
     public boolean isStateUnsaved() {
-        return log.firstIndex() > store.newestIndex() + 1 && !hasLogGap && !storage.state().tables().arena().memory().isDamaged() &&
+        final boolean lacksEntries = log.firstIndex() > store.newestIndex() + 1 || suspects.needsDamagedEntries();
+        return lacksEntries && !hasLogGap && !storage.state().tables().arena().memory().isDamaged() &&
             !hasLostPages() && !storage.snapshotLocation().isStoreGone();
     }
 
-    /** Returns the bytes written to snapshot files since the start. Any thread may call this. */
-    public long writtenBytes() {
-        return store.upkeep().writtenBytes();
+    /** Returns the bytes of snapshot files that were written or checked since the start. Any thread may call this. */
+    public long progressBytes() {
+        return store.upkeep().writtenBytes() + store.damage().scrubbedBytes();
     }
 
     /** Returns true on the thread that writes the state machine's own files, for which a close waits. */
@@ -317,6 +321,8 @@ public final class SnapshotterAgent implements Agent {
         readAhead.suspend();
         deletions.requests.accept();
         deletions.requests.complete(null);
+        suspects.requests.accept();
+        suspects.requests.complete(null);
         localSnapshots.requests.accept();
         compaction.requests.accept();
         if (localSnapshots.requests.isWaiting() || compaction.requests.isWaiting()) {
@@ -340,12 +346,14 @@ public final class SnapshotterAgent implements Agent {
         }
         final int work = transfers == null ? 0 : transfers.doWork(nowNs, hasLogGap || positions.snapshotWanted.get() != 0);
         hasTransferred |= work > 0;
-        deletions.doWork(nowNs, isIdle() && !isReceiving() && !received.isActive());
+        final boolean maySetAside = isIdle() && !isReceiving() && !received.isActive();
+        deletions.doWork(nowNs, maySetAside);
+        final int checked = suspects.doWork(nowNs, maySetAside);
         replan(nowNs);
         // Retention pauses while a snapshot is being received, but the space of files that it has already deleted can still be freed.
         final boolean mayRelease = (isReceiving() || received.isActive()) && backgroundPacer.allows(nowNs);
         final int released = mayRelease ? backgroundPacer.chargeBudget(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
-        return work + released + readAhead.doWork() + readDroppedChains() + outcomes.doWork(log.firstIndex()) +
+        return work + checked + released + readAhead.doWork() + readDroppedChains() + outcomes.doWork(log.firstIndex()) +
             storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + step(nowNs);
     }
 

@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
  * 4               CLOSE, SPACE                     leaves files open, and assumes enough space
  * 5               HISTORY                          does not know the history's id
  * 6               READ_LOG of a requested length   does not read the log ahead
+ * 6, after 0.3.0  SUSPECT                          leaves the damage to the member's scrub
  * </pre>
  */
 public final class BackupSession implements Version {
@@ -49,6 +50,8 @@ public final class BackupSession implements Version {
     static final byte CONFIRM = 9;
     /** Query that returns the id of the member's history as an i64. Operations 10 and 11 are those of {@link SnapshotFiles}. */
     static final byte HISTORY = 12;
+    /** Query that has the member check the snapshot named by the path, which seems damaged. */
+    static final byte SUSPECT = 13;
 
     /**
      * The bounds of the timeout for confirming that the member is up to date. It is short because other readers are blocked meanwhile; the client
@@ -108,14 +111,22 @@ public final class BackupSession implements Version {
             case CLOCK -> SnapshotFiles.longAnswer(node.logTimeMs(isCurrent));
             case CONFIRM -> confirm();
             case HISTORY -> SnapshotFiles.longAnswer(node.historyId());
+            case SUSPECT -> {
+                node.onSuspect().accept(pathOf(request));
+                yield SnapshotFiles.longAnswer(0);
+            }
             case LOAD_LOG -> load(position, length, numberOf(request));
             case READ_LOG -> readBatch(position, length > 0 ? Math.min(length, SnapshotFiles.LENGTH_MAX) : SnapshotFiles.LENGTH_MAX);
             default -> files.query(query);
         };
     }
 
+    private static String pathOf(final DirectBuffer request) {
+        return request.getStringWithoutLengthAscii(SnapshotFiles.HEADER_LENGTH, request.capacity() - SnapshotFiles.HEADER_LENGTH);
+    }
+
     private static long numberOf(final DirectBuffer request) {
-        final String path = request.getStringWithoutLengthAscii(SnapshotFiles.HEADER_LENGTH, request.capacity() - SnapshotFiles.HEADER_LENGTH);
+        final String path = pathOf(request);
         return path.matches("[0-9]{1,18}") ? Long.parseLong(path) : 0;
     }
 

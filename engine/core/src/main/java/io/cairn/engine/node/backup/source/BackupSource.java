@@ -7,6 +7,7 @@ import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /**
  * The snapshots and log that a backup reads from.
@@ -16,12 +17,13 @@ import java.nio.file.Path;
  * @param currentAtMs the source has every write acknowledged before this wall-clock time; 0 if that was not confirmed.
  * @param clockOffsetMs log time minus wall-clock time, or {@link ClockFile#UNKNOWN}.
  * @param holds tells a source in this process which files are open.
+ * @param onSuspect tells a running source the name of a snapshot that seems damaged, or {@code SuspectMarkers.LOG}.
  * @param home the directory whose permissions a new copy must not exceed, or null if it is on another machine.
  * @param id its {@code SourceId}.
  */
 public record BackupSource(
     StorageIo io, Path snapshots, LogSource log, DirectorySource directory, long indexMin, long currentAtMs, long clockOffsetMs,
-    SnapshotCopy.Holds holds, Path home, long id) {
+    SnapshotCopy.Holds holds, Consumer<String> onSuspect, Path home, long id) {
     /** Clock offsets below this value are within the measurement error, and are recorded as 0. */
     private static final long OFFSET_MIN_MS = 1_000;
 

@@ -16,6 +16,7 @@ import io.cairn.engine.storage.LogLocation;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.storage.StoreDirectories;
+import io.cairn.engine.storage.SuspectMarkers;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
@@ -29,6 +30,7 @@ import org.agrona.DirectBuffer;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Reads the data directory of a running or stopped node as a backup source, without taking its lock. Not thread-safe. */
 public final class DirectorySource implements AutoCloseable {
@@ -73,15 +75,17 @@ public final class DirectorySource implements AutoCloseable {
         snapshotContext = new SnapshotContext().dir(snapshots).storageIo(io).conclude();
         archive = new SnapshotArchive(snapshotContext);
         final long offsetMs = new ClockFile(io, dir).read();
+        final Consumer<String> onSuspect = new SuspectMarkers(io, dir)::add;
         if (WriteAheadLog.isFormatted(io, logDirectory)) {
             checkMounts(directories);
-            return new BackupSource(io, snapshots, log, this, 0, isMember() ? 0 : nowMs, offsetMs, Holds.NONE, dir, SourceId.ofDirectory(io, dir));
+            return new BackupSource(io, snapshots, log, this, 0, isMember() ? 0 : nowMs, offsetMs, Holds.NONE, onSuspect, dir,
+                SourceId.ofDirectory(io, dir));
         }
         if (!isStaleAllowed) {
             throw new EngineException(logDirectory + ": the log of " + dir + " is not here; mount its disk, set wal.dir to where it is, " +
                 "or copy only the newest snapshot with --allow-stale");
         }
-        return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs, Holds.NONE, dir, SourceId.ofDirectory(io, dir));
+        return new BackupSource(io, snapshots, LogSource.NONE, null, 0, 0, offsetMs, Holds.NONE, onSuspect, dir, SourceId.ofDirectory(io, dir));
     }
 
     /** Refuses a detached volume only if there is neither a snapshot nor a complete log to copy. */

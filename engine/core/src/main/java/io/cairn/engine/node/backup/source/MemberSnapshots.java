@@ -1,6 +1,7 @@
 package io.cairn.engine.node.backup.source;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
@@ -93,6 +94,15 @@ public final class MemberSnapshots implements StorageIo, AutoCloseable {
     /** Returns the id of the member's history, or 0 below level 5. */
     public long historyId() {
         return queryLong(BackupSession.HISTORY).orElse(0);
+    }
+
+    /** Tells the member that a snapshot seems damaged. */
+    public void suspect(final String snapshot) {
+        try {
+            member.query(SnapshotFiles.encode(BackupSession.SUSPECT, 0, 0, snapshot));
+        } catch (final EngineException | KeyValueException unreachable) {
+            // The backup's own result must not be replaced by this failure.
+        }
     }
 
     private OptionalLong queryLong(final byte operation) {

@@ -20,12 +20,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 
 /**
  * A running node as the source of backups. Thread-safe, but the methods that wait must not run on an agent's thread. They call {@code pause} between
  * polls, which parks the thread in production and steps the cluster in a simulation.
+ *
+ * @param onSuspect has the node check the named snapshot.
  */
-public record NodeSource(NodeSettings settings, Pipeline pipeline) {
+public record NodeSource(NodeSettings settings, Pipeline pipeline, Consumer<String> onSuspect) {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long CONFIRM_NS = TimeUnit.SECONDS.toNanos(30);
 
@@ -102,7 +105,7 @@ public record NodeSource(NodeSettings settings, Pipeline pipeline) {
             throw ex.getCause() instanceof RuntimeException cause ? cause : ex;
         }
         return new BackupSource(settings.storageIo(), NodeStorage.snapshotDirectory(settings), log, null, index, currentAtMs, offsetMs, holds(),
-            settings.dataDirectory(), SourceId.ofDirectory(settings.storageIo(), settings.dataDirectory()));
+            onSuspect, settings.dataDirectory(), SourceId.ofDirectory(settings.storageIo(), settings.dataDirectory()));
     }
 
     public long historyId() {

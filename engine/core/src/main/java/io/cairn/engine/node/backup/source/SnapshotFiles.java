@@ -40,7 +40,7 @@ public final class SnapshotFiles implements Version {
     public static final byte READ = 4;
     /** Query that starts a snapshot, or polls the one in progress. */
     public static final byte TAKE = 5;
-    /** Query that closes an opened file. Operations 6 to 9 and 12 are those of {@link BackupSession}. */
+    /** Query that closes an opened file. Operations 6 to 9, 12 and 13 are those of {@link BackupSession}. */
     static final byte CLOSE = 10;
     /** Query that returns the free space of the directory's volume as an i64. */
     static final byte SPACE = 11;

@@ -19,6 +19,7 @@ import io.cairn.engine.node.backup.source.UnreadableTailException;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.SuspectMarkers;
 import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotException;
@@ -161,7 +162,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
 
     private SnapshotCopy copyFrom(final StorageIo from, final Path snapshots) {
         return new SnapshotCopy(from, snapshots, io, dir).throttle(options.throttle()).progress(options.progress()).holds(source.holds())
-            .target(this);
+            .onSuspect(source.onSuspect()).target(this);
     }
 
     private SnapshotCopy.Result copyNewest(final SnapshotCopy copy) {
@@ -192,6 +193,9 @@ public final class BackupWriter implements SnapshotCopy.Target {
     /** Finds the {@link #tail}, and returns the last entry that the source has for this backup. */
     private LogPoint readTail(final LogPoint snapshot) {
         tail = source.directory() == null || isTailSkipped ? null : source.directory().log().tail(snapshot, logPace(), isSalvaging);
+        if (tail != null && !tail.warnings().isEmpty()) {
+            source.onSuspect().accept(SuspectMarkers.LOG);
+        }
         return tail == null ? snapshot : tail.end();
     }
 
@@ -221,6 +225,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
     }
 
     private void skipTail(final UnreadableTailException cause) {
+        source.onSuspect().accept(SuspectMarkers.LOG);
         final String problem = "the writes after the newest snapshot cannot be copied (" + cause.getMessage() + ")";
         if (!options.isStaleAllowed()) {
             throw new EngineException(problem + "; try again, or copy what is left with --allow-stale", cause);

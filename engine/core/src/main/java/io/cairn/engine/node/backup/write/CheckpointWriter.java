@@ -14,6 +14,7 @@ import io.cairn.engine.node.backup.source.UnreadableTailException;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.SuspectMarkers;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
@@ -40,11 +41,13 @@ public final class CheckpointWriter {
     private final StorageIo io;
     private final NewDataDirectory target;
     private final long historyId;
+    private final boolean verifiesLinks;
     /** True in the last attempt, if the source may lack acknowledged writes: a damaged log is then copied up to the damage. */
     private boolean isSalvaging;
 
     /** @param settings those of the source. */
-    public CheckpointWriter(final BackupOptions options, final NodeSettings settings, final BackupSource source) {
+    public CheckpointWriter(final BackupOptions options, final NodeSettings settings, final BackupSource source, final boolean verifiesLinks) {
+        this.verifiesLinks = verifiesLinks;
         this.options = options;
         this.settings = settings;
         this.source = source;
@@ -76,6 +79,9 @@ public final class CheckpointWriter {
                 // Links that are left behind would keep the source from freeing space.
                 target.clear();
                 final boolean hasChanged = !names.equals(new SnapshotVerifier(io).names(source.snapshots()));
+                if (attempt == ATTEMPTS && ex instanceof UnreadableTailException) {
+                    source.onSuspect().accept(SuspectMarkers.LOG);
+                }
                 if (attempt == ATTEMPTS || !hasChanged && !(ex instanceof UnreadableTailException)) {
                     throw ex instanceof UnreadableTailException ?
                         new EngineException("the writes after the newest snapshot cannot be copied (" + ex.getMessage() + ")", ex) : ex;
@@ -98,7 +104,7 @@ public final class CheckpointWriter {
 
     private SnapshotCopy copy() {
         return new SnapshotCopy(io, source.snapshots(), target.snapshots()).throttle(options.throttle()).progress(options.progress())
-            .holds(source.holds()).target(new RepairWarnings(options.onWarning()));
+            .holds(source.holds()).onSuspect(source.onSuspect()).target(new RepairWarnings(options.onWarning()));
     }
 
     /** @param snapshot null if the log holds the whole state. */
@@ -111,10 +117,15 @@ public final class CheckpointWriter {
         final LogPoint start = snapshot == null ? LogPoint.ORIGIN : LogPoint.of(snapshot);
         final SegmentLogSource.Tail tail = source.directory() == null ? new SegmentLogSource.Tail(start, start.index(), true, List.of()) :
             source.directory().log().tail(start, options.throttle(), isSalvaging);
+        if (!tail.warnings().isEmpty()) {
+            source.onSuspect().accept(SuspectMarkers.LOG);
+        }
         final LogPoint end = tail.end();
         writeLog(snapshot, start, end);
         if (snapshot != null && linkedBytes == 0) {
             copy().restore(snapshot.name());
+        } else if (snapshot != null && verifiesLinks) {
+            copy().verifyLinked();
         }
         final String machineName = snapshot != null ? snapshot.machineName() : MachineIdentity.nameOf(io, settings.dataDirectory());
         if (machineName != null) {
