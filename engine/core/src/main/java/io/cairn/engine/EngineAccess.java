@@ -220,6 +220,11 @@ public final class EngineAccess {
         return upkeep.unwrittenBytes() + Math.min(cache.dirtyBytes(), changedBytes - engine.pipeline().positions().space.capturedChangedBytes);
     }
 
+    /** Returns true while this leader withholds ticks for lack of room. */
+    public static boolean withholdsTicks(final StorageEngine engine) {
+        return engine.positions().space.timersWaitedMs > 0;
+    }
+
     /** Returns the number of pages evicted from the 2Q probation queue, which holds pages read only once. Requires a page cache. */
     public static long probationEvictionCount(final StorageEngine engine) {
         return engine.storage().cache().probationEvictionCount();

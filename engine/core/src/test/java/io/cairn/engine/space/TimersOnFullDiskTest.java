@@ -78,7 +78,7 @@ final class TimersOnFullDiskTest {
     }
 
     private boolean areWaiting() {
-        return EngineInternals.positions(cluster.member(cluster.leader())).space.areTimersWaiting;
+        return EngineInternals.positions(cluster.member(cluster.leader())).space.areTimersWaiting();
     }
 
     private void send(final byte command) {

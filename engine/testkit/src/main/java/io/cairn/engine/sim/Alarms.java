@@ -34,10 +34,12 @@ final class Alarms implements TimedStateMachine {
     private final UnsafeBuffer row = new UnsafeBuffer(new byte[Long.BYTES + 1]);
     private Timers timers;
     private BTree expected;
+    private GrowingJobs jobs;
 
     static ClusterSimulation<Alarms> simulation() {
         return new ClusterSimulation<>("alarms", Alarms::new).commands(Alarms::command).queries(random -> new byte[] {(byte)random.nextInt()})
-            .invariant(alarms -> require(alarms.timers.count() == alarms.expected.size() - 1, "a timer was lost, or one that has ended remains"));
+            .invariant(alarms -> require(alarms.timers.count() == alarms.expected.size() - 1 + alarms.jobs.timerCount(),
+                "a timer was lost, or one that has ended remains"));
     }
 
     /** Some commands set more timers than one tick fires, and some set deadlines that have passed. */
@@ -53,6 +55,7 @@ final class Alarms implements TimedStateMachine {
     @Override
     public void open(final StateMachineContext context) {
         timers = new Timers(context);
+        jobs = new GrowingJobs(context.tables(), timers);
         expected = context.tables().table(TABLE);
         if (expected == null) {
             expected = context.tables().create(TABLE);
@@ -67,17 +70,24 @@ final class Alarms implements TimedStateMachine {
 
     @Override
     public int validate(final DirectBuffer command, final int offset, final int length) {
-        return length >= COMMAND_LENGTH ? ApplyStatus.OK : ApplyStatus.MALFORMED;
+        return length == 1 || length >= COMMAND_LENGTH ? ApplyStatus.OK : ApplyStatus.MALFORMED;
     }
 
     @Override
     public int pagesBound(final DirectBuffer command, final int offset, final int length) {
+        if (length == 1) {
+            return command.getByte(offset) == GrowingJobs.START ? PAGES_BOUND : -PAGES_BOUND;
+        }
         final int pages = PAGES_BOUND + command.getByte(offset + COUNT_OFFSET);
         return command.getByte(offset + REPEATS_OFFSET) == CANCEL ? -pages : pages;
     }
 
     @Override
     public void apply(final LogEntry entry, final Reply reply) {
+        if (entry.length() == 1) {
+            jobs.apply(entry);
+            return;
+        }
         final DirectBuffer command = entry.buffer();
         final long firstId = command.getByte(entry.offset());
         final long deadlineMs = entry.timestampMs() + command.getShort(entry.offset() + DELAY_OFFSET);
@@ -96,6 +106,10 @@ final class Alarms implements TimedStateMachine {
 
     @Override
     public void onTimer(final LogEntry entry, final long timerId, final long deadlineMs) {
+        if (timerId >= GrowingJobs.FIRST_ID) {
+            jobs.onTimer(entry, timerId);
+            return;
+        }
         require(read(timerId) == deadlineMs, "a timer fired twice, or after it was cancelled or replaced");
         require(deadlineMs <= entry.timestampMs(), "a timer fired early");
         entry.emit(key, 0, Long.BYTES, row, 0, row.capacity());

@@ -14,6 +14,8 @@ import java.util.TreeMap;
  */
 final class AppliedHistory {
     final EventHistory events = new EventHistory();
+    /** True once a machine has taken a snapshot of state outside its tables. */
+    boolean hasOwnFiles;
 
     private final TreeMap<Long, Applied> entries = new TreeMap<>();
     private final TreeMap<Long, Integer> upgrades = new TreeMap<>();

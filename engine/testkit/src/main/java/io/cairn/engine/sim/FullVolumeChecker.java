@@ -27,6 +27,7 @@ final class FullVolumeChecker {
     private final Timeline timeline;
     private final SplittableRandom random;
     private final VolumeFiller filler;
+    private final MachineUnderTest machine;
     private final boolean fitsVolume;
     private final Map<Integer, SpaceInvariant> invariants = new HashMap<>();
     private VolumeFiller.Phase crashPhase;
@@ -41,7 +42,8 @@ final class FullVolumeChecker {
         this.random = random;
         members = shared.members();
         timeline = shared.timeline();
-        fitsVolume = shared.machine().fitsSmallVolume();
+        machine = shared.machine();
+        fitsVolume = machine.fitsSmallVolume();
         filler = new VolumeFiller(shared, cluster, random.split());
     }
 
@@ -49,7 +51,9 @@ final class FullVolumeChecker {
     void onWork(final SimulatedMember member) {
         final SpaceInvariant invariant = invariants.computeIfAbsent(member.id(),
             id -> new SpaceInvariant(id, SimulatedMember.SNAPSHOTS, DrawnSettings.draw(cluster.mix).keepsFallback(false)));
-        if (!fitsVolume || member.storage().isFull() || member.isDamaged() || member.errors().hasHitProcess()) {
+        // What a user's machine stores in open() has passed no admission.
+        final boolean isUnreserved = machine.hasOwnFiles() || !fitsVolume && EngineAccess.snapshots(member.engine()).newestIndex() <= 0;
+        if (isUnreserved || member.storage().isFull() || member.isDamaged() || member.errors().hasHitProcess()) {
             invariant.suspend();
         } else {
             invariant.check(member.engine(), member.disk());

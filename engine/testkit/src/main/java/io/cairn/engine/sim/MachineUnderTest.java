@@ -58,6 +58,25 @@ interface MachineUnderTest {
         return true;
     }
 
+    /** Returns true if the machine's snapshots have files of its own, for which no command reserves room. */
+    default boolean hasOwnFiles() {
+        return false;
+    }
+
+    /** Returns true if the machine has {@link GrowingJobs}. */
+    default boolean hasJobs() {
+        return false;
+    }
+
+    /** Returns the command that starts or stops those jobs. The caller sends it once. */
+    default byte[] jobsCommand(final boolean isStart) {
+        throw new UnsupportedOperationException();
+    }
+
+    /** Records that a leader whose log ended at this index had no room for a tick. */
+    default void onTickWithheld(final long index) {
+    }
+
     /** Returns true if timers are set that may keep the members from reaching one index. */
     default boolean hasTimers() {
         return false;

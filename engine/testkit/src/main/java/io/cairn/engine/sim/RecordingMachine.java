@@ -1,6 +1,7 @@
 package io.cairn.engine.sim;
 
 import io.cairn.fsm.LogEntry;
+import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StateMachineContext;
@@ -62,7 +63,7 @@ final class RecordingMachine implements InvocationHandler {
             return method.getName().startsWith("pages") ? filler.pagesBound(command, (int)arguments[1], (int)arguments[2]) : 0;
         } else if (first instanceof LogEntry entry && FillerTable.isCommand(entry.buffer(), entry.offset(), entry.length())) {
             filler.apply(entry.buffer(), entry.offset(), entry.length());
-            ((StateMachine)proxy).tick(entry.wrap(entry.index(), entry.term(), entry.timestampMs(), null, 0, 0));
+            ((StateMachine)proxy).tick(entry.wrap(entry.index(), entry.term(), entry.timestampMs(), null, 0, 0).holdsTimers(true));
             return null;
         }
         return switch (method.getName()) {
@@ -80,6 +81,7 @@ final class RecordingMachine implements InvocationHandler {
         } catch (final InvocationTargetException ex) {
             throw ex.getCause();
         }
+        history.hasOwnFiles |= result instanceof MachineSnapshot snapshot && !snapshot.inTables();
         if (arguments != null && arguments[0] instanceof LogEntry entry) {
             lastIndex = entry.index();
             switch (method.getName()) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.raft.Message;
 
@@ -117,6 +118,9 @@ final class SimulatedCluster {
                 onStopped(id, engine, "stops: " + engine.failure().getMessage());
             } else {
                 onWork(id);
+                if (EngineAccess.withholdsTicks(engine)) {
+                    machine.onTickWithheld(engine.appendedIndex());
+                }
                 if (volume != null && work > 0) {
                     volume.onWork(member);
                 }

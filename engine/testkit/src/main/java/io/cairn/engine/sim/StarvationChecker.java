@@ -45,10 +45,11 @@ final class StarvationChecker implements WriteListener {
         exchanges.stream().filter(exchange -> !exchange.isQuery()).forEach(exchange -> clientByIndex.put(exchange.index(), exchange.client()));
     }
 
-    void beforeEntry(final LogEntry entry, final boolean isTick) {
+    /** @param lacksRoom true if the leader had no room for a tick at this entry. */
+    void beforeEntry(final LogEntry entry, final boolean isTick, final boolean lacksRoom) {
         final boolean isDue = timerMs == UNKNOWN ? hasTimers : timerMs <= entry.timestampMs();
         final Integer client = clientByIndex.get(entry.index());
-        if (isTick || !isDue) {
+        if (isTick || !isDue || lacksRoom) {
             servedMs = entry.timestampMs();
             commandTimes.clear();
         } else if (client != null && entry.timestampMs() - servedMs > TICK_DUE_MS) {

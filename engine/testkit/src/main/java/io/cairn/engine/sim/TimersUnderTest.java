@@ -26,6 +26,21 @@ final class TimersUnderTest implements MachineUnderTest {
     }
 
     @Override
+    public boolean hasJobs() {
+        return true;
+    }
+
+    @Override
+    public byte[] jobsCommand(final boolean isStart) {
+        return checks.unanswered(new byte[] {isStart ? GrowingJobs.START : GrowingJobs.STOP});
+    }
+
+    @Override
+    public void onTickWithheld(final long index) {
+        checks.onTickWithheld(index);
+    }
+
+    @Override
     public boolean isSettled() {
         return !checks.hasTimers();
     }

@@ -67,6 +67,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     private final TimerGate timers = new TimerGate();
     /** The commands that were sent but got no reply. */
     private final List<byte[]> unanswered = new ArrayList<>();
+    private final Set<Long> withheldIndexes = new HashSet<>();
     private int floodCount;
 
     UserMachineUnderTest(final ClusterSimulation<M> simulation) {
@@ -107,7 +108,11 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
             return null;
         }
         floodCount++;
-        final byte[] command = simulation.drawCommand(random);
+        return unanswered(simulation.drawCommand(random));
+    }
+
+    /** Records and returns a command whose reply is not checked. */
+    byte[] unanswered(final byte[] command) {
         unanswered.add(command);
         return command;
     }
@@ -115,6 +120,16 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
     @Override
     public boolean fitsSmallVolume() {
         return false;
+    }
+
+    @Override
+    public boolean hasOwnFiles() {
+        return history.hasOwnFiles;
+    }
+
+    @Override
+    public void onTickWithheld(final long index) {
+        withheldIndexes.add(index);
     }
 
     @Override
@@ -256,7 +271,7 @@ final class UserMachineUnderTest<M extends StateMachine> implements MachineUnder
             final UnsafeBuffer buffer = new UnsafeBuffer(command == null ? new byte[0] : command);
             entry.wrap(index, applied.term(), applied.timestampMs(), buffer, 0, buffer.capacity());
             reply.wrap(answer, 0, ANSWER_MAX);
-            starvation.beforeEntry(entry, command == null);
+            starvation.beforeEntry(entry, command == null, withheldIndexes.contains(index));
             if (command == null) {
                 machine.tick(entry.holdsTimers(applied.holdsTimers()));
                 upgradeIfDue();

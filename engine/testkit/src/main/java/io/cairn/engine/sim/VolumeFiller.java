@@ -77,6 +77,11 @@ final class VolumeFiller implements ReplyHandler {
         }
     }
 
+    /** Stand for the commands of {@link GrowingJobs}. */
+    private static final Request START_JOBS = new Request(new int[0], Payloads.ABSENT + 1, false);
+    private static final Request STOP_JOBS = new Request(new int[0], Payloads.ABSENT, false);
+
+    private final MachineUnderTest machine;
     private final SimulatedCluster cluster;
     private final List<SimulatedMember> members;
     private final Timeline timeline;
@@ -94,6 +99,7 @@ final class VolumeFiller implements ReplyHandler {
     private final boolean isKeyValue;
     private final boolean writesLocally;
     private long lastLocalId;
+    private boolean hasStartedJobs;
     private boolean isDeletingRanges;
     private Phase phase = Phase.LOADING;
     private SimulatedMember member;
@@ -122,7 +128,8 @@ final class VolumeFiller implements ReplyHandler {
         isDeletingRanges = random.nextBoolean();
         load = VolumeLoad.draw(random);
         rows = new VolumeRows(load);
-        isKeyValue = shared.machine().isKeyValue();
+        machine = shared.machine();
+        isKeyValue = machine.isKeyValue();
         writesLocally = isKeyValue && cluster.mix.variant().isSingleNode() && cluster.mix.variant().settings() % 2 == 0;
         final boolean mustKeepFallback = DrawnSettings.draw(cluster.mix).keepsFallback(false);
         loadedBytes = (long)(cluster.mix.variant().volume() * (mustKeepFallback ? LOADED_SHARE_BESIDE_FALLBACK : LOADED_SHARE));
@@ -230,6 +237,9 @@ final class VolumeFiller implements ReplyHandler {
 
     /** Builds the next put. Some puts overwrite old rows, so that old snapshot files become partly obsolete. */
     private Request nextPut() {
+        if (phase == Phase.FILLING && machine.hasJobs() && !hasStartedJobs) {
+            return START_JOBS;
+        }
         final int countMax = random.nextInt(8) == 0 ? 1 : load.rowsPerBatch();
         final boolean isOverwrite = phase == Phase.UPDATING || phase == Phase.FILLING && random.nextInt(5) == 0;
         final boolean isSmallOnly = random.nextInt(4) > 0;
@@ -274,7 +284,7 @@ final class VolumeFiller implements ReplyHandler {
     }
 
     private long sendToFillerTable(final Request request) {
-        final DirectBuffer command =
+        final DirectBuffer command = request.count() == 0 ? new UnsafeBuffer(machine.jobsCommand(request == START_JOBS)) :
             FillerTable.command(request.rows(), i -> request.isDelete() ? null : rows.value(request.rows()[i], request.version() + i));
         return link.command(command, 0, command.capacity());
     }
@@ -335,6 +345,7 @@ final class VolumeFiller implements ReplyHandler {
             onFailed(request, status);
             return;
         }
+        hasStartedJobs |= request == START_JOBS;
         progressCount++;
         refusedSinceNs = Long.MAX_VALUE;
         for (int i = 0; i < request.count(); i++) {
@@ -428,6 +439,9 @@ final class VolumeFiller implements ReplyHandler {
 
     /** Queues the deletion of nine tenths of the rows: in runs of equal length, which leaves scattered rows or a few blocks, or at random. */
     private void planDeletions() {
+        if (machine.hasJobs()) {
+            deletions.add(STOP_JOBS);
+        }
         final int[] lengths = {1, 4, 16, 16};
         final int length = lengths[random.nextInt(lengths.length)];
         final List<Integer> stored = new ArrayList<>(rows.writtenRows());

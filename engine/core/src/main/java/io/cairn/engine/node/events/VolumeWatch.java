@@ -48,7 +48,7 @@ public final class VolumeWatch {
 
     /** Logs any change that {@link #onVolume} has recorded, and the refusals that it does not explain. */
     public void tick(final long nowNs, final SpaceLedger ledger) {
-        timers.tick(ledger.areTimersWaiting, nowNs);
+        timers.tick(ledger.areTimersWaiting(), nowNs);
         final long refusalCount = ledger.refusalCount;
         final boolean isUnexplained = refusalCount != seenRefusalCount && !isFull && !isReportedFull && fullCount == reportedCount;
         seenRefusalCount = refusalCount;

@@ -74,7 +74,7 @@ final class DivergenceEntries {
         if (!core.acceptsCommands() || !core.servesReads() || configurations.current().featureLevel() < FeatureLevel.RULES) {
             return 0;
         }
-        if (positions.space.areTimersWaiting && positions.stateFeatureLevel.get() < FeatureLevel.ADMITTED_TIMERS) {
+        if (positions.space.areTimersWaiting() && positions.stateFeatureLevel.get() < FeatureLevel.ADMITTED_TIMERS) {
             // These entries would fire the timers, whose effects would call for the next mark.
             return 0;
         }

@@ -92,12 +92,12 @@ final class TickAdmission {
         return isDue && isSupported ? tail.appendControl(RecordDescriptor.TICK, EntryDescriptor.FLAG_TIME_ONLY) : 0;
     }
 
-    /** Publishes whether timers wait for room. A wait that a snapshot ends at once is not reported. */
+    /** Publishes for how long timers have waited for room. */
     void publish() {
-        final boolean isWaiting =
-            isPaused && term == core.term() && core.acceptsCommands() && mayFire() && tail.timestampMs() - shortSinceMs >= PAUSE_MIN_MS;
-        if (isWaiting != ledger.areTimersWaiting) {
-            ledger.areTimersWaiting = isWaiting;
+        final boolean isWaiting = isPaused && term == core.term() && core.acceptsCommands() && mayFire();
+        final long waitedMs = isWaiting ? Math.max(1, tail.timestampMs() - shortSinceMs) : 0;
+        if (waitedMs != ledger.timersWaitedMs) {
+            ledger.timersWaitedMs = waitedMs;
         }
     }
 

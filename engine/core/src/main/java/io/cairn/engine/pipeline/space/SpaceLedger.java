@@ -31,6 +31,8 @@ public final class SpaceLedger {
         }
     }
 
+    private static final long TIMERS_LATE_MS = 1_000;
+
     /** The cost of all entries applied since the start. Writer: Applier, before it publishes the applied index. */
     public final Position chargedBytes = new Position(0);
 
@@ -91,8 +93,8 @@ public final class SpaceLedger {
     /** The pages that ticks have added since the start, less those they freed, and what the last one to change that added. Writer: Applier. */
     public volatile long tickGrowthPages;
     public volatile long tickStepPages;
-    /** True while timers are late, because their ticks add data and there is no room. Writer: Sequencer. */
-    public volatile boolean areTimersWaiting;
+    /** For how long timers have been late, because their ticks add data and there is no room; 0 if they are not. Writer: Sequencer. */
+    public volatile long timersWaitedMs;
     /** The tables of the state in which a put may also write a note for secondary indexes. Writer: Applier. */
     public volatile IntPredicate mayNote = tableId -> false;
     public volatile BooleanSupplier mayNoteAny = () -> false;
@@ -119,6 +121,11 @@ public final class SpaceLedger {
     /** Returns the most that a byte of log adds to the stored state. A key is stored again for its time to live, and again as an index's note. */
     public int storedPerLogByte() {
         return mayNoteAny.getAsBoolean() ? 3 : 2;
+    }
+
+    /** Returns true if timers have waited for longer than it usually takes to make room. */
+    public boolean areTimersWaiting() {
+        return timersWaitedMs >= TIMERS_LATE_MS;
     }
 
     /** Asks the Applier for a current {@link #census}. Any agent may call this. */
