@@ -75,7 +75,7 @@ public final class ConfigKeys {
     /** The maximum size of a log segment. */
     public static final ConfigKey WAL_SEGMENT_SIZE = register(ConfigKey.size("wal.segment.size", "32m").between("64k", "1g").powerOfTwo()
         .auto().doc("Maximum size of a log segment. Segments are smaller while little is written or the volume is short of space, down to what one "
-            + "record of wal.record.max needs, or to 2m if that is 16m or more. auto is 32m, or more if wal.record.max needs it.")
+            + "record of wal.record.max needs, or on a single node to 2m. auto is 32m, or more if wal.record.max needs it.")
         .cost("Larger segments take more disk under load and a longer scan of the tail at start; smaller ones roll more often."));
 
     /** The number of log segments to preallocate. */

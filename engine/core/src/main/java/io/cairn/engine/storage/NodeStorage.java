@@ -46,8 +46,8 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class NodeStorage implements AutoCloseable {
     /** Enough to recycle the log of one snapshot cycle at the default sizes. Each spare holds a file descriptor and a mapping. */
     private static final int SPARE_SEGMENTS_MAX = 96;
-    /** A limit from here on, which no member can have, is meant for rare commits. Segments then start as short as with the default limit. */
-    private static final int RARE_RECORD_BYTES = 16 << 20;
+    /** A single node's limit from here on is meant for rare commits. Its segments then start as short as with the default limit. */
+    private static final int RARE_RECORD_BYTES = 2 << 20;
     private static final int USUAL_RECORD_BYTES = 1 << 20;
     /** The default name of the log's directory within the data directory. */
     public static final String WAL_DIRECTORY = "wal";
@@ -186,7 +186,7 @@ public final class NodeStorage implements AutoCloseable {
             .segmentBytes((int)configuration.sizeBytes(ConfigKeys.WAL_SEGMENT_SIZE))
             .sizingByLoad(true)
             .recordBytesMax(recordBytesMax)
-            .usualRecordBytes(recordBytesMax < RARE_RECORD_BYTES ? recordBytesMax : USUAL_RECORD_BYTES)
+            .usualRecordBytes(settings.member() || recordBytesMax < RARE_RECORD_BYTES ? recordBytesMax : USUAL_RECORD_BYTES)
             .trailingBytes(configuration.sizeBytes(ConfigKeys.LOG_TRAILING_BYTES))
             .segmentsAhead((int)configuration.integer(ConfigKeys.WAL_SEGMENTS_AHEAD))
             .recycledMax(SPARE_SEGMENTS_MAX)

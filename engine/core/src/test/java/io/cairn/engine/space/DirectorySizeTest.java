@@ -94,6 +94,19 @@ final class DirectorySizeTest {
     }
 
     @Test
+    void shouldTakeRoomForALongRecordOnlyWhenOneIsWritten() {
+        try (Cairn store = Cairn.open(new EngineContext().dataDirectory(scratch).set("wal.record.max", "8m"))) {
+            store.put(key(0), key(0));
+            assertTrue(sizeOf(scratch.toFile()) < 8 << 20, () -> sizeOf(scratch.toFile()) + " bytes");
+            store.put(key(1), new byte[7 << 20]);
+            store.put(key(2), new byte[7 << 20]);
+        }
+        try (Cairn store = Cairn.open(scratch)) {
+            assertEquals(3, store.count());
+        }
+    }
+
+    @Test
     void shouldFreeADroppedTableBesideABusyWriter() {
         try (Cairn store = open("true")) {
             load(store.createTable("rows"));
