@@ -143,10 +143,10 @@ public final class CairnClient implements AutoCloseable {
      *     belong to different clusters.
      */
     public static CairnClient connect(final CairnClientContext context) {
-        final CairnClient client = unconnected(context);
+        final CairnClient client = create(context);
         try {
             client.awaitMember();
-            return client;
+            return client.startListener(context);
         } catch (final RuntimeException ex) {
             client.close();
             throw ex;
@@ -159,6 +159,17 @@ public final class CairnClient implements AutoCloseable {
      * @param context the connection settings; cannot be reused.
      */
     public static CairnClient unconnected(final CairnClientContext context) {
+        return create(context).startListener(context);
+    }
+
+    private CairnClient startListener(final CairnClientContext context) {
+        if (context.leaderListener() != null) {
+            agent.monitorLeader(context.leaderListener(), isInvoker);
+        }
+        return this;
+    }
+
+    private static CairnClient create(final CairnClientContext context) {
         LibraryVersions.check(true);
         JvmFlags.check();
         return new CairnClient(context);

@@ -2,6 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.client.Authenticator;
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.LeaderListener;
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.config.DriverMode;
@@ -53,6 +54,7 @@ public final class CairnClientContext {
     private boolean failsWhenFull;
     private HostAddresses.Lookup hostLookup = InetAddress::getAllByName;
     private IdleStrategy idleStrategy;
+    private LeaderListener leaderListener;
 
     /**
      * Creates a context with the defaults: a dedicated client thread that also runs an embedded media driver, and a request timeout of 30 seconds.
@@ -143,7 +145,7 @@ public final class CairnClientContext {
     }
 
     /**
-     * Sets how long a member may be silent before the client considers it lost. Members send five heartbeats per second. The client follows a new
+     * Sets how long a member may be silent before the client considers it lost. Members send heartbeats to match it. The client follows a new
      * leader without waiting for this timeout. A read-only client tries another member after a fifth of it, but at least 400 ms.
      *
      * @param value preferably one second or more; 2 seconds by default.
@@ -237,6 +239,20 @@ public final class CairnClientContext {
     public CairnClientContext idleStrategy(final IdleStrategy value) {
         idleStrategy = value;
         return this;
+    }
+
+    /**
+     * Sets a listener that is told when the client has reached no leader for its {@link #livenessTimeout}, and when it reaches one again. The client
+     * then stays connected to every member.
+     */
+    public CairnClientContext leaderListener(final LeaderListener value) {
+        leaderListener = value;
+        return this;
+    }
+
+    /** Returns the listener, or null. */
+    LeaderListener leaderListener() {
+        return leaderListener;
     }
 
     /** Replaces the system's DNS resolver, for tests. */

@@ -32,6 +32,7 @@ final class ClusterView {
     /** The highest term whose leader has sent its list. Lists from earlier terms are ignored. */
     private long listTerm;
     private long contactCount;
+    private long leaderContactCount;
     private int leaderId = -1;
     private long members;
     private long clusterId;
@@ -122,8 +123,14 @@ final class ClusterView {
     }
 
     /** Records a message on an open connection, over which the member will also report any change of the list. */
-    void onContact(final long ofCluster) {
+    void onContact(final long ofCluster, final boolean isFromLeader) {
         contactCount += ofCluster == clusterId ? 1 : 0;
+        leaderContactCount += isFromLeader && ofCluster == clusterId ? 1 : 0;
+    }
+
+    /** Returns a number that grows while this client hears from a member of its cluster that accepts commands. */
+    long leaderContactCount() {
+        return leaderContactCount;
     }
 
     /** Returns a number that grows while this client has an open connection to its cluster. */

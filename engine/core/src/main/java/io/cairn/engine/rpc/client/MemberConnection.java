@@ -200,7 +200,7 @@ final class MemberConnection {
                 lastReceivedNs = nowNs;
                 work += fragments;
                 if (state == State.OPEN) {
-                    view.onContact(clusterId);
+                    view.onContact(clusterId, leaderId == memberId);
                 }
             }
         }

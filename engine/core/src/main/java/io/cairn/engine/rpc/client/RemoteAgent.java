@@ -3,6 +3,7 @@ package io.cairn.engine.rpc.client;
 import io.aeron.Aeron;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.LeaderListener;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.embedded.ClientLink;
@@ -278,6 +279,12 @@ public final class RemoteAgent implements Agent {
         final CompletableFuture<ClusterSurvey.Result> result = new CompletableFuture<>();
         submit(() -> survey.request(result, clock.nanoTime() + timeoutNs));
         return result;
+    }
+
+    /** Starts telling the listener when a leader is lost and regained. Any thread may call this. */
+    public void monitorLeader(final LeaderListener listener, final boolean isInvoker) {
+        submit(survey::enable);
+        submit(() -> tasks.add(new LeaderMonitor(this, settings, listener, isInvoker, errorHandler, clock.nanoTime())));
     }
 
     /** Returns the error if the endpoints were last found to belong to different clusters, otherwise null. Any thread may call this. */
