@@ -2,8 +2,8 @@ package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
-import io.cairn.fsm.LongCommands;
 import io.cairn.fsm.StateAdmission;
+import io.cairn.fsm.census.LongCommands;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -21,7 +21,6 @@ final class LongEntries {
     /** Tiny rows in half-full leaves, each with a row of the expiry index and a note. */
     private static final long STORED_PER_BYTE_MAX = 16;
 
-    private final LongCommands commands = new LongCommands();
     private final AppliedState state;
     private final PendingCommands pending;
     private final int admittedPages;
@@ -44,7 +43,7 @@ final class LongEntries {
         final int length = entry.payloadLength() - skipped;
         return entry.type() == RecordDescriptor.COMMAND && LongCommands.mayBeLong(entry.buffer(), offset, length) &&
             state.views.live() != null && entry.index() > startupLastIndex &&
-            commands.isLong(entry.buffer(), offset, length, state.memory.mayMiss() ? SHORT_UNCACHED_ROWS_MAX : SHORT_ROWS_MAX);
+            LongCommands.isLong(entry.buffer(), offset, length, state.memory.mayMiss() ? SHORT_UNCACHED_ROWS_MAX : SHORT_ROWS_MAX);
     }
 
     /** Freezes the state before the cursor's entry. Returns false if the arena or the heap lacks room; otherwise {@link #unfreeze} must follow. */
