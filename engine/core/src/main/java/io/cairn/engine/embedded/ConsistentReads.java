@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.TransactionConflictException;
 import org.agrona.CloseHelper;
 
@@ -69,6 +70,7 @@ final class ConsistentReads implements AutoCloseable {
     /** @param describe gives the conditions under which the read has the same result. */
     private <T> T read(final Function<StoredReads, T> read, final Function<T, NewRead> describe) {
         store.requireOpen();
+        boolean canPin = true;
         for (int tries = 0; tries < TRIES_MAX; tries++) {
             final TimedPin held = pin;
             if (held != null) {
@@ -93,9 +95,12 @@ final class ConsistentReads implements AutoCloseable {
                 }
             }
             if (tries >= LIVE_TRIES_MAX || isLarge()) {
-                if (moveToPin()) {
+                // Wait for a version only after the ways that need none have failed, and only once.
+                final boolean mayWait = tries >= LIVE_TRIES_MAX;
+                if (canPin && moveToPin(mayWait)) {
                     continue;
                 }
+                canPin = !mayWait;
                 final T result = read.apply(live);
                 if (moveByQuery(describe.apply(result))) {
                     return result;
@@ -103,8 +108,8 @@ final class ConsistentReads implements AutoCloseable {
             }
             moveByReadingAgain();
         }
-        throw transaction.abort(new TransactionConflictException(
-            "other writes came between the transaction's reads, and no member can pin a version for it; it changed nothing, so begin it again"));
+        throw new KeyValueException(ReplyStatus.UNAVAILABLE,
+            "other writes keep coming between the transaction's reads, and no version can be pinned for it; read again, or read fewer rows in it");
     }
 
     /** Leaves a pinned version that cannot read a table, which may have been created since. If that has another cause, the next read reports it. */
@@ -162,8 +167,8 @@ final class ConsistentReads implements AutoCloseable {
     }
 
     /** Returns false if no version can be pinned. */
-    private boolean moveToPin() {
-        final PinnedReads pinned = store.tryPinForOpenTransaction();
+    private boolean moveToPin(final boolean mayWait) {
+        final PinnedReads pinned = store.tryPinForOpenTransaction(mayWait);
         if (pinned == null) {
             return false;
         }

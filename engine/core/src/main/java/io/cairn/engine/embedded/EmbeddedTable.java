@@ -393,9 +393,9 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         return group.tryPin(this::indexToPin);
     }
 
-    /** Like {@link #tryPin}, but neither waits for the versions of others nor makes them wait. */
-    PinnedReads tryPinForOpenTransaction() {
-        return group.tryPinForOpenTransaction(this::indexToPin);
+    /** Like {@link #tryPin}, but competes only with other open transactions. */
+    PinnedReads tryPinForOpenTransaction(final boolean mayWait) {
+        return group.tryPinForOpenTransaction(this::indexToPin, mayWait);
     }
 
     /** Like {@link #tryPin}, but throws the reason. It takes none of the permits of transactions, because the application may keep it for long. */

@@ -90,20 +90,10 @@ final class PinnedReads implements AutoCloseable {
         }
     }
 
-    /** Like {@link #tryOpen}, but also returns null if no permit is free. */
-    static PinnedReads tryOpenAtOnce(final Semaphore permits, final LongSupplier readIndex, final Version.Source source) {
-        if (!permits.tryAcquire()) {
-            return null;
-        }
-        Version version = null;
-        try {
-            version = openOrNull(source, readIndex.getAsLong());
-            return version == null ? null : new PinnedReads(version, permits);
-        } finally {
-            if (version == null) {
-                permits.release();
-            }
-        }
+    /** Like {@link #tryOpen}, for a source that needs no limit, or that returns null at its own. */
+    static PinnedReads tryOpenWithoutPermit(final LongSupplier readIndex, final Version.Source source) {
+        final Version version = openOrNull(source, readIndex.getAsLong());
+        return version == null ? null : of(version);
     }
 
     private static Version openOrNull(final Version.Source source, final long leastIndex) {

@@ -28,8 +28,6 @@ import java.util.function.Supplier;
 public final class StoreGroup implements AutoCloseable {
     /** Limits the versions pinned for transactions and multi-gets, because a member allows only a few per client and iterators need some too. */
     private static final int REMOTE_PINS_MAX = 4;
-    /** Open transactions have a limit of their own, so that nobody waits for their versions. */
-    private static final int REMOTE_OPEN_PINS_MAX = 8;
 
     final PendingWrites.Sets writeMarks = new PendingWrites.Sets();
     final PutCalls putCalls = new PutCalls();
@@ -45,7 +43,8 @@ public final class StoreGroup implements AutoCloseable {
     private final LocalReads localReads;
     private final Version.Source versions;
     private final Semaphore pins;
-    private final Semaphore openTransactionPins;
+    /** Open transactions have a limit of their own, so that no other call waits for their versions. */
+    private final VersionPool openTransactionVersions = new VersionPool();
     /** The open loaders, each with its store. */
     private final Map<BulkLoader, KeyValueStore> loaders = new ConcurrentHashMap<>();
     private volatile LoadTarget loadTarget = LoadTarget.REMOTE;
@@ -107,7 +106,6 @@ public final class StoreGroup implements AutoCloseable {
         this.localReads = localReads;
         this.versions = versions;
         keyQueues = isInvoker ? KeyQueues.forInvokerMode() : new KeyQueues();
-        openTransactionPins = new Semaphore(kind == Kind.REMOTE ? REMOTE_OPEN_PINS_MAX : Integer.MAX_VALUE);
         commitChains = areRepliesSlow && !isInvoker ? new CommitChains() : null;
         pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
@@ -286,8 +284,9 @@ public final class StoreGroup implements AutoCloseable {
         return PinnedReads.tryOpen(pins, readIndex, this::version);
     }
 
-    PinnedReads tryPinForOpenTransaction(final LongSupplier readIndex) {
-        return PinnedReads.tryOpenAtOnce(openTransactionPins, readIndex, this::version);
+    PinnedReads tryPinForOpenTransaction(final LongSupplier readIndex, final boolean mayWait) {
+        return PinnedReads.tryOpenWithoutPermit(readIndex, kind != Kind.REMOTE ? this::version :
+            index -> openTransactionVersions.borrow(this::version, historyId(), index, mayWait && !isInvoker ? silence.timeoutNs() : 0));
     }
 
     /** Replaces the queues and chains, to give them other time limits. Call it while no transaction runs. */
