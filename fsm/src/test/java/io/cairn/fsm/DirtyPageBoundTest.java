@@ -197,6 +197,19 @@ final class DirtyPageBoundTest {
     }
 
     @Test
+    void shouldExpectEveryLeafToSplitIfTheHalvesAreTooFullForAShift() {
+        try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
+            load(fixture, 900, 1_330, 0);
+            batch.begin(batchBytes, 0);
+            for (int number = 1; number < 1_800; number += 6) {
+                batch.put(0, key(number), 0, Long.BYTES, new UnsafeBuffer(new byte[40]), 0, 40, 0);
+            }
+            assertEquals(600, applyWithinBound(fixture, batchBytes, batch.length()), 16);
+            assertEquals(600, (double)footprint.peakBytes() / PAGE_BYTES, 16);
+        }
+    }
+
+    @Test
     void shouldReserveLittleMoreThanALeafForEachDelete() {
         try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
             load(fixture, 40_000, 940, 0);

@@ -30,7 +30,7 @@ final class LeafShift {
     /** Returns the number of entries to move to the sibling to balance the two leaves, or 0 if the sibling cannot take enough. */
     int plan(final long leaf, final long sibling, final boolean isLeftward, final int index, final KeyBuffer key, final int inlineBytes) {
         final int count = SlottedPage.count(leaf);
-        if (pageSize - SlottedPage.usedLength(sibling, pageSize) < freeBytesMin(count, index == (isLeftward ? count : 0))) {
+        if (pageSize - SlottedPage.usedLength(sibling, pageSize) < freeBytesMin(pageSize, count, index == (isLeftward ? count : 0))) {
             return 0;
         }
         SlottedPage.copyKey(leaf, isLeftward ? count - 1 : 0, moved);
@@ -62,7 +62,7 @@ final class LeafShift {
      * Returns the free bytes that a sibling needs for a shift to be worthwhile, given that a shift costs as much as a split. The threshold is lower
      * for sequential inserts, which would otherwise never use the sibling's free space.
      */
-    private int freeBytesMin(final int count, final boolean isInOrder) {
+    static int freeBytesMin(final int pageSize, final int count, final boolean isInOrder) {
         return pageSize / 32 * (isInOrder ? 6 : count <= FEW_ENTRIES_MAX ? 12 : 15);
     }
 

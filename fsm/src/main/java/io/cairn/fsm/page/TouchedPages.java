@@ -43,9 +43,8 @@ public final class TouchedPages {
     public void put(final BTree tree, final DirectBuffer buffer, final int offset, final int length, final int valueLength) {
         key.load(buffer, offset, length);
         final int keyLength = Math.min(length, key.shortLengthMax);
-        final boolean isInline = keyLength + valueLength <= SharedPages.halfLength(pageSize) - PageDescriptor.SLOT_LENGTH;
-        final int inlineBytes = isInline ? valueLength : LeafValues.SPLIT_HEADER_LENGTH;
-        estimate.add((isInline ? 0 : overflowBytes(valueLength)) + (key.isLong() ? OverflowPages.pages(pageSize, length - keyLength) * pageSize : 0));
+        final int inlineBytes = addOverflowPages(keyLength, valueLength);
+        estimate.add(key.isLong() ? OverflowPages.pages(pageSize, length - keyLength) * pageSize : 0);
         if (tree.rootPageId() == NULL_PAGE) {
             final int firstLeafId = Integer.MIN_VALUE + tree.tableId();
             estimate.touch(firstLeafId, 0);
@@ -57,16 +56,56 @@ public final class TouchedPages {
             final long leaf = path.descend(tree.rootPageId(), key);
             final int index = SlottedPage.search(leaf, 0, key);
             final int bytes = PageEditor.neededBytes(keyLength, PageEditor.prefixLengthWith(leaf, key), inlineBytes);
-            change(index < 0 ? bytes : bytes - rowBytes(leaf, index, index + 1), pageSize / 4);
+            final int deltaBytes = index < 0 ? bytes : bytes - rowBytes(leaf, index, index + 1);
+            final int leafId = touch();
+            if (estimate.overflows(leafId, deltaBytes)) {
+                makeRoom(leafId, leaf, index, deltaBytes);
+            }
+            change(deltaBytes, pageSize / 4);
         } finally {
             arena.exit(guard);
         }
     }
 
-    /** A short rest stays in the leaf or shares a page. */
-    private long overflowBytes(final int length) {
-        final int restMax = length < pageSize ? pageSize * 7 / 10 : pageSize / 2;
-        return length % OverflowPages.pieceLengthMax(pageSize) < restMax ? length : OverflowPages.pages(pageSize, length) * pageSize;
+    /** Follows {@link TreeShape}: a full leaf shifts rows to the left or to the right, or else splits. */
+    private void makeRoom(final int leafId, final long leaf, final int found, final int deltaBytes) {
+        final int count = SlottedPage.count(leaf);
+        final int index = found < 0 ? ~found : found;
+        final boolean isLast = index == (found < 0 ? count : count - 1);
+        final int leftFreeMin = Math.max(LeafShift.freeBytesMin(pageSize, count, isLast), rowBytes(leaf, 0, 1));
+        final int rightFreeMin = Math.max(LeafShift.freeBytesMin(pageSize, count, index == 0), rowBytes(leaf, count - 1, count));
+        if (estimate.tryShift(leafId, deltaBytes, sibling(-1), true, leftFreeMin) ||
+            estimate.tryShift(leafId, deltaBytes, sibling(1), false, rightFreeMin)) {
+            return;
+        }
+        final int totalBytes = rowBytes(leaf, 0, count) + deltaBytes;
+        int leftBytes = 0;
+        for (int i = 0; i < count; i++) {
+            final int oldIndex = found < 0 && i > index ? i - 1 : i;
+            final int bytes = (i == index ? deltaBytes : 0) + (i == ~found ? 0 : rowBytes(leaf, oldIndex, oldIndex + 1));
+            if (2 * leftBytes + bytes >= totalBytes) {
+                break;
+            }
+            leftBytes += bytes;
+        }
+        estimate.split(leafId, deltaBytes, (double)leftBytes / totalBytes);
+    }
+
+    /** Follows {@link PendingValue}, and returns the bytes of a value that stay in the leaf. */
+    private int addOverflowPages(final int keyLength, final int length) {
+        final int pieceLength = OverflowPages.pieceLengthMax(pageSize);
+        final int inlineMax = pieceLength / 2 - PageDescriptor.SLOT_LENGTH - keyLength;
+        if (length <= inlineMax) {
+            return length;
+        }
+        if (length <= pieceLength * 7 / 10) {
+            // It takes half a page, and may change the page of another value.
+            estimate.add(pageSize * 3 / 4);
+            return LeafValues.SPLIT_HEADER_LENGTH + Math.max(pieceLength * 3 / 32, length - pieceLength / 2);
+        }
+        final int rest = length % pieceLength < inlineMax ? length % pieceLength : 0;
+        estimate.add(OverflowPages.pages(pageSize, length - rest) * pageSize);
+        return LeafValues.SPLIT_HEADER_LENGTH + rest;
     }
 
     public void remove(final BTree tree, final DirectBuffer buffer, final int offset, final int length) {
@@ -129,6 +168,12 @@ public final class TouchedPages {
     }
 
     private void change(final int deltaBytes, final int sparseBytes) {
+        final int leafId = touch();
+        estimate.resize(leafId, deltaBytes, leafId == rangeLastId ? rangeFirstId : sibling(-1), sibling(1), deltaBytes < 0 ? sparseBytes : 0);
+    }
+
+    /** Counts the pages around the path's leaf, and returns its id. */
+    private int touch() {
         final int leafId = path.pageIds[path.leafDepth];
         final long leaf = path.pages[path.leafDepth];
         if (estimate.touch(leafId, SlottedPage.usedLength(leaf, pageSize) - PageDescriptor.HEADER_LENGTH - SlottedPage.prefixLength(leaf))) {
@@ -140,7 +185,7 @@ public final class TouchedPages {
                 nearLeaves += sibling(distance) == NULL_PAGE ? 1 : countOnce(sibling(distance));
             }
         }
-        estimate.resize(leafId, deltaBytes, leafId == rangeLastId ? rangeFirstId : sibling(-1), sibling(1), deltaBytes < 0 ? sparseBytes : 0);
+        return leafId;
     }
 
     private int sibling(final int distance) {
