@@ -1,6 +1,7 @@
 package io.cairn.engine.storage;
 
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.wal.LogCursor;
 
 /** Hooks through which the simulator adjusts and observes a node. Nodes outside the simulator use {@link #NONE}. */
 public interface SimulationHooks {
@@ -41,6 +42,16 @@ public interface SimulationHooks {
     /** Stands in for the thread that writes a state machine's own files, on a node without threads. The task may be run later, or never. */
     default void runMachineSnapshot(final Runnable write) {
         write.run();
+    }
+
+    /** Called before the cursor's entry is applied to the storage's state. */
+    default void beforeEntry(final NodeStorage storage, final LogCursor entry) {
+        // Only the simulator compares an entry's pages with its bound.
+    }
+
+    /** Called after that entry was applied, unless it failed. */
+    default void afterEntry(final NodeStorage storage, final LogCursor entry) {
+        // As for beforeEntry.
     }
 
     /** Called after pages were loaded for log entries that the Applier has not reached yet. */

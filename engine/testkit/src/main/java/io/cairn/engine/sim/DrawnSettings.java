@@ -53,6 +53,11 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
             values.put("state.page.size", pageSize);
             values.put("state.memory.max", "32m");
         }
+        if (mix.variant().hasLargeBatches()) {
+            values.put("wal.record.max", "15k");
+            values.put("ingress.ring.size", "128k");
+            values.put("reply.ring.size", "128k");
+        }
         if (mix.variant().hasVolume()) {
             // Segments and file headers are not scaled down. Use a small divisor so that the snapshot planner's space margin still exceeds them, as
             // on a real volume.

@@ -1,7 +1,9 @@
 package io.cairn.engine.sim;
 
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.wal.LogCursor;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.SplittableRandom;
@@ -19,6 +21,7 @@ final class MemberHooks implements SimulationHooks {
     private final NanoClock clock;
     private final int thresholdDivisor;
     private final Coverage coverage;
+    private final PageBoundChecker pageBounds;
     private int blockedAgents;
     private long blockedUntilNs;
     /** The write of a machine's files that ends at {@link #slowWriteEndNs}, or null. */
@@ -26,7 +29,8 @@ final class MemberHooks implements SimulationHooks {
     private long slowWriteEndNs;
     private boolean isHealed;
 
-    MemberHooks(final NanoClock clock, final int thresholdDivisor, final Coverage coverage) {
+    MemberHooks(final NanoClock clock, final int thresholdDivisor, final Coverage coverage, final PageBoundChecker pageBounds) {
+        this.pageBounds = pageBounds;
         this.clock = clock;
         this.thresholdDivisor = thresholdDivisor;
         this.coverage = coverage;
@@ -89,6 +93,16 @@ final class MemberHooks implements SimulationHooks {
     @Override
     public long scaled(final long threshold) {
         return (threshold + thresholdDivisor - 1) / thresholdDivisor;
+    }
+
+    @Override
+    public void beforeEntry(final NodeStorage storage, final LogCursor entry) {
+        pageBounds.beforeEntry(storage, entry);
+    }
+
+    @Override
+    public void afterEntry(final NodeStorage storage, final LogCursor entry) {
+        pageBounds.afterEntry(storage, entry);
     }
 
     @Override

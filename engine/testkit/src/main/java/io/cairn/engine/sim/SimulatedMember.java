@@ -78,7 +78,7 @@ final class SimulatedMember {
         errors = new TransientErrors(clock, coverage);
         storage = new MemberStorage(id, mix, random, coverage, settings, errors);
         clocks = new MemberClocks(id, mix, random, clock, coverage);
-        hooks = new MemberHooks(clocks, settings.thresholdDivisor(), coverage);
+        hooks = new MemberHooks(clocks, settings.thresholdDivisor(), coverage, new PageBoundChecker(mix.variant().hasLargeBatches(), coverage));
         streamPollMask = random.nextInt(4) == 0 ? SLOW_READER_MASK : QUICK_READER_MASK;
     }
 

@@ -70,6 +70,11 @@ record Variant(
         return volume != 0 && settings != 0 && !isLargeState && !isUpgrade;
     }
 
+    /** Returns true if the {@link VolumeFiller} also writes batches of hundreds of rows. */
+    boolean hasLargeBatches() {
+        return hasVolume() && settings % 3 != 0;
+    }
+
     /**
      * Returns true if some clients write on their own threads, as the stores of a single node do by default. In a run that fills a volume, the
      * {@link VolumeFiller} does.

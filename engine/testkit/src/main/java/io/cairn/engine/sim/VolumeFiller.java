@@ -54,6 +54,9 @@ final class VolumeFiller implements ReplyHandler {
     private static final int KEPT_ONE_IN = 10;
     /** After the deletes, the filler must be able to write one row for every this many rows that it had stored. */
     private static final int REWRITTEN_ONE_IN = 5;
+    /** In runs with large batches, one put in this many is one. The largest still fits in a record. */
+    private static final int LARGE_ONE_IN = 24;
+    private static final int LARGE_ROWS_MAX = 320;
 
     /** The filler's phases, in the order in which they occur. */
     enum Phase {
@@ -237,6 +240,9 @@ final class VolumeFiller implements ReplyHandler {
 
     /** Builds the next put. Some puts overwrite old rows, so that old snapshot files become partly obsolete. */
     private Request nextPut() {
+        if (isLargeBatchDue()) {
+            return nextLargeBatch();
+        }
         if (phase == Phase.FILLING && machine.hasJobs() && !hasStartedJobs) {
             return START_JOBS;
         }
@@ -253,6 +259,29 @@ final class VolumeFiller implements ReplyHandler {
             chosen.addInt(row);
             rowCount = Math.max(rowCount, row + 1);
         }
+        return newPut(chosen);
+    }
+
+    private boolean isLargeBatchDue() {
+        final boolean hasSmallRows = load.smallBytes() < load.largeBytes();
+        final boolean isLoaded = phase != Phase.LOADING && phase != Phase.WRITING_AGAIN && loadedRows.size() > LARGE_ROWS_MAX;
+        return cluster.mix.variant().hasLargeBatches() && isKeyValue && hasSmallRows && isLoaded && random.nextInt(LARGE_ONE_IN) == 0;
+    }
+
+    /** Builds a batch of small rows, which have the odd numbers. It overwrites scattered ones or a run, or appends a run. */
+    private Request nextLargeBatch() {
+        final int kind = random.nextInt(phase == Phase.UPDATING ? 2 : 3);
+        final int count = random.nextInt(LARGE_ROWS_MAX / 4, LARGE_ROWS_MAX);
+        final int first = kind == 2 ? rowCount : random.nextInt(Math.max(1, rowCount - 2 * count));
+        final IntArrayList chosen = new IntArrayList();
+        for (int i = 0; i < count; i++) {
+            chosen.addInt((kind == 0 ? loadedRow(true) : first + 2 * i) | 1);
+            rowCount = Math.max(rowCount, chosen.getInt(i) + 1);
+        }
+        return newPut(chosen);
+    }
+
+    private Request newPut(final IntArrayList chosen) {
         final int version = rows.onSent(chosen.getInt(0));
         for (int i = 1; i < chosen.size(); i++) {
             rows.onSent(chosen.getInt(i));
@@ -358,7 +387,7 @@ final class VolumeFiller implements ReplyHandler {
                 }
             }
         }
-        rowsToWrite -= request.isDelete() ? 0 : request.count();
+        rowsToWrite -= request.isDelete() ? 0 : Math.min(request.count(), load.rowsPerBatch());
     }
 
     private void onFailed(final Request request, final int status) {

@@ -26,6 +26,7 @@ import io.cairn.engine.storage.MachineVersions;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.ChangeDetails;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.Reply;
@@ -95,6 +96,7 @@ public final class ApplierAgent implements Agent {
     private final SyncerRequests syncerRequests;
     private final StateAdmission admission;
     private final NanoClock clock;
+    private final SimulationHooks hooks;
     private final LookAhead lookAhead;
     private final LongEntries longEntries;
     private final MachineGuard guard;
@@ -155,6 +157,7 @@ public final class ApplierAgent implements Agent {
         syncerRequests = syncer;
         counts = reports.counts();
         clock = settings.nanoClock();
+        hooks = settings.hooks();
         timer = new ApplyTimer(clock, counts);
         final int replyRingBytes = (int)settings.configuration().sizeBytes(ConfigKeys.REPLY_RING_SIZE);
         body = RingMemory.allocate(replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name(), false);
@@ -385,7 +388,9 @@ public final class ApplierAgent implements Agent {
                 break;
             }
             final boolean isFrozen = longEntries.wouldDelayReads(cursor) && tryFreeze();
+            hooks.beforeEntry(storage, cursor);
             applyEntry(isFrozen);
+            hooks.afterEntry(storage, cursor);
             if (isFrozen) {
                 longEntries.freeOriginals();
             }
