@@ -15,7 +15,6 @@ import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.EmbeddedMachineClient;
 import io.cairn.engine.embedded.SessionOpening;
-import io.cairn.engine.embedded.Silence;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.net.driver.DriverDirectory;
 import io.cairn.engine.node.LibraryVersions;
@@ -100,9 +99,8 @@ public final class CairnClient implements AutoCloseable {
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
         stores = StoreGroup.remote(() -> newLink(LinkKind.STORES), sessionTimeoutNs, isInvoker, this::pinVersion).inCluster(agent::historyId);
         urgentCalls = StoreGroup.remote(() -> newLink(LinkKind.URGENT), sessionTimeoutNs, isInvoker, null);
-        final Silence silence = new Silence(SystemNanoClock.INSTANCE, timeoutNs);
-        stores.waitingWith(silence, context.failsWhenFull());
-        urgentCalls.waitingWith(silence, false);
+        stores.waitingWith(SystemNanoClock.INSTANCE, timeoutNs, context.failsWhenFull());
+        urgentCalls.waitingWith(stores);
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
         runner = isInvoker ? null : new AgentRunner(idle, this::onError, null, agent);
         if (runner != null) {
@@ -538,7 +536,10 @@ public final class CairnClient implements AutoCloseable {
         }
         heapWait.await();
         if (runner != null) {
+            // On an interrupted thread the runner would not wait for the driver, whose directory is deleted next.
+            final boolean isInterrupted = Thread.interrupted();
             runner.close();
+            Threads.keepInterrupt(isInterrupted);
         } else {
             cycleLock.lock();
             agent.onClose();

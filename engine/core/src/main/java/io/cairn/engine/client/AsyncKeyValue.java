@@ -117,7 +117,7 @@ public interface AsyncKeyValue extends AutoCloseable {
      * milliseconds.
      *
      * @param timeoutNs the maximum time to wait; 0 runs one duty cycle and does not wait.
-     * @return the number of replies delivered; 0 on timeout, or if nothing is in flight.
+     * @return the number of replies delivered; 0 on timeout, if nothing is in flight, or if the caller of a remote client is interrupted.
      */
     default int poll(final ReplyHandler handler, final int limit, final long timeoutNs) {
         final long startNs = System.nanoTime();

@@ -470,8 +470,12 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         do {
             idleCount = runEngineOnCaller() == 0 && timeoutNs != 0 ? Backoff.pause(idleCount) : 0;
             count = takeReplies(replyHandler, limit);
-        } while (count == 0 && timeoutNs != 0 && System.nanoTime() - startNs < timeoutNs);
+        } while (count == 0 && timeoutNs != 0 && System.nanoTime() - startNs < timeoutNs && !isRemoteWaitInterrupted());
         return count;
+    }
+
+    boolean isRemoteWaitInterrupted() {
+        return deadlines != null && Thread.currentThread().isInterrupted();
     }
 
     /** Like {@link #poll(ReplyHandler, int)}, but leaves {@link #isBlockingCall} unchanged. */

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 
 /**
  * A thread-safe {@link KeyValueStore} built on an {@link EmbeddedClient}. It is its own default table.
@@ -252,6 +253,10 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         group.pinnedStores.add(pin, calls::isClosed);
     }
 
+    LongConsumer outageCheck() {
+        return calls.outageCheck();
+    }
+
     void requireOpen() {
         if (calls.isClosed()) {
             throw new KeyValueException(ReplyStatus.CLOSED);
@@ -298,7 +303,8 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
 
     @Override
     public KeyValueStore pin() {
-        return group.pinnedStores.open(pinVersion(), calls::isClosed);
+        final long timeoutNs = calls.versionTimeoutNs();
+        return group.pinnedStores.open(CallDeadline.within(timeoutNs, this::pinVersion), timeoutNs, calls::isClosed);
     }
 
     @Override

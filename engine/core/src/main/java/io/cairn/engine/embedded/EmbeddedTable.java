@@ -390,12 +390,12 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     /** Pins a version of all tables that is at least as recent as a read that begins now. Returns null if no version can be pinned. */
     PinnedReads tryPin() {
-        return group.tryPin(this::indexToPin);
+        return PinnedReads.timed(calls.versionTimeoutNs(), () -> group.tryPin(this::indexToPin));
     }
 
     /** Like {@link #tryPin}, but competes only with other open transactions. */
     PinnedReads tryPinForOpenTransaction(final boolean mayWait) {
-        return group.tryPinForOpenTransaction(this::indexToPin, mayWait);
+        return PinnedReads.timed(calls.versionTimeoutNs(), () -> group.tryPinForOpenTransaction(this::indexToPin, mayWait));
     }
 
     /** Like {@link #tryPin}, but throws the reason. It takes none of the permits of transactions, because the application may keep it for long. */
@@ -459,7 +459,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (local != null && !local.page().hasMore()) {
             return new VersionRows(local.index(), group.positionOf(local.index()), local.page().rows(), range);
         }
-        return new VersionRows(calls.version(local == null ? awaitReadIndex(isPending()) : local.index()), id, range);
+        return CallDeadline.within(
+            calls.versionTimeoutNs(), () -> new VersionRows(calls.version(local == null ? awaitReadIndex(isPending()) : local.index()), id, range));
     }
 
     private static ScanRange toScanRange(final CallWindow out, final KeyRange range) {

@@ -13,6 +13,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
 
 /**
  * Advisory locks that queue the transactions of one engine or client on contended keys. They only reduce retries: the conditions of a commit make it
@@ -29,6 +30,7 @@ final class KeyQueues {
     private static final int YIELDS_MAX = 32;
     /** On a busy machine, each yield can take a time slice. */
     private static final long YIELDING_MAX_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long OUTAGE_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long WAIT_MAX_NS = TimeUnit.SECONDS.toNanos(60);
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -107,9 +109,15 @@ final class KeyQueues {
         private boolean hasLostTurn;
         private long waitedNs;
         private int timesOvertaken;
-        /** Only the transaction's thread uses these two. */
+        /** Only the transaction's thread uses these three. */
         private boolean mayOvertake;
         private boolean mayYield;
+        private LongConsumer outageCheck;
+
+        /** @param check gets the length of a wait, and ends it by throwing; null for none. In an outage, each waiter would use up a whole turn. */
+        void endWaitsWith(final LongConsumer check) {
+            outageCheck = check;
+        }
 
         /**
          * Lets this transaction take a free key whose next waiter has not woken up yet. If turns are shorter than a wake-up, a queue would otherwise
@@ -229,7 +237,10 @@ final class KeyQueues {
                         " s for other transactions on its keys and changed nothing; run fewer at once, or try again");
                 }
                 try {
-                    wakeup.awaitNanos(Math.min(leftNs, turnFirstNs));
+                    wakeup.awaitNanos(Math.min(leftNs, outageCheck == null ? turnFirstNs : Math.min(turnFirstNs, OUTAGE_CHECK_NS)));
+                    if (outageCheck != null) {
+                        outageCheck.accept(System.nanoTime() - startNs);
+                    }
                 } catch (final InterruptedException ex) {
                     Thread.currentThread().interrupt();
                     throw new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while its transaction waited; it changed nothing");

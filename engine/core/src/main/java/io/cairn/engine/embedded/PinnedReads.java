@@ -11,6 +11,7 @@ import io.cairn.engine.client.KeyValueTable.SizeEstimate;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.export.Exporter;
 import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.WaitLimit;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.KeyValueLookup;
@@ -27,10 +28,11 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Reads from one pinned version, such as that of a transaction. Failures are reported like those of ordinary reads. Not thread-safe. */
 final class PinnedReads implements AutoCloseable {
-    private static final long PERMIT_WAIT_S = 10;
+    private static final long PERMIT_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
     private final Version version;
@@ -59,6 +61,12 @@ final class PinnedReads implements AutoCloseable {
         }
     }
 
+    /** Pins a version within the timeout, which then limits each of its reads. Returns null if {@code pinning} does. */
+    static PinnedReads timed(final long timeoutNs, final Supplier<PinnedReads> pinning) {
+        final PinnedReads reads = CallDeadline.within(timeoutNs, pinning);
+        return reads == null ? null : new PinnedReads(TimedVersion.of(reads.version, timeoutNs), reads.permits);
+    }
+
     Version version() {
         return version;
     }
@@ -72,8 +80,11 @@ final class PinnedReads implements AutoCloseable {
     static PinnedReads tryOpen(final Semaphore permits, final LongSupplier readIndex, final Version.Source source) {
         boolean hasPermit = false;
         try {
-            hasPermit = permits.tryAcquire(PERMIT_WAIT_S, TimeUnit.SECONDS);
-            final Version version = openOrNull(source, readIndex.getAsLong());
+            // The read index comes first, so that in an outage no wait for a permit is added to its timeout.
+            final long leastIndex = readIndex.getAsLong();
+            hasPermit = permits.tryAcquire(Math.min(PERMIT_WAIT_NS, WaitLimit.check()), TimeUnit.NANOSECONDS);
+            WaitLimit.check();
+            final Version version = openOrNull(source, leastIndex);
             if (version == null) {
                 return null;
             }

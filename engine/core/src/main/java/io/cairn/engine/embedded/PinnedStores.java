@@ -19,9 +19,14 @@ final class PinnedStores implements AutoCloseable {
 
     /** Returns a store that owns the version. */
     KeyValueStore open(final Version version, final BooleanSupplier isOwnerClosed) {
+        return open(version, 0, isOwnerClosed);
+    }
+
+    /** @param timeoutNs limits each read of a remote version; 0 for no limit but the client's. */
+    KeyValueStore open(final Version version, final long timeoutNs, final BooleanSupplier isOwnerClosed) {
         final long index = version.index();
         final String opener = Thread.currentThread().getName();
-        final VersionReaders readers = new VersionReaders(version);
+        final VersionReaders readers = new VersionReaders(version, timeoutNs);
         final SharedVersion shared = new SharedVersion(readers, index, version.position(), version.isSalvaged(), version.losses());
         open.put(readers, isOwnerClosed);
         // A concurrent close sets its flag first, so either it finds this entry or the flag is seen here.

@@ -67,7 +67,7 @@ public final class SessionOpening {
             if (!isServing.getAsBoolean()) {
                 throw new KeyValueException(ReplyStatus.CLOSED);
             }
-            if (client.channel().deadlines() != null && Thread.currentThread().isInterrupted()) {
+            if (client.isRemoteWaitInterrupted()) {
                 throw new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while it waited for its session");
             }
             LockSupport.parkNanos(WAIT_NS);

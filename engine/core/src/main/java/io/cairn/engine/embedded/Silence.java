@@ -1,16 +1,16 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.TimeUnit;
 
 /**
  * Tells an outage from a slow cluster, for those waits of a remote client that have no request's deadline. All its stores and leases share one.
- * Internal and thread-safe.
- *
- * @hidden
+ * Thread-safe.
  */
-public final class Silence {
+final class Silence {
     /** Longer than an ordinary failover. */
     private static final long CLOSE_WAIT_NS = TimeUnit.SECONDS.toNanos(3);
     /** Closes that follow each other within this time share their wait. */
@@ -27,7 +27,7 @@ public final class Silence {
     private long closeCheckedNs;
 
     /** @param timeoutNs the client's timeout. */
-    public Silence(final NanoClock clock, final long timeoutNs) {
+    Silence(final NanoClock clock, final long timeoutNs) {
         this.clock = clock;
         this.timeoutNs = timeoutNs;
     }
@@ -53,9 +53,19 @@ public final class Silence {
         return timeoutNs;
     }
 
-    /** Returns for how long calls have gone without any answer. */
-    long lengthNs() {
-        return isSilent ? clock.nanoTime() - silentSinceNs : 0;
+    /**
+     * Throws if all calls have gone unanswered for a whole timeout of a wait.
+     *
+     * @param ownTimeoutNs that of the waiting call, or 0.
+     */
+    void check(final long waitedNs, final long ownTimeoutNs) {
+        final long silentNs = isSilent ? Math.min(waitedNs, clock.nanoTime() - silentSinceNs) : 0;
+        if (ownTimeoutNs != 0 && silentNs >= ownTimeoutNs) {
+            throw CallDeadline.after(ownTimeoutNs).failure();
+        }
+        if (silentNs >= timeoutNs) {
+            throw new KeyValueException(ReplyStatus.UNAVAILABLE);
+        }
     }
 
     /** Returns true if a close, which calls this all the while it waits, should leave the rest to expiry. */

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * Routes the calls of one store to a connection or, for commands, to the local writer, and turns them into futures. Thread-safe.
@@ -116,7 +117,17 @@ final class StoreCalls {
     /** Pins a state that includes the entry at {@code leastIndex}. */
     Version version(final long leastIndex) {
         OptimisticTransaction.beforeRead();
-        return group.version(leastIndex);
+        return TimedVersion.of(group.version(leastIndex), versionTimeoutNs());
+    }
+
+    /** Returns the limit for pinning or reading a version, or 0. There is none in the engine's process, where the caller reads the disk itself. */
+    long versionTimeoutNs() {
+        return commands.isRemote() ? timeoutNs : 0;
+    }
+
+    /** Returns what ends a wait behind other callers, given its length, once the cluster has answered nobody for a timeout. Null if embedded. */
+    LongConsumer outageCheck() {
+        return commands.isRemote() ? waitedNs -> commands.silence().check(waitedNs, timeoutNs) : null;
     }
 
     /** Returns the reader of the live state, or null if there is none. A read may use it only if no {@link #pending} write concerns it. */
@@ -321,7 +332,7 @@ final class StoreCalls {
         call.isFromCallback = result.isNested;
         call.deadline = CallDeadline.after(timeoutNs);
         if (call.deadline != null) {
-            call.deadline.limit(result.future);
+            call.deadline.limit(result.future, group.callbacks());
         }
         commands.reserve();
         if (!tryBeginCall(kind)) {

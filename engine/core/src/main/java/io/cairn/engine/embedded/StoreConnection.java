@@ -95,6 +95,10 @@ final class StoreConnection implements AutoCloseable {
         return client;
     }
 
+    Silence silence() {
+        return silence;
+    }
+
     boolean isRemote() {
         return backlog != null;
     }

@@ -10,6 +10,7 @@ import io.cairn.engine.pipeline.link.MachineReader;
 import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.engine.versions.Version;
 import org.agrona.CloseHelper;
+import org.agrona.concurrent.NanoClock;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -133,10 +134,15 @@ public final class StoreGroup implements AutoCloseable {
      *
      * @param failsWhenFull true if an asynchronous call fails instead of waiting for room.
      */
-    public StoreGroup waitingWith(final Silence ofClient, final boolean failsWhenFull) {
-        silence = ofClient;
+    public StoreGroup waitingWith(final NanoClock clock, final long timeoutNs, final boolean failsWhenFull) {
+        silence = new Silence(clock, timeoutNs);
         atLimit = failsWhenFull ? Call.AtLimit.FAIL : Call.AtLimit.WAIT;
         return this;
+    }
+
+    /** Makes this group's closes share their wait with those of another group of the same client. */
+    public void waitingWith(final StoreGroup other) {
+        silence = other.silence;
     }
 
     Call.AtLimit atLimit() {

@@ -56,6 +56,7 @@ final class TransactionRunner {
         Objects.requireNonNull(body, "body");
         OptimisticTransaction.checkNotNested(store);
         try (KeyQueues.Locker locker = store.group().keyQueues().newLocker()) {
+            locker.endWaitsWith(store.outageCheck());
             return new TransactionRunner(store, locker, isSpeculative).run(body);
         }
     }

@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.WaitLimit;
 import org.agrona.CloseHelper;
 
 import java.util.ArrayList;
@@ -40,6 +41,7 @@ final class VersionPool {
     Version borrow(final Version.Source source, final long historyId, final long leastIndex, final long waitNs) {
         final Slot slot = reserve(historyId, leastIndex, waitNs);
         if (slot == null) {
+            WaitLimit.check();
             return null;
         }
         try {
@@ -57,7 +59,7 @@ final class VersionPool {
     private Slot reserve(final long historyId, final long leastIndex, final long waitNs) {
         lock.lock();
         try {
-            for (long leftNs = waitNs; ; leftNs = changed.awaitNanos(leftNs)) {
+            for (long leftNs = Math.min(waitNs, WaitLimit.check()); ; leftNs = changed.awaitNanos(leftNs)) {
                 final Slot slot = tryReserve(historyId, leastIndex);
                 if (slot != null || leftNs <= 0) {
                     return slot;

@@ -1,8 +1,10 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.versions.Version;
+import io.cairn.engine.versions.WaitLimit;
 import io.cairn.fsm.page.DamagedPageException;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -25,10 +27,14 @@ final class VersionReaders implements AutoCloseable {
     /** Each is guarded by the lock at its position, and is null before its first use and after the close. */
     private final Version[] readers;
     private final ReentrantLock[] locks;
+    private final boolean isRemote;
+    private final long timeoutNs;
     private volatile boolean isClosed;
 
     /** Takes ownership of a version. */
-    VersionReaders(final Version version) {
+    VersionReaders(final Version version, final long timeoutNs) {
+        this.timeoutNs = timeoutNs;
+        isRemote = version.isRemote();
         copies = version.copies();
         readers = new Version[copies == null ? 1 : READERS_MAX];
         readers[0] = version;
@@ -38,6 +44,13 @@ final class VersionReaders implements AutoCloseable {
 
     /** Returns an answer whose body belongs to the caller. */
     Version.Answer query(final byte[] query) {
+        if (!isRemote) {
+            return queryInTurn(query);
+        }
+        return CallDeadline.within(timeoutNs, () -> WaitLimit.within(this::untilClosed, () -> queryInTurn(query)));
+    }
+
+    private Version.Answer queryInTurn(final byte[] query) {
         final int slot = lockAny();
         try {
             checkOpen();
@@ -58,6 +71,11 @@ final class VersionReaders implements AutoCloseable {
         }
     }
 
+    private long untilClosed() {
+        checkOpen();
+        return Long.MAX_VALUE;
+    }
+
     private int lockAny() {
         for (int slot = 0; slot < locks.length; slot++) {
             if (!locks[slot].hasQueuedThreads() && locks[slot].tryLock()) {
@@ -65,8 +83,22 @@ final class VersionReaders implements AutoCloseable {
             }
         }
         final int slot = ThreadLocalRandom.current().nextInt(locks.length);
-        locks[slot].lock();
+        if (isRemote) {
+            lockInterruptibly(locks[slot]);
+        } else {
+            locks[slot].lock();
+        }
         return slot;
+    }
+
+    /** It needs no timeout: the lock is fair, and the queries ahead have earlier deadlines. */
+    private static void lockInterruptibly(final ReentrantLock lock) {
+        try {
+            lock.lockInterruptibly();
+        } catch (final InterruptedException ex) {
+            Thread.currentThread().interrupt();
+            throw new EngineException("the thread was interrupted while it waited for a member");
+        }
     }
 
     void checkOpen() {
@@ -79,7 +111,7 @@ final class VersionReaders implements AutoCloseable {
         return isClosed;
     }
 
-    /** Waits for running queries. The first reader is closed last, because one of them may be copying it. */
+    /** Ends a remote query, and waits for others. The first reader is closed last, because one of them may be copying it. */
     @Override
     public void close() {
         isClosed = true;

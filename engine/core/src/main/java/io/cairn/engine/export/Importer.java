@@ -5,9 +5,11 @@ import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.node.events.ApiEvents;
 import org.agrona.CloseHelper;
@@ -73,7 +75,9 @@ public final class Importer implements ExportReader.Visitor {
             try {
                 count = reader.read(this);
             } catch (final IOException | RuntimeException ex) {
-                CloseHelper.quietClose(opened::finish);
+                if (!isOutage(ex)) {
+                    CloseHelper.quietClose(opened::finish);
+                }
                 throw ex;
             }
             final long index = opened.finish();
@@ -81,6 +85,10 @@ public final class Importer implements ExportReader.Visitor {
             importedTables.forEach(Importer::suspendIndexes);
             return new ExportSummary(tables, count, index);
         }
+    }
+
+    private static boolean isOutage(final Exception failure) {
+        return failure instanceof KeyValueException failed && List.of(ReplyStatus.UNAVAILABLE, ReplyStatus.UNKNOWN).contains(failed.status());
     }
 
     private static void suspendIndexes(final KeyValueTable table) {

@@ -66,6 +66,11 @@ public interface Version extends AutoCloseable {
         return query(query);
     }
 
+    /** Returns true if a member holds this version, so that a query waits for the network and obeys a {@link WaitLimit}. */
+    default boolean isRemote() {
+        return false;
+    }
+
     /** Makes a remote version end with its connection instead of waiting for its member, for a reader that can begin again on another. */
     default void failFast() {
     }

@@ -6,6 +6,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
+import io.cairn.engine.versions.WaitLimit;
 import io.cairn.fsm.ApplyStatus;
 import org.agrona.DirectBuffer;
 
@@ -129,6 +130,7 @@ final class MemberVersion implements ClientTask {
             if (Thread.currentThread().isInterrupted()) {
                 throw new EngineException("the thread was interrupted while it waited for a member");
             }
+            WaitLimit.check();
             driver.run();
             LockSupport.parkNanos(PAUSE_NS);
         }

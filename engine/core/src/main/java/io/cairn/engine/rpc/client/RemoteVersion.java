@@ -68,6 +68,11 @@ final class RemoteVersion implements Version {
     }
 
     @Override
+    public boolean isRemote() {
+        return true;
+    }
+
+    @Override
     public void failFast() {
         memberVersion.failFast();
     }

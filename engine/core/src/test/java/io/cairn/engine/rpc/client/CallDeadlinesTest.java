@@ -7,7 +7,6 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.SessionIdentity;
-import io.cairn.engine.embedded.Silence;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.fixture.DistantMember;
 import io.cairn.engine.fixture.Members;
@@ -47,7 +46,6 @@ final class CallDeadlinesTest {
     private static final int IN_FLIGHT_MAX = 16;
     private static final byte[] KEY = {1};
 
-    private final Silence silence = new Silence(this::nowNs, TIMEOUT_NS);
     private DistantMember member;
     private RemoteAgent agent;
     private EmbeddedClient client;
@@ -63,7 +61,7 @@ final class CallDeadlinesTest {
             new HostAddresses(InetAddress::getAllByName, System::nanoTime));
         agent = new RemoteAgent(settings, DriverMode.INVOKER, () -> dir.resolve("client"), Throwable::printStackTrace, this::nowNs);
         client = new EmbeddedClient(agent.newLink(LinkKind.STORES, () -> { }, false), null);
-        group = StoreGroup.remote(() -> client, 100 * TIMEOUT_NS, false, null).waitingWith(silence, false);
+        group = StoreGroup.remote(() -> client, 100 * TIMEOUT_NS, false, null).waitingWith(this::nowNs, TIMEOUT_NS, false);
         store = group.keyValueStore();
         assertEquals(0, resultOf(store.incrementAsync(KEY, 0)));
     }
@@ -157,7 +155,7 @@ final class CallDeadlinesTest {
         assertTrue(Thread.interrupted());
         assertFails(ReplyStatus.UNKNOWN, interrupted);
         assertFails(ReplyStatus.UNKNOWN, store.withTimeout(Duration.ofMillis(20)).incrementAsync(KEY, 100));
-        final CompletableFuture<Long> refused = group.waitingWith(silence, true).keyValueStore().incrementAsync(KEY, 100);
+        final CompletableFuture<Long> refused = group.waitingWith(this::nowNs, TIMEOUT_NS, true).keyValueStore().incrementAsync(KEY, 100);
         assertTrue(refused.isDone());
         assertFails(ReplyStatus.BACK_PRESSURED, refused);
 
@@ -173,7 +171,7 @@ final class CallDeadlinesTest {
     @Test
     void shouldLimitTheBytesThatItCopies() {
         loseSession();
-        final KeyValueStore failing = group.waitingWith(silence, true).keyValueStore();
+        final KeyValueStore failing = group.waitingWith(this::nowNs, TIMEOUT_NS, true).keyValueStore();
         for (int round = 0; round < 2; round++) {
             final List<CompletableFuture<Long>> puts = Stream.generate(() -> failing.putAsync(KEY, new byte[100_000])).limit(12).toList();
             assertFails(ReplyStatus.BACK_PRESSURED, puts.get(11));
