@@ -311,6 +311,8 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "|| roll(index, length))", "|| roll(index, length) && detailsLength == 0)", 60).startingAt(20),
             new Defect("write-a-machines-files-on-the-snapshotter", PIPELINE + "snapshotter/LocalSnapshots.java",
                 ".machineExecutor(machineThread)", "", 60).startingAt(12),
+            new Defect("log-ticks-without-admission", PIPELINE + "sequencer/TickAdmission.java", "if (!mayFire()) {", "if (true) {", 20,
+                mix -> mix.variant().hasVolume() && mix.variant().isSingleNode()).withVariants().startingAt(10),
             new Defect("fire-a-timer-early", timers, "firstMs <= tickMs", "firstMs <= tickMs + 1", 60),
             new Defect("forget-timers-at-a-restart", timers, "table.size() / 2", "0", 60))
             .map(Defect::withTimers).toList();
