@@ -50,6 +50,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses writes because its volume is full; delete data or free space"
+      - alert: CairnTimersWaiting
+        expr: max_over_time(cairn_timers_waiting[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} runs timers late for lack of room; delete data, free space or raise state.memory.max"
       - alert: CairnVolumeNearlyFull
         expr: cairn_volume_headroom_bytes < 0.1 * cairn_disk_used_bytes
         for: 5m

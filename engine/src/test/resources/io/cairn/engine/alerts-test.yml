@@ -60,6 +60,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: b0}
             exp_annotations: {summary: b0 refuses writes because its volume is full; delete data or free space}
+  - name: timers waited a moment ago
+    interval: 1m
+    input_series:
+      - {series: 'cairn_timers_waiting{instance="a0"}', values: '0+0x10'}
+      - {series: 'cairn_timers_waiting{instance="b0"}', values: '0+0x5 1 0 0 0 0'}
+    alert_rule_test:
+      - alertname: CairnTimersWaiting
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: b0}
+            exp_annotations: {summary: "b0 runs timers late for lack of room; delete data, free space or raise state.memory.max"}
   - name: one volume has little headroom
     interval: 1m
     input_series:

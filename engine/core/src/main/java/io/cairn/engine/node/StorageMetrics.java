@@ -73,6 +73,7 @@ final class StorageMetrics {
         set(EngineCounter.SPACE_AMPLIFICATION_PERCENT, percent(diskBytes, liveBytes));
         set(EngineCounter.VOLUME_HEADROOM, positions.headroomBytes.get());
         set(EngineCounter.VOLUME_FULL, positions.volumeFull.get());
+        set(EngineCounter.TIMERS_WAITING, positions.space.areTimersWaiting() ? 1 : 0);
         sampleStalls(nowNs);
     }
 
