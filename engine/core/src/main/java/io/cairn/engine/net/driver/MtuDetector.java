@@ -15,12 +15,16 @@ import java.util.concurrent.TimeUnit;
 final class MtuDetector {
     static final int PAIRS = 12;
     static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** The interval after a long probe has arrived. The loss is then congestion, which the probes of many senders would keep up. */
+    static final long DELIVERED_INTERVAL_NS = TimeUnit.SECONDS.toNanos(2);
 
     /** After this long without a NAK, earlier probe replies are discarded, because the path may have changed. */
     private static final long STALE_NS = TimeUnit.SECONDS.toNanos(5);
 
     private int longestLength;
     private int shortReplies;
+    /** The length of a long probe that was answered since the last pair was sent, or 0. */
+    private int deliveredLength;
     private boolean hasProbed;
     private long probedNs;
     private boolean hasGap;
@@ -35,13 +39,15 @@ final class MtuDetector {
 
     /** Returns the length of the long probe if a pair of probes is due, otherwise 0. */
     int onNak(final long nowNs) {
-        if (longestLength <= Datagrams.LENGTH_MIN || hasProbed && nowNs - probedNs < INTERVAL_NS) {
+        final long intervalNs = deliveredLength >= longestLength ? DELIVERED_INTERVAL_NS : INTERVAL_NS;
+        if (longestLength <= Datagrams.LENGTH_MIN || hasProbed && nowNs - probedNs < intervalNs) {
             return 0;
         }
         if (hasProbed && nowNs - probedNs > STALE_NS) {
             discardEvidence();
         }
         hasProbed = true;
+        deliveredLength = 0;
         probedNs = nowNs;
         return longestLength;
     }
@@ -68,6 +74,7 @@ final class MtuDetector {
 
     void onReply(final int probeLength) {
         if (probeLength > ProbeDescriptor.LENGTH_MIN) {
+            deliveredLength = probeLength;
             discardEvidence();
         } else {
             shortReplies = Math.min(PAIRS, shortReplies + 1);

@@ -92,4 +92,17 @@ final class MtuDetectorTest {
         detector.onSent(Datagrams.LENGTH_MIN);
         assertEquals(0, detector.onNak(nowNs));
     }
+
+    @Test
+    void shouldSeldomProbeAPathThatDeliversItsLongestDatagrams() {
+        final MtuDetector congested = new MtuDetector();
+        congested.onSent(4_096);
+        congested.onReply(congested.onNak(0));
+        assertEquals(0, congested.onNak(MtuDetector.DELIVERED_INTERVAL_NS - 1));
+        assertEquals(4_096, congested.onNak(MtuDetector.DELIVERED_INTERVAL_NS));
+        assertEquals(4_096, congested.onNak(MtuDetector.DELIVERED_INTERVAL_NS + MtuDetector.INTERVAL_NS), "the last probe was not answered");
+        congested.onReply(4_096);
+        congested.onSent(8_192);
+        assertEquals(8_192, congested.onNak(MtuDetector.DELIVERED_INTERVAL_NS + 2 * MtuDetector.INTERVAL_NS));
+    }
 }
