@@ -1,6 +1,6 @@
 package io.cairn.engine.client;
 
-/** Thrown if a stream cannot deliver the events of an entry. The stream stays at that entry. Query the state, and subscribe after its index. */
+/** Thrown if a stream cannot deliver the events of an entry. The stream stays at that entry. Query the state, and subscribe from its position. */
 public final class EventGapException extends PositionLostException {
     private static final long serialVersionUID = 1L;
 
@@ -12,7 +12,7 @@ public final class EventGapException extends PositionLostException {
      * @param reason completes "the events of entry N".
      */
     public EventGapException(final long index, final String reason) {
-        super("the events of entry " + index + " " + reason + ": query the state, and subscribe after the index of the answer");
+        super("the events of entry " + index + " " + reason + ": query the state, and subscribe after the position of the answer");
         this.index = index;
     }
 
