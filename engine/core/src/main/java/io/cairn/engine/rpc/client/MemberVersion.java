@@ -38,6 +38,8 @@ final class MemberVersion implements ClientTask {
     /** A member keeps an unused version for this long. */
     private static final long GAP_MAX_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(20);
+    /** A reader that need not drive the client is woken by its reply, and checks this often for a failure. */
+    private static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final RemoteAgent agent;
     private final int kind;
@@ -54,6 +56,8 @@ final class MemberVersion implements ClientTask {
     private volatile long otherHistoryId;
     private volatile String explanation = "no member answers";
     private volatile boolean isReleased;
+    /** The thread that last passed a request on. In invoker mode that is the reader. */
+    private volatile Thread networkThread = Thread.currentThread();
     /** The number of requests that the shared channel has. */
     private int queuedCount;
     private boolean isInGap;
@@ -132,7 +136,7 @@ final class MemberVersion implements ClientTask {
             }
             WaitLimit.check();
             driver.run();
-            LockSupport.parkNanos(PAUSE_NS);
+            LockSupport.parkNanos(networkThread == Thread.currentThread() ? PAUSE_NS : CHECK_NS);
         }
     }
 
@@ -175,6 +179,7 @@ final class MemberVersion implements ClientTask {
         target = target == null ? agent.view().versionTarget() : target;
         isPaused = false;
         queuedCount++;
+        networkThread = Thread.currentThread();
         final SharedChannel.Purpose purpose = kind == VersionRequest.SNAPSHOTS ? SharedChannel.Purpose.BACKUPS : SharedChannel.Purpose.VERSIONS;
         agent.channels().enqueue(target, purpose, request, nowNs);
         return 1;
@@ -188,6 +193,7 @@ final class MemberVersion implements ClientTask {
     /** One request and its reply. */
     final class Request implements SharedChannel.Caller {
         private final VersionRequest message;
+        private final Thread reader = Thread.currentThread();
         private volatile VersionReply answer;
 
         private Request(final VersionRequest message) {
@@ -262,6 +268,7 @@ final class MemberVersion implements ClientTask {
                 versionId = reply.versionId();
                 answeredNs = System.nanoTime();
                 answer = reply;
+                LockSupport.unpark(reader);
             } else if (unsupportedMembers.containsAll(agent.targets())) {
                 fail(reply);
             } else {
