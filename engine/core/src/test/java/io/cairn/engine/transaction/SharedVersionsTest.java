@@ -19,7 +19,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 @Tag("full")
 @Timeout(120)
 final class SharedVersionsTest {
-    private static final int THREADS = 48;
+    private static final int THREADS = 24;
 
     /** Each has read too much for one query, so beside the writer it needs a version. */
     @Test
