@@ -1,16 +1,20 @@
 package io.cairn.engine.space;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.CairnClient;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.ApplyStatus;
 import org.junit.jupiter.api.Tag;
@@ -103,6 +107,24 @@ final class BatchAdmissionTest {
             IntStream.range(0, ROWS).forEach(row -> deletes.delete(VolumeRig.key(row)));
             store.write(deletes);
             assertEquals(10_000, store.count());
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldLocateTheBatchesOfARemoteClient(@TempDir final Path dir) {
+        try (Members members = new Members()) {
+            members.engine(context -> EngineAccess.withHooks(context, new Memory()).set("state.page.size", "32k").set("state.cache.size", "16m")
+                .set("state.memory.max", "1g")).launch(dir, false, 1);
+            Members.await(() -> members.status(members.leader()).configuration().featureLevel() == FeatureLevel.CURRENT);
+            try (CairnClient client = CairnClient.connect(members.context().bufferLength(16 << 20)); KeyValueStore store = client.keyValueStore()) {
+                for (int first = 0; first < ROWS; first += 100) {
+                    store.write(puts(first, 1, 100, VALUE));
+                }
+                assertEquals(ApplyStatus.BATCH_TOO_LARGE, assertThrows(KeyValueException.class, () -> store.write(puts(0, 7, 1_000))).status());
+                store.write(puts(ROWS, 1, 1_000));
+                assertEquals(ROWS + 1_000, store.count());
+            }
         }
     }
 

@@ -43,6 +43,7 @@ final class RareEvents {
             case TWO_LEADERS, READ_FROM_A_DEPOSED_LEADER -> variant.isApplication() && !variant.isUpgrade() && mix.members() >= 3 &&
                 mix.partitionMeanNs() > 0 && mix.crashMeanNs() == 0 && mix.isClockDrifting() && mix.timeoutMaxMs() < 200;
             case FORMER_HOLDER_REFUSED, CRASH_BESIDE_A_LOCK, PARTITION_BESIDE_A_LOCK, BROKEN_LOCK_REPORTED -> LeaseScenario.isPartOf(mix);
+            case BATCH_BOUNDED_BY_ITS_LEAVES -> variant.hasLargeBatches();
             case SLOW_PATH_CHECKED -> variant.isSlowPath();
             default -> true;
         };
