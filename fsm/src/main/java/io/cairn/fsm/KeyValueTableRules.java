@@ -2,12 +2,8 @@ package io.cairn.fsm;
 
 import io.cairn.fsm.salvage.TableRules;
 
-/**
- * The {@link TableRules} of the key-value machine, as the owner of each table states them.
- *
- * @hidden
- */
-public final class KeyValueTableRules implements TableRules {
+/** The {@link TableRules} of the key-value machine, as the owner of each table states them. */
+final class KeyValueTableRules implements TableRules {
     @Override
     public int tablesMax() {
         return Limits.TABLES_MAX;

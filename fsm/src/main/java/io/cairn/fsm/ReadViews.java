@@ -4,6 +4,7 @@ import io.cairn.fsm.page.FrozenRoot;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.salvage.StoredTrees;
+import io.cairn.fsm.salvage.TableRules;
 
 /**
  * Freezes the state, records the log index and log time of each freeze, and opens read views of the newest frozen state. The engine always freezes
@@ -38,6 +39,11 @@ public final class ReadViews {
     public StateMachine partialMachine(final StoredTrees stored) {
         partial = new PartialMachine(stored, tables);
         return partial;
+    }
+
+    /** Returns what the tables of a {@link #partialMachine} can hold. */
+    public static TableRules partialTableRules() {
+        return new KeyValueTableRules();
     }
 
     /**

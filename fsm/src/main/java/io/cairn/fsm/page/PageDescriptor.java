@@ -47,19 +47,23 @@ public final class PageDescriptor {
 
     static final int EPOCH_OFFSET = 0;
     static final int PAGE_ID_OFFSET = 8;
-    static final int TYPE_OFFSET = 12;
-    static final int LEVEL_OFFSET = 13;
+    public static final int TYPE_OFFSET = 12;
+    public static final int LEVEL_OFFSET = 13;
     static final int PREFIX_OFFSET_OFFSET = 14;
-    static final int COUNT_OFFSET = 16;
-    static final int PREFIX_LENGTH_OFFSET = 18;
+    public static final int COUNT_OFFSET = 16;
+    public static final int PREFIX_LENGTH_OFFSET = 18;
     static final int HEAP_TOP_OFFSET = 20;
     static final int DEAD_BYTES_OFFSET = 22;
-    static final int TREE_SIZE_OFFSET = 24;
-    static final int OVERFLOW_LENGTH_OFFSET = 16;
-    static final int OVERFLOW_NEXT_OFFSET = 20;
-    static final int SLOT_HEAP_OFFSET = 8;
-    static final int SLOT_SUFFIX_LENGTH_OFFSET = 10;
-    static final int SLOT_VALUE_OFFSET = 12;
+    public static final int TREE_SIZE_OFFSET = 24;
+    public static final int OVERFLOW_LENGTH_OFFSET = 16;
+    public static final int OVERFLOW_NEXT_OFFSET = 20;
+    public static final int SLOT_HEAP_OFFSET = 8;
+    public static final int SLOT_SUFFIX_LENGTH_OFFSET = 10;
+    public static final int SLOT_VALUE_OFFSET = 12;
+    public static final int SPLIT_HEADER_LENGTH = LeafValues.SPLIT_HEADER_LENGTH;
+    public static final int CATALOG_ROOT_OFFSET = TableCatalog.ROOT_OFFSET;
+    public static final int CATALOG_NEXT_ID_OFFSET = TableCatalog.NEXT_ID_OFFSET;
+    public static final int CATALOG_NAME_OFFSET = TableCatalog.NAME_OFFSET;
 
     private PageDescriptor() {
     }
@@ -100,6 +104,21 @@ public final class PageDescriptor {
     /** Returns the largest combined key and value length that every format version stores inline in a leaf of this size. */
     public static int inlineLengthMax(final int pageSize) {
         return ((pageSize - HEADER_LENGTH) >> 2) - SLOT_LENGTH;
+    }
+
+    /** Returns true if a slot's value field is that of a value that begins in overflow pages and ends in the leaf. */
+    public static boolean isSplitValue(final int field) {
+        return LeafValues.isSplit(field);
+    }
+
+    /** Returns the number of bytes with which such a value ends in the leaf. */
+    public static int valueTailLength(final int field) {
+        return LeafValues.tailLength(field);
+    }
+
+    /** Returns where a value begins in the content of its first overflow page. */
+    public static int valuePagedOffset(final int field, final int pageSize) {
+        return LeafValues.pagedOffset(field, pageSize);
     }
 
     static void epoch(final long address, final long epoch) {

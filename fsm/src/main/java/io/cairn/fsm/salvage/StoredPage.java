@@ -1,7 +1,5 @@
 package io.cairn.fsm.salvage;
 
-import io.cairn.fsm.page.PageImage;
-
 import java.util.Arrays;
 
 /** A leaf or branch with its keys decoded, some of which may be lost. Immutable. */

@@ -1,7 +1,5 @@
 package io.cairn.fsm.salvage;
 
-import io.cairn.fsm.page.PageImage;
-
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;

@@ -16,7 +16,6 @@ import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.storage.StoreDirectories;
 import io.cairn.fsm.KeyValueStateMachine;
-import io.cairn.fsm.KeyValueTableRules;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.ReadViews;
 import io.cairn.fsm.Reply;
@@ -204,7 +203,7 @@ public final class LogReplay implements AutoCloseable {
         if (damaged != null) {
             open.push(damaged.trees());
             if (takesAny) {
-                damaged.trees().adoptOrphans(new KeyValueTableRules());
+                damaged.trees().adoptOrphans(ReadViews.partialTableRules());
             }
             final Tables overlay = new Tables(origin.newArena(damaged.manifest().pages().pageSize()));
             startFrom(new LoadedSnapshot(damaged.manifest(), overlay, SnapshotSource.EMPTY, 0));

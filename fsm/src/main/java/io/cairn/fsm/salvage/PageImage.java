@@ -1,9 +1,14 @@
-package io.cairn.fsm.page;
+package io.cairn.fsm.salvage;
+
+import io.cairn.fsm.page.PageDescriptor;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.IntFunction;
 
+import static io.cairn.fsm.page.PageDescriptor.CATALOG_NAME_OFFSET;
+import static io.cairn.fsm.page.PageDescriptor.CATALOG_NEXT_ID_OFFSET;
+import static io.cairn.fsm.page.PageDescriptor.CATALOG_ROOT_OFFSET;
 import static io.cairn.fsm.page.PageDescriptor.COUNT_OFFSET;
 import static io.cairn.fsm.page.PageDescriptor.LEVEL_OFFSET;
 import static io.cairn.fsm.page.PageDescriptor.OVERFLOW_LENGTH_OFFSET;
@@ -13,17 +18,14 @@ import static io.cairn.fsm.page.PageDescriptor.SLOT_HEAP_OFFSET;
 import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
 import static io.cairn.fsm.page.PageDescriptor.SLOT_SUFFIX_LENGTH_OFFSET;
 import static io.cairn.fsm.page.PageDescriptor.SLOT_VALUE_OFFSET;
+import static io.cairn.fsm.page.PageDescriptor.SPLIT_HEADER_LENGTH;
 import static io.cairn.fsm.page.PageDescriptor.TREE_SIZE_OFFSET;
 import static io.cairn.fsm.page.PageDescriptor.TYPE_OFFSET;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/**
- * Decodes a leaf or branch on the heap. The other readers need an arena, which cannot be restored from a snapshot that has lost pages. Immutable.
- *
- * @hidden
- */
-public final class PageImage {
+/** Decodes a leaf or branch on the heap. The readers in {@code fsm.page} need an arena, which cannot be restored if pages are lost. Immutable. */
+final class PageImage {
     private final ByteBuffer page;
     private final IntFunction<byte[]> pages;
 
@@ -32,63 +34,63 @@ public final class PageImage {
      *
      * @param nextTableId a lower bound on the id of the next new table.
      */
-    public record CatalogRow(int tableId, String name, int rootId, int nextTableId) {
+    record CatalogRow(int tableId, String name, int rootId, int nextTableId) {
         /** Decodes a row. That with the id 0 is not a table. */
-        public static CatalogRow of(final byte[] key, final byte[] value) {
+        static CatalogRow of(final byte[] key, final byte[] value) {
             final int id = ByteBuffer.wrap(key).getInt();
             return new CatalogRow(
-                id, new String(value, TableCatalog.NAME_OFFSET, value.length - TableCatalog.NAME_OFFSET, UTF_8),
-                wrap(value).getInt(TableCatalog.ROOT_OFFSET), id == 0 ? wrap(value).getInt(TableCatalog.NEXT_ID_OFFSET) : id + 1);
+                id, new String(value, CATALOG_NAME_OFFSET, value.length - CATALOG_NAME_OFFSET, UTF_8),
+                wrap(value).getInt(CATALOG_ROOT_OFFSET), id == 0 ? wrap(value).getInt(CATALOG_NEXT_ID_OFFSET) : id + 1);
         }
     }
 
     /** @param pages returns an overflow page by its id, or null if it is lost. */
-    public PageImage(final byte[] bytes, final IntFunction<byte[]> pages) {
+    PageImage(final byte[] bytes, final IntFunction<byte[]> pages) {
         this.pages = pages;
         page = wrap(bytes);
     }
 
     /** Returns true for a page that is neither a leaf nor a branch. */
-    public static boolean isOverflow(final byte[] bytes) {
+    static boolean isOverflow(final byte[] bytes) {
         return bytes[TYPE_OFFSET] == PageDescriptor.TYPE_OVERFLOW;
     }
 
-    public int count() {
+    int count() {
         return page.getChar(COUNT_OFFSET);
     }
 
-    public int level() {
+    int level() {
         return page.get(LEVEL_OFFSET);
     }
 
-    public long treeSize() {
+    long treeSize() {
         return page.getLong(TREE_SIZE_OFFSET);
     }
 
-    public int child(final int index) {
+    int child(final int index) {
         return page.getInt(slot(index) + SLOT_VALUE_OFFSET);
     }
 
     /** Returns a leaf's value, or null if one of its pages is lost. */
-    public byte[] value(final int index) {
+    byte[] value(final int index) {
         final int slot = slot(index);
         final int form = page.getInt(slot + SLOT_VALUE_OFFSET);
         final int at = page.getChar(slot + SLOT_HEAP_OFFSET) + Math.max(0, page.getChar(slot + SLOT_SUFFIX_LENGTH_OFFSET) - Long.BYTES);
         if (form >= 0) {
             return form == 0 ? new byte[0] : Arrays.copyOfRange(page.array(), at, at + form);
         }
-        if (!LeafValues.isSplit(form)) {
+        if (!PageDescriptor.isSplitValue(form)) {
             return readChain(page.getInt(at), 0, new byte[~form], 0, ~form);
         }
         final int pagedLength = page.getInt(at + Integer.BYTES);
-        final byte[] value = new byte[pagedLength + LeafValues.tailLength(form)];
-        page.get(at + LeafValues.SPLIT_HEADER_LENGTH, value, pagedLength, value.length - pagedLength);
-        final int skipped = LeafValues.pagedOffset(form, page.capacity());
+        final byte[] value = new byte[pagedLength + PageDescriptor.valueTailLength(form)];
+        page.get(at + SPLIT_HEADER_LENGTH, value, pagedLength, value.length - pagedLength);
+        final int skipped = PageDescriptor.valuePagedOffset(form, page.capacity());
         return readChain(page.getInt(at), skipped, value, 0, pagedLength);
     }
 
     /** Returns a slot's key, or null if the end of a long key is lost. */
-    public byte[] key(final int index) {
+    byte[] key(final int index) {
         final int slot = slot(index);
         final int prefix = page.getChar(PREFIX_LENGTH_OFFSET);
         final int suffix = page.getChar(slot + SLOT_SUFFIX_LENGTH_OFFSET);
