@@ -47,6 +47,8 @@ final class VolumeFiller implements ReplyHandler {
     /** If writes are rejected for this long, the volume counts as full rather than waiting for a snapshot. */
     private static final long FULL_AFTER_NS = 200 * Timeline.MS;
     private static final long FULL_MAX_NS = 800 * Timeline.MS;
+    /** Long enough for jobs to use up the reserve if nothing holds them, and for the leader to try them again. */
+    private static final long FULL_WITH_JOBS_NS = 2_500 * Timeline.MS;
     private static final long BACKOFF_NS = 10 * Timeline.MS;
     /** If the leader does not reply for this long and another leader exists, the filler reconnects. */
     private static final long REPLY_TIMEOUT_NS = 500 * Timeline.MS;
@@ -417,7 +419,7 @@ final class VolumeFiller implements ReplyHandler {
         } else if (phase == Phase.UPDATING && rowsToWrite <= 0) {
             enter(Phase.FILLING);
         } else if (isRefused && expectsRefusal()) {
-            fullUntilNs = nowNs + random.nextLong(FULL_MAX_NS);
+            fullUntilNs = nowNs + random.nextLong(FULL_MAX_NS) + (hasStartedJobs ? FULL_WITH_JOBS_NS : 0);
             enter(Phase.FULL, Coverage.Event.VOLUME_FULL);
         } else if (phase == Phase.FILLING && rows.acknowledgedBytes() > cluster.mix.variant().volume()) {
             // More was written than the volume could hold, so the simulated operator has added space. Stop filling.
