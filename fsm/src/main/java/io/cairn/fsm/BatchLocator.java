@@ -1,10 +1,10 @@
 package io.cairn.fsm;
 
 import io.cairn.fsm.census.BatchFootprint;
+import io.cairn.fsm.census.PageLocator;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.Tables;
-import io.cairn.fsm.page.TouchedPages;
 import io.cairn.fsm.page.ValueView;
 import org.agrona.ExpandableArrayBuffer;
 
@@ -17,7 +17,7 @@ final class BatchLocator {
     private final BTree expiries;
     /** Null if no table has indexes. */
     private final BTree indexes;
-    private final TouchedPages pages;
+    private final PageLocator pages;
     private final ValueView view = new ValueView();
     private final ExpandableArrayBuffer derivedKey = new ExpandableArrayBuffer();
     private long expiryRuns;
@@ -29,7 +29,7 @@ final class BatchLocator {
         this.notes = notes;
         expiries = all.table(KeyValueStateMachine.EXPIRIES_TABLE_NAME);
         indexes = all.table(IndexKeys.TABLE_NAME);
-        pages = new TouchedPages(all.arena());
+        pages = all.newLocator();
     }
 
     BatchFootprint locate(final BatchReader batch, final long timestampMs) {
@@ -47,32 +47,32 @@ final class BatchLocator {
     private void addOperation(final BatchReader batch, final BTree tree, final long timestampMs) {
         final Bytes key = batch.key();
         if (batch.kind() == BatchReader.DELETE_RANGE) {
-            pages.removeRange(tree, key.buffer(), key.offset(), key.length(), batch.value().offset(), batch.value().length());
+            pages.removeRange(tree.tableId(), key.buffer(), key.offset(), key.length(), batch.value().offset(), batch.value().length());
             return;
         }
         if (expiries.size() > 0 && tree.find(key.buffer(), key.offset(), key.length(), view) && view.head().getByte(0) == StoredValue.EXPIRING) {
             setExpiryKey(StoredValue.expiryMs(view.head(), 0), StoredValue.expiryId(view.head(), 0));
-            pages.remove(expiries, derivedKey, 0, ExpiryIndex.ROW_KEY_LENGTH);
+            pages.remove(expiries.tableId(), derivedKey, 0, ExpiryIndex.ROW_KEY_LENGTH);
         }
         if (batch.kind() == BatchReader.DELETE) {
-            pages.remove(tree, key.buffer(), key.offset(), key.length());
+            pages.remove(tree.tableId(), key.buffer(), key.offset(), key.length());
             return;
         }
         final int headerLength = batch.isExpiringPut() ? StoredValue.EXPIRING_HEADER : StoredValue.PLAIN_HEADER;
-        pages.put(tree, key.buffer(), key.offset(), key.length(), headerLength + batch.value().length());
+        pages.put(tree.tableId(), key.buffer(), key.offset(), key.length(), headerLength + batch.value().length());
         if (batch.isExpiringPut()) {
             final long expiry = batch.isPutUntil() ? -batch.number() : batch.number();
             expiryRuns += expiry == lastExpiry ? 0 : 1;
             lastExpiry = expiry;
             setExpiryKey(batch.isPutUntil() ? batch.number() : ExpiryIndex.expiryMs(timestampMs, batch.number()), Long.MAX_VALUE);
-            pages.put(expiries, derivedKey, 0, ExpiryIndex.ROW_KEY_LENGTH, Integer.BYTES + key.length());
+            pages.put(expiries.tableId(), derivedKey, 0, ExpiryIndex.ROW_KEY_LENGTH, Integer.BYTES + key.length());
         }
         if (indexes != null && notes.mayNote(batch.tableId())) {
             final int length = Math.min(key.length(), IndexKeys.NOTED_KEY_BYTES_MAX);
             derivedKey.setMemory(0, IndexKeys.HEADER_BYTES, (byte)0);
             derivedKey.putInt(0, batch.tableId(), BIG_ENDIAN);
             derivedKey.putBytes(IndexKeys.HEADER_BYTES, key.buffer(), key.offset(), length);
-            pages.put(indexes, derivedKey, 0, IndexKeys.HEADER_BYTES + length, StoredValue.PLAIN_HEADER);
+            pages.put(indexes.tableId(), derivedKey, 0, IndexKeys.HEADER_BYTES + length, StoredValue.PLAIN_HEADER);
         }
     }
 

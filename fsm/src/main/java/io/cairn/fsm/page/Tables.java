@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import io.cairn.fsm.census.PageLocator;
 import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.trace.ChangeGate;
 import io.cairn.fsm.trace.WriteListener;
@@ -86,6 +87,15 @@ public final class Tables {
      */
     public TreeCensus census() {
         return TreeCounter.count(this);
+    }
+
+    /**
+     * Returns a locator for writes to these tables.
+     *
+     * @hidden
+     */
+    public PageLocator newLocator() {
+        return new TouchedPages(this);
     }
 
     int catalogRootPageId() {

@@ -1,22 +1,19 @@
 package io.cairn.fsm.page;
 
 import io.cairn.fsm.census.BatchFootprint;
+import io.cairn.fsm.census.PageLocator;
 import org.agrona.DirectBuffer;
 
 import java.util.BitSet;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
-/**
- * Finds the pages that a series of writes would reach, without changing any. Pages that are dirty already count too, because a freeze may come
- * first. Used once, on the writer's thread and between changes.
- *
- * @hidden
- */
-public final class TouchedPages {
+/** Locates writes by descending to their leaves. Pages that are dirty already count too, because a freeze may come first. */
+final class TouchedPages implements PageLocator {
     /** A full leaf shifts rows to a neighbour, which can then overflow into the next one. To get further, new rows must fill the pages between. */
     private static final int SHIFT_DISTANCE = 2;
 
+    private final Tables tables;
     private final PageArena arena;
     private final int pageSize;
     private final TreePath path;
@@ -31,8 +28,9 @@ public final class TouchedPages {
     private int rangeFirstId = NULL_PAGE;
     private int rangeLastId = NULL_PAGE;
 
-    public TouchedPages(final PageArena arena) {
-        this.arena = arena;
+    TouchedPages(final Tables tables) {
+        this.tables = tables;
+        arena = tables.arena();
         pageSize = arena.pageSize();
         path = new TreePath(arena);
         key = new KeyBuffer(arena);
@@ -40,13 +38,15 @@ public final class TouchedPages {
         estimate = new LeafEstimate(pageSize);
     }
 
-    public void put(final BTree tree, final DirectBuffer buffer, final int offset, final int length, final int valueLength) {
+    @Override
+    public void put(final int treeId, final DirectBuffer buffer, final int offset, final int length, final int valueLength) {
+        final BTree tree = tables.table(treeId);
         key.load(buffer, offset, length);
         final int keyLength = Math.min(length, key.shortLengthMax);
         final int inlineBytes = addOverflowPages(keyLength, valueLength);
         estimate.add(key.isLong() ? OverflowPages.pages(pageSize, length - keyLength) * pageSize : 0);
         if (tree.rootPageId() == NULL_PAGE) {
-            final int firstLeafId = Integer.MIN_VALUE + tree.tableId();
+            final int firstLeafId = Integer.MIN_VALUE + treeId;
             estimate.touch(firstLeafId, 0);
             estimate.resize(firstLeafId, PageEditor.neededBytes(keyLength, 0, inlineBytes), NULL_PAGE, NULL_PAGE, 0);
             return;
@@ -108,7 +108,9 @@ public final class TouchedPages {
         return LeafValues.SPLIT_HEADER_LENGTH + rest;
     }
 
-    public void remove(final BTree tree, final DirectBuffer buffer, final int offset, final int length) {
+    @Override
+    public void remove(final int treeId, final DirectBuffer buffer, final int offset, final int length) {
+        final BTree tree = tables.table(treeId);
         if (tree.rootPageId() == NULL_PAGE) {
             return;
         }
@@ -125,8 +127,10 @@ public final class TouchedPages {
         }
     }
 
-    /** Adds the leaves at both ends of a range, since those between are dropped unchanged. An empty end is open. */
-    public void removeRange(final BTree tree, final DirectBuffer buffer, final int from, final int fromLength, final int to, final int toLength) {
+    /** Adds the leaves at both ends of a range, since those between are dropped unchanged. */
+    @Override
+    public void removeRange(final int treeId, final DirectBuffer buffer, final int from, final int fromLength, final int to, final int toLength) {
+        final BTree tree = tables.table(treeId);
         if (tree.rootPageId() == NULL_PAGE) {
             return;
         }
@@ -203,6 +207,7 @@ public final class TouchedPages {
         return count;
     }
 
+    @Override
     public BatchFootprint footprint(final long expiryRuns) {
         return new BatchFootprint(estimate.leaves(), nearLeaves, branches, expiryRuns, estimate.peakBytes() + branches * pageSize);
     }

@@ -12,22 +12,20 @@ import static io.cairn.engine.config.ProcessLimits.statistic;
 /**
  * Reads how much more memory this process can take before Linux kills it. {@link ProcessLimits} says what it should use. This class also counts
  * swap, and ignores {@code memory.high}, because those only slow a process down. Not thread-safe.
- *
- * @hidden
  */
-public final class FreeMemory {
+final class FreeMemory {
     private final Path system;
     private final List<Path> groups;
 
     /** @param system the directory that contains {@code proc} and {@code sys}. */
-    public FreeMemory(final Path system) {
+    FreeMemory(final Path system) {
         this.system = system;
         groups = ProcessLimits.cgroupDirectories(
             system, lines(system.resolve("proc/self/cgroup")), lines(system.resolve("proc/self/mountinfo")), "memory");
     }
 
     /** Returns the least that the machine or a cgroup has left, counting cached files as free. If unknown, it is {@link ProcessLimits#UNLIMITED}. */
-    public long bytes() {
+    long bytes() {
         final long machineSwapBytes = meminfoBytes(system, "SwapFree:");
         long swapBytes = machineSwapBytes == UNLIMITED ? 0 : machineSwapBytes;
         long memoryBytes = meminfoBytes(system, "MemAvailable:");

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * The memory and CPU limits of this process, such as those of a container. The memory limit is the lowest among the process's cgroups (v1 or v2) and
@@ -87,6 +88,15 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     public static long availableBytes(final Path system) {
         final long machineBytes = meminfoBytes(system, AVAILABLE);
         return machineBytes == UNLIMITED ? 0 : Math.min(machineBytes, of(system).freeBytes);
+    }
+
+    /**
+     * Returns a reader of how much more memory this process can take before it is killed.
+     *
+     * @hidden
+     */
+    public static LongSupplier freeMemory() {
+        return new FreeMemory(Path.of("/"))::bytes;
     }
 
     static long meminfoBytes(final Path system, final String label) {

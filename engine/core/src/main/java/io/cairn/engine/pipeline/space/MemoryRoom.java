@@ -1,12 +1,12 @@
 package io.cairn.engine.pipeline.space;
 
-import io.cairn.engine.config.FreeMemory;
+import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.PageCache;
 
-import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Says whether the pages that an entry changes fit into the process's memory. They cannot be evicted until a snapshot holds them, so the cache grows
@@ -28,7 +28,7 @@ public final class MemoryRoom {
     private final NodeStorage storage;
 
     /** Null until the first sample, which most nodes never need. */
-    private FreeMemory free;
+    private LongSupplier free;
     /** The size to which the cache could grow at {@link #sampledNs}. The cache's own growth does not change it. */
     private long sampledBytes;
     private long sampledNs;
@@ -60,8 +60,8 @@ public final class MemoryRoom {
 
     private void sample(final PageCache cache) {
         try {
-            free = free == null ? new FreeMemory(Path.of("/")) : free;
-            final long bytes = cache.usedBytes() + Math.min(free.bytes(), Long.MAX_VALUE / 2);
+            free = free == null ? ProcessLimits.freeMemory() : free;
+            final long bytes = cache.usedBytes() + Math.min(free.getAsLong(), Long.MAX_VALUE / 2);
             sampledBytes = settings.hooks().pageMemoryBytes(bytes - bytes / TABLES_DIVISOR - MARGIN_BYTES);
         } catch (final OutOfMemoryError ex) {
             // A full heap must not stop an engine's thread. The last sample stays in use.
