@@ -10,6 +10,7 @@ import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.space.DirtyPageBound;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.collections.MutableLong;
 
 /**
  * Checks that no entry of the key-value machine leaves more pages dirty than its bound, on every member and in every replay. A batch is held to the
@@ -25,6 +26,11 @@ final class PageBoundChecker {
     private DirtyPageBound bound;
     private long pagesMax;
     private long dirtyPagesBefore;
+    /** The epoch that was frozen before the current entry, or 0. Then the pages that were dirty already count too. */
+    private long frozenEpoch;
+    /** The last entry that {@link #machine} applied, or 0, and its time. */
+    private long lastIndex;
+    private long lastTimestampMs;
 
     PageBoundChecker(final boolean locatesBatches, final Coverage coverage) {
         this.locatesBatches = locatesBatches;
@@ -34,12 +40,14 @@ final class PageBoundChecker {
     void beforeEntry(final NodeStorage storage, final LogCursor entry) {
         final NodeState state = storage.state();
         pagesMax = UNCHECKED;
+        frozenEpoch = 0;
         // Buffered puts would change their pages during this entry.
         if (!(state.machine() instanceof KeyValueStateMachine current) || state.views().hasBufferedPuts()) {
             return;
         }
         if (machine != current) {
             machine = current;
+            lastIndex = 0;
             bound = new DirtyPageBound(state.tables().arena().pageSize(), current::mayNote);
         }
         describe(state, TreeCensus.UNKNOWN);
@@ -57,6 +65,12 @@ final class PageBoundChecker {
             return bound.command(entry.buffer(), offset, length);
         }
         coverage.add(Coverage.Event.BATCH_BOUNDED_BY_ITS_LEAVES);
+        if (state.views().live() != null && lastIndex == entry.index() - 1) {
+            if (!state.views().live().isFrozen()) {
+                state.views().freeze(lastIndex, lastTimestampMs);
+            }
+            frozenEpoch = state.tables().arena().epoch() - 1;
+        }
         describe(state, state.tables().census());
         return bound.batch(batch, machine.locateBatch(entry.buffer(), offset, length, entry.timestampMs()));
     }
@@ -66,10 +80,18 @@ final class PageBoundChecker {
     }
 
     void afterEntry(final NodeStorage storage, final LogCursor entry) {
-        final long pages = dirtyPages(storage) - dirtyPagesBefore;
+        lastIndex = entry.index();
+        lastTimestampMs = entry.timestampMs();
+        final long pages = frozenEpoch == 0 ? dirtyPages(storage) - dirtyPagesBefore : pagesSinceFreeze(storage.state());
         if (pages > pagesMax) {
             throw new AssertionError("entry " + entry.index() + " changed " + pages + " pages, and its bound is " + pagesMax);
         }
+    }
+
+    private long pagesSinceFreeze(final NodeState state) {
+        final MutableLong count = new MutableLong();
+        state.tables().forEachPage(state.views().freeze(lastIndex, lastTimestampMs), frozenEpoch, (id, address, epoch, type) -> count.increment());
+        return count.get();
     }
 
     private static long dirtyPages(final NodeStorage storage) {
