@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.server;
 
+import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.RequestEntry;
 import io.cairn.wal.io.NativeMemory;
@@ -52,10 +53,12 @@ final class RequestAssembler {
         return true;
     }
 
-    /** Records that the whole request has been accepted or refused. */
-    void onTaken(final long nowNs) {
-        filledLength = 0;
-        takenNs = nowNs;
+    /** Records that a request of any length has been accepted or refused. Only a keep-alive can come between the parts of one that is still sent. */
+    void onTaken(final int type, final long nowNs) {
+        if (filledLength > 0 && type != IngressDescriptor.KEEP_ALIVE_SESSION) {
+            filledLength = 0;
+            takenNs = nowNs;
+        }
     }
 
     void releaseIfIdle(final long nowNs) {

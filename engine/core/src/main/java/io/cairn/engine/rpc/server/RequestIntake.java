@@ -58,6 +58,7 @@ final class RequestIntake {
                 }
                 return false;
             }
+            subchannel.parts().onTaken(RequestEntry.type(body, at), nowNs);
             at += RequestEntry.alignedLength(RequestEntry.length(body, at));
         }
         return true;
@@ -78,11 +79,7 @@ final class RequestIntake {
             client.close(CloseReason.FULL, "member " + settings.memberId() + " has no memory for a long request: give it more", nowNs);
             return true;
         }
-        final boolean isTaken = onRequests(client, subchannel, part.body, position);
-        if (isTaken) {
-            parts.onTaken(nowNs);
-        }
-        return isTaken;
+        return onRequests(client, subchannel, part.body, position);
     }
 
     /** Validates one request and submits or refuses it. Returns false if it must be offered again later. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.server;
 
+import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.RequestEntry;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,15 @@ final class RequestAssemblerTest {
         assertFalse(assembler.isValid(part(PART, LIMIT - 1), LIMIT));
     }
 
+    @Test
+    void shouldDropAPartialRequestAtAnyOtherButAKeepAlive() {
+        assembler.add(part(0, LIMIT));
+        assembler.onTaken(IngressDescriptor.KEEP_ALIVE_SESSION, 0);
+        assertTrue(assembler.isValid(part(PART, LIMIT), LIMIT));
+        assembler.onTaken(IngressDescriptor.QUERY, 0);
+        assertFalse(assembler.isValid(part(PART, LIMIT), LIMIT));
+    }
+
     /** Released memory reads as zeros. */
     @Test
     @EnabledOnOs(OS.LINUX)
@@ -51,10 +61,11 @@ final class RequestAssemblerTest {
         assembler.releaseIfIdle(laterNs);
         final ClientMessage again = part(PART, 2 * PART);
         assertTrue(assembler.isValid(again, LIMIT) && assembler.add(again));
-        assembler.onTaken(laterNs);
+        assembler.onTaken(IngressDescriptor.COMMAND, laterNs);
         assertFalse(assembler.isValid(part(PART, 2 * PART), LIMIT));
         assembler.releaseIfIdle(laterNs + 1);
         assertEquals(1, again.body.getByte(0));
+        assembler.onTaken(IngressDescriptor.QUERY, 2 * laterNs);
         assembler.releaseIfIdle(2 * laterNs);
         assertEquals(0, again.body.getByte(0));
     }
