@@ -99,7 +99,7 @@ public final class CairnClient implements AutoCloseable {
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
         stores = StoreGroup.remote(() -> newLink(LinkKind.STORES), sessionTimeoutNs, isInvoker, this::pinVersion).inCluster(agent::historyId);
         urgentCalls = StoreGroup.remote(() -> newLink(LinkKind.URGENT), sessionTimeoutNs, isInvoker, null);
-        stores.waitingWith(SystemNanoClock.INSTANCE, timeoutNs, context.failsWhenFull());
+        stores.waitingWith(SystemNanoClock.INSTANCE, timeoutNs, context.failsWhenFull(), agent::leaderContactCount);
         urgentCalls.waitingWith(stores);
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
         runner = isInvoker ? null : new AgentRunner(idle, this::onError, null, agent);

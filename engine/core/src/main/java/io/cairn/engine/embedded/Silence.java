@@ -5,19 +5,21 @@ import io.cairn.engine.client.ReplyStatus;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Tells an outage from a slow cluster, for those waits of a remote client that have no request's deadline. All its stores and leases share one.
  * Thread-safe.
  */
 final class Silence {
-    /** Longer than an ordinary failover. */
+    /** How long a close waits without a leader. Longer than an ordinary failover. */
     private static final long CLOSE_WAIT_NS = TimeUnit.SECONDS.toNanos(3);
     /** Closes that follow each other within this time share their wait. */
     private static final long CLOSE_GAP_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final NanoClock clock;
     private final long timeoutNs;
+    private final LongSupplier leaderContacts;
     /** True from when a call waits until the next answer to any call. The rounds of all connections write these three. */
     private volatile boolean isSilent;
     private volatile long silentSinceNs;
@@ -25,11 +27,17 @@ final class Silence {
     /** Guarded by this object's monitor. */
     private long closeStartNs;
     private long closeCheckedNs;
+    private long contactCount;
+    private long contactNs;
 
-    /** @param timeoutNs the client's timeout. */
-    Silence(final NanoClock clock, final long timeoutNs) {
+    /**
+     * @param timeoutNs the client's timeout.
+     * @param leaderContacts returns a number that grows while the client hears from a leader.
+     */
+    Silence(final NanoClock clock, final long timeoutNs, final LongSupplier leaderContacts) {
         this.clock = clock;
         this.timeoutNs = timeoutNs;
+        this.leaderContacts = leaderContacts;
     }
 
     /** Called while a call is open. */
@@ -75,7 +83,12 @@ final class Silence {
             isAnsweredSinceCheck = false;
             closeStartNs = nowNs;
         }
+        final long contacts = leaderContacts.getAsLong();
+        if (contacts != contactCount || closeStartNs == nowNs) {
+            contactCount = contacts;
+            contactNs = nowNs;
+        }
         closeCheckedNs = nowNs;
-        return nowNs - closeStartNs >= Math.min(CLOSE_WAIT_NS, timeoutNs);
+        return nowNs - contactNs >= CLOSE_WAIT_NS || nowNs - closeStartNs >= timeoutNs;
     }
 }

@@ -133,9 +133,10 @@ public final class StoreGroup implements AutoCloseable {
      * Sets how the calls of a remote group wait. Call it before the first store is created.
      *
      * @param failsWhenFull true if an asynchronous call fails instead of waiting for room.
+     * @param leaderContacts returns a number that grows while the client hears from a leader.
      */
-    public StoreGroup waitingWith(final NanoClock clock, final long timeoutNs, final boolean failsWhenFull) {
-        silence = new Silence(clock, timeoutNs);
+    public StoreGroup waitingWith(final NanoClock clock, final long timeoutNs, final boolean failsWhenFull, final LongSupplier leaderContacts) {
+        silence = new Silence(clock, timeoutNs, leaderContacts);
         atLimit = failsWhenFull ? Call.AtLimit.FAIL : Call.AtLimit.WAIT;
         return this;
     }

@@ -13,7 +13,16 @@ final class SilenceTest {
     private static final long SECOND_NS = 1_000_000_000;
 
     private long nowNs;
-    private final Silence silence = new Silence(() -> nowNs, 30 * SECOND_NS);
+    private long leaderContacts;
+    private final Silence silence = new Silence(() -> nowNs, 30 * SECOND_NS, () -> leaderContacts);
+
+    @Test
+    void shouldGiveALeaderThatIsHeardOneTimeoutToAnswer() {
+        for (; nowNs < 30 * SECOND_NS; leaderContacts++) {
+            assertCloseWaits();
+        }
+        assertTrue(silence.endsCloseWait());
+    }
 
     @Test
     void shouldKeepACloseWaitingForASlowCluster() {

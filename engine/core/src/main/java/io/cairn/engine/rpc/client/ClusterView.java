@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * What a client knows about its cluster: the configured endpoints, the endpoints that members have reported, and the leader. Owned by the client's
@@ -32,7 +33,7 @@ final class ClusterView {
     /** The highest term whose leader has sent its list. Lists from earlier terms are ignored. */
     private long listTerm;
     private long contactCount;
-    private long leaderContactCount;
+    private final AtomicLong leaderContactCount = new AtomicLong();
     private int leaderId = -1;
     private long members;
     private long clusterId;
@@ -125,12 +126,14 @@ final class ClusterView {
     /** Records a message on an open connection, over which the member will also report any change of the list. */
     void onContact(final long ofCluster, final boolean isFromLeader) {
         contactCount += ofCluster == clusterId ? 1 : 0;
-        leaderContactCount += isFromLeader && ofCluster == clusterId ? 1 : 0;
+        if (isFromLeader && ofCluster == clusterId) {
+            leaderContactCount.setRelease(leaderContactCount.getPlain() + 1);
+        }
     }
 
-    /** Returns a number that grows while this client hears from a member of its cluster that accepts commands. */
+    /** Returns a number that grows while this client hears from a member of its cluster that accepts commands. Any thread may call this. */
     long leaderContactCount() {
-        return leaderContactCount;
+        return leaderContactCount.get();
     }
 
     /** Returns a number that grows while this client has an open connection to its cluster. */

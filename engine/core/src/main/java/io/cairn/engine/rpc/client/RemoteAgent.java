@@ -266,6 +266,11 @@ public final class RemoteAgent implements Agent {
         return clock;
     }
 
+    /** Returns a number that grows while this client hears from a leader. Any thread may call this. */
+    public long leaderContactCount() {
+        return view.leaderContactCount();
+    }
+
     ClusterView view() {
         return view;
     }

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A point-in-time view that a member of a remote cluster pins for this client. Not thread-safe. */
+/** A point-in-time view that a member of a remote cluster pins for this client. Thread-safe, except for queries that are sent ahead. */
 final class RemoteVersion implements Version {
     private static final byte[] NO_QUERY = new byte[0];
 

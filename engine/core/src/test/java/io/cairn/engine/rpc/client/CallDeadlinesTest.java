@@ -61,7 +61,8 @@ final class CallDeadlinesTest {
             new HostAddresses(InetAddress::getAllByName, System::nanoTime));
         agent = new RemoteAgent(settings, DriverMode.INVOKER, () -> dir.resolve("client"), Throwable::printStackTrace, this::nowNs);
         client = new EmbeddedClient(agent.newLink(LinkKind.STORES, () -> { }, false), null);
-        group = StoreGroup.remote(() -> client, 100 * TIMEOUT_NS, false, null).waitingWith(this::nowNs, TIMEOUT_NS, false);
+        group = StoreGroup.remote(() -> client, 100 * TIMEOUT_NS, false, null);
+        group.waitingWith(this::nowNs, TIMEOUT_NS, false, agent::leaderContactCount);
         store = group.keyValueStore();
         assertEquals(0, resultOf(store.incrementAsync(KEY, 0)));
     }
@@ -155,7 +156,7 @@ final class CallDeadlinesTest {
         assertTrue(Thread.interrupted());
         assertFails(ReplyStatus.UNKNOWN, interrupted);
         assertFails(ReplyStatus.UNKNOWN, store.withTimeout(Duration.ofMillis(20)).incrementAsync(KEY, 100));
-        final CompletableFuture<Long> refused = group.waitingWith(this::nowNs, TIMEOUT_NS, true).keyValueStore().incrementAsync(KEY, 100);
+        final CompletableFuture<Long> refused = storeThatFailsWhenFull().incrementAsync(KEY, 100);
         assertTrue(refused.isDone());
         assertFails(ReplyStatus.BACK_PRESSURED, refused);
 
@@ -171,7 +172,7 @@ final class CallDeadlinesTest {
     @Test
     void shouldLimitTheBytesThatItCopies() {
         loseSession();
-        final KeyValueStore failing = group.waitingWith(this::nowNs, TIMEOUT_NS, true).keyValueStore();
+        final KeyValueStore failing = storeThatFailsWhenFull();
         for (int round = 0; round < 2; round++) {
             final List<CompletableFuture<Long>> puts = Stream.generate(() -> failing.putAsync(KEY, new byte[100_000])).limit(12).toList();
             assertFails(ReplyStatus.BACK_PRESSURED, puts.get(11));
@@ -203,6 +204,10 @@ final class CallDeadlinesTest {
         assertFails(ReplyStatus.UNKNOWN, write);
         runUntil(() -> hurry() > 0 && !closer.isAlive());
         assertFalse(read.isDone());
+    }
+
+    private KeyValueStore storeThatFailsWhenFull() {
+        return group.waitingWith(this::nowNs, TIMEOUT_NS, true, agent::leaderContactCount).keyValueStore();
     }
 
     private long hurry() {
