@@ -106,12 +106,9 @@ final class BatchAdmission {
     void locate(final int payloadCrc, final DirectBuffer payload, final int offset, final int length, final int skipped, final long lastIndex) {
         try {
             final UnsafeBuffer command = new UnsafeBuffer(payload, offset + skipped, length - skipped);
-            if (mustCopy) {
-                final byte[] copy = new byte[command.capacity()];
-                command.getBytes(0, copy);
-                command.wrap(copy);
-            }
             request = new FootprintRequest(command, lastIndex);
+            // Without a footprint, the bound by rows decides. Waiting for a heap that never has room would block every write.
+            request.isAnswered = mustCopy && !tryCopy(command);
         } catch (final OutOfMemoryError ex) {
             // A full heap must not stop an engine's thread. The batch is offered again.
             return;
@@ -123,6 +120,17 @@ final class BatchAdmission {
         absentNs = 0;
         waitedNs = 0;
         ledger.requestFootprint(request);
+    }
+
+    private static boolean tryCopy(final UnsafeBuffer command) {
+        try {
+            final byte[] copy = new byte[command.capacity()];
+            command.getBytes(0, copy);
+            command.wrap(copy);
+            return true;
+        } catch (final OutOfMemoryError ex) {
+            return false;
+        }
     }
 
     /** Decides whether the memory holds a batch's pages. Only its footprint can get it refused, because the bound is often far too high. */

@@ -278,6 +278,8 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         }
         // The whole state comes back a moment before its machine is used here.
         if (storage.state().hasLostPages() || machine instanceof PartialState) {
+            // A refused batch's buffer is reused, so a repaired state must not locate it.
+            batchAdmission.endWait();
             return ReplyStatus.DAMAGED;
         }
         if (upgrades.isPending() || batchAdmission.mustWait(payloadCrc, payloadLength)) {
