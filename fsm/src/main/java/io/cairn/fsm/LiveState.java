@@ -96,6 +96,11 @@ public final class LiveState {
         return versions.isFrozenAt(version());
     }
 
+    /** Returns true if a read has overlapped a change since the last call. Applier thread only. */
+    public boolean pollReaderMet() {
+        return versions.pollReaderMet();
+    }
+
     /** Returns the index of the last log entry that a {@linkplain #version() version} includes. */
     public long indexOf(final long version) {
         return version >> versionShift;

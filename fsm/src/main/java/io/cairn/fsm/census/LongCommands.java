@@ -11,31 +11,67 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
  * Recognizes the key-value commands that can take long to apply. It reads only the headers of a large batch, and skips over the rows of a small one.
+ * Owner: the Applier.
  */
 public final class LongCommands {
-    private static final int SHORT_BYTES_MAX = 1 << 20;
-    private static final int KIND_OFFSET = BatchDecoder.OperationsDecoder.kindEncodingOffset();
-    private static final int DELETE_RANGE = OperationType.DELETE_RANGE.value();
-    private static final long LONG_GROUP = -1;
-
-    private LongCommands() {
+    /** How long readers would wait for a command. */
+    public enum Length {
+        SHORT, MEDIUM, LONG
     }
 
-    /**
-     * Returns true for a range delete, and for a batch that has one, many bytes, or more than {@code shortRowsMax} conditions or operations. For a
-     * malformed command the result is arbitrary.
-     */
-    public static boolean isLong(final DirectBuffer command, final int offset, final int length, final int shortRowsMax) {
-        if (!mayBeLong(command, offset, length)) {
-            return false;
+    /** Measures a range in the current state. */
+    public interface Ranges {
+        /** Returns the number of leaves that a range reaches after its first, or more. */
+        int leavesSpanned(int tableId, DirectBuffer bounds, int from, int fromLength, int to, int toLength);
+    }
+
+    private static final int MEDIUM_BYTES_MAX = 1 << 20;
+    private static final int MEDIUM_ROWS_MAX = 4_096;
+    private static final int SPANNED_LEAVES_MAX = 8;
+    private static final int KIND_OFFSET = BatchDecoder.OperationsDecoder.kindEncodingOffset();
+    private static final int TABLE_OFFSET = BatchDecoder.OperationsDecoder.tableIdEncodingOffset();
+    private static final int DELETE_RANGE = OperationType.DELETE_RANGE.value();
+
+    private final Ranges ranges;
+    /** Of the current batch: the rows of its larger group, whether it deletes ranges, and the leaves that those span. */
+    private int rows;
+    private boolean hasRanges;
+    private long leaves;
+
+    /** Creates an instance for one thread. */
+    public LongCommands(final Ranges ranges) {
+        this.ranges = ranges;
+    }
+
+    /** Judges a command that {@link #mayBeLong}, before it is applied. For a malformed command the result is arbitrary. */
+    public Length lengthOf(final DirectBuffer command, final int offset, final int length, final int shortRowsMax) {
+        if (length > MEDIUM_BYTES_MAX) {
+            return Length.LONG;
         }
-        if (length > SHORT_BYTES_MAX || templateId(command, offset) == DeleteRangeDecoder.TEMPLATE_ID) {
-            return true;
+        final int end = offset + length;
+        final int block = offset + MessageHeaderDecoder.ENCODED_LENGTH;
+        final long body = (long)block + unsignedShort(command, offset + MessageHeaderDecoder.blockLengthEncodingOffset());
+        if (end - block < DeleteRangeDecoder.BLOCK_LENGTH) {
+            return Length.SHORT;
         }
-        final int blockLength = unsignedShort(command, offset + MessageHeaderDecoder.blockLengthEncodingOffset());
-        final long conditions = (long)offset + MessageHeaderDecoder.ENCODED_LENGTH + blockLength;
-        final long operations = skipGroup(command, conditions, offset + length, shortRowsMax, false);
-        return operations == LONG_GROUP || skipGroup(command, operations, offset + length, shortRowsMax, true) == LONG_GROUP;
+        if (templateId(command, offset) == DeleteRangeDecoder.TEMPLATE_ID) {
+            final int tableId = command.getInt(block + DeleteRangeDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
+            final int keysMax = command.getInt(block + DeleteRangeDecoder.keysMaxEncodingOffset(), LITTLE_ENDIAN);
+            final boolean isLimited = keysMax > 0 && keysMax <= shortRowsMax;
+            return isLimited || leavesSpanned(tableId, command, body, end) <= SPANNED_LEAVES_MAX ? Length.SHORT : Length.LONG;
+        }
+        rows = 0;
+        hasRanges = false;
+        leaves = 0;
+        readGroup(command, readGroup(command, body, end, false), end, true);
+        if (isBatchLong()) {
+            return Length.LONG;
+        }
+        return hasRanges || rows > shortRowsMax ? Length.MEDIUM : Length.SHORT;
+    }
+
+    private boolean isBatchLong() {
+        return rows > MEDIUM_ROWS_MAX || leaves > SPANNED_LEAVES_MAX;
     }
 
     /** Returns false if no command of this type is long. */
@@ -44,25 +80,35 @@ public final class LongCommands {
         return templateId == BatchDecoder.TEMPLATE_ID || templateId == DeleteRangeDecoder.TEMPLATE_ID;
     }
 
-    /** Returns the offset after a group, or {@link #LONG_GROUP}. */
-    private static long skipGroup(final DirectBuffer command, final long header, final int end, final int shortRowsMax, final boolean hasOperations) {
+    /** Returns the offset after a group, unless the batch turns out to be long. */
+    private long readGroup(final DirectBuffer command, final long header, final int end, final boolean hasOperations) {
         long row = header + GroupSizeEncodingDecoder.ENCODED_LENGTH;
         if (row > end) {
             return row;
         }
-        final int rows = unsignedShort(command, (int)header + GroupSizeEncodingDecoder.numInGroupEncodingOffset());
-        if (rows > shortRowsMax) {
-            return LONG_GROUP;
-        }
+        final int count = unsignedShort(command, (int)header + GroupSizeEncodingDecoder.numInGroupEncodingOffset());
         final int blockLength = unsignedShort(command, (int)header + GroupSizeEncodingDecoder.blockLengthEncodingOffset());
-        for (int i = 0; i < rows && row + KIND_OFFSET < end; i++) {
+        rows = Math.max(rows, count);
+        for (int i = 0; i < count && row + KIND_OFFSET < end && !isBatchLong(); i++) {
             if (hasOperations && command.getByte((int)row + KIND_OFFSET) == DELETE_RANGE) {
-                return LONG_GROUP;
+                hasRanges = true;
+                leaves += leavesSpanned(command.getInt((int)row + TABLE_OFFSET, LITTLE_ENDIAN), command, row + blockLength, end);
             }
             final long value = skipBytes(command, row + blockLength, end);
             row = skipBytes(command, value, end);
         }
         return row;
+    }
+
+    private int leavesSpanned(final int tableId, final DirectBuffer command, final long fromField, final int end) {
+        final long toField = skipBytes(command, fromField, end);
+        final long toEnd = skipBytes(command, toField, end);
+        if (toEnd > end) {
+            return 0;
+        }
+        final int from = (int)fromField + Integer.BYTES;
+        final int to = (int)toField + Integer.BYTES;
+        return ranges.leavesSpanned(tableId, command, from, (int)toField - from, to, (int)toEnd - to);
     }
 
     private static long skipBytes(final DirectBuffer command, final long field, final int end) {

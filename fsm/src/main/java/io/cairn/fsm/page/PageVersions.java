@@ -8,8 +8,8 @@ import java.util.Objects;
 
 /**
  * Lets other threads read live pages without a lock or a pin, and detect afterwards whether the writer modified them concurrently. These are
- * optimistic reads against a global version, as in Dice, Shalev and Shavit, <i>Transactional Locking II</i>, DISC 2006. Readers do not write shared
- * memory, so they never delay the writer.
+ * optimistic reads against a global version, as in Dice, Shalev and Shavit, <i>Transactional Locking II</i>, DISC 2006. Readers write no shared
+ * memory but a hint after a conflict, so they never delay the writer.
  *
  * <pre>
  *   writer, for version v + 1                       reader
@@ -55,6 +55,8 @@ public final class PageVersions {
     private int blockCount;
     /** The published version while a long entry is applied to copies of its pages. */
     private volatile long frozenVersion = NOT_FROZEN;
+    /** A hint that readers set and the writer clears. Losing an update affects only who waits. */
+    private volatile boolean hasMetReader;
 
     /**
      * Starts tracking an arena's page modifications. Must be called between changes.
@@ -92,7 +94,23 @@ public final class PageVersions {
 
     /** Returns true if a version is frozen and is still the latest. May be called from any thread. */
     public boolean isFrozenAt(final long version) {
+        onReaderMet();
         return frozenVersion == version;
+    }
+
+    /** Returns true if a reader has found a changed page, or has asked for a frozen version, since the last call. */
+    public boolean pollReaderMet() {
+        final boolean isMet = hasMetReader;
+        if (isMet) {
+            hasMetReader = false;
+        }
+        return isMet;
+    }
+
+    private void onReaderMet() {
+        if (!hasMetReader) {
+            hasMetReader = true;
+        }
     }
 
     /** Returns the latest published version, at which a read should start, or {@link #CLOSED}. May be called from any thread. */
@@ -146,6 +164,7 @@ public final class PageVersions {
         if (shared <= version) {
             return true;
         }
+        onReaderMet();
         return shared != INVALID && ownStamp(pageId) <= version;
     }
 

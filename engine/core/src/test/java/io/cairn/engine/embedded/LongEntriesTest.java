@@ -12,6 +12,7 @@ import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.storage.NodeState;
+import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.trace.WriteListener;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
@@ -208,6 +209,33 @@ final class LongEntriesTest {
         final WriteBatch batch = puts(20, OLD);
         IntStream.range(0, 8).forEach(number -> batch.deleteRange(key(2 * number), key(2 * number + 1)));
         assertFalse(isFrozenDuring(batch));
+    }
+
+    @Test
+    void shouldDeleteANarrowRangeInPlace() {
+        open("state.cache.size", "64m");
+        hold("default", 1, () -> store.deleteRange(key(10), key(200)));
+        assertFalse(state.views().live().isFrozen());
+    }
+
+    @Test
+    void shouldFreezeForMediumBatchesOnlyWhileReadsOverlapThem() {
+        open("state.cache.size", "64m");
+        final WriteBatch medium = puts(1_100, OLD);
+        final Runnable writeUnread = () -> IntStream.range(0, 17).forEach(round -> store.write(medium));
+        writeUnread.run();
+        assertFalse(isFrozenDuring(medium));
+
+        writeUnread.run();
+        final long version = state.views().live().version();
+        store.put(key(0), OLD);
+        assertEquals(OptimisticTree.CONFLICT, state.views().live().tree(0).find(version, key(0)));
+        assertTrue(isFrozenDuring(medium));
+
+        writeUnread.run();
+        assertTrue(isFrozenDuring(puts(5_000, OLD)));
+        writeUnread.run();
+        assertTrue(isFrozenDuring(puts(20, OLD).deleteRange(key(0), key(5_000))));
     }
 
     private boolean isFrozenDuring(final WriteBatch batch) {

@@ -2,11 +2,16 @@ package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.census.LongCommands;
+import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.page.RangeWidth;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
+import org.agrona.DirectBuffer;
 
 /**
  * Keeps the published state frozen while a long entry is applied, so that reads on other threads do not wait for that entry.
@@ -20,13 +25,18 @@ final class LongEntries {
     private static final long CHANGED_PAGES_PER_BYTE_MAX = 8;
     /** Tiny rows in half-full leaves, each with a row of the expiry index and a note. */
     private static final long STORED_PER_BYTE_MAX = 16;
+    /** Medium entries stop paying for copies after this many in a row that no read has overlapped. */
+    private static final int UNREAD_ENTRIES_MAX = 16;
 
+    private final LongCommands commands = new LongCommands(this::leavesSpanned);
     private final AppliedState state;
     private final PendingCommands pending;
     private final int admittedPages;
     private final long startupLastIndex;
     /** The arena's retired pages at the last freeze. */
     private int retiredPagesBefore;
+    private int unreadEntries;
+    private RangeWidth width;
 
     /** @param startupLastIndex the end of the replay at startup, beside which nobody reads. */
     LongEntries(final AppliedState state, final PendingCommands pending, final int admittedPages, final long startupLastIndex) {
@@ -41,9 +51,31 @@ final class LongEntries {
         final int skipped = EntryDescriptor.commandOffset(entry.flags());
         final int offset = entry.payloadOffset() + skipped;
         final int length = entry.payloadLength() - skipped;
-        return entry.type() == RecordDescriptor.COMMAND && LongCommands.mayBeLong(entry.buffer(), offset, length) &&
-            state.views.live() != null && entry.index() > startupLastIndex &&
-            LongCommands.isLong(entry.buffer(), offset, length, state.memory.mayMiss() ? SHORT_UNCACHED_ROWS_MAX : SHORT_ROWS_MAX);
+        final boolean mayBeLong = entry.type() == RecordDescriptor.COMMAND && LongCommands.mayBeLong(entry.buffer(), offset, length);
+        if (!mayBeLong || state.views.live() == null || entry.index() <= startupLastIndex) {
+            return false;
+        }
+        final int shortRowsMax = state.memory.mayMiss() ? SHORT_UNCACHED_ROWS_MAX : SHORT_ROWS_MAX;
+        final LongCommands.Length found = commands.lengthOf(entry.buffer(), offset, length, shortRowsMax);
+        if (found != LongCommands.Length.MEDIUM) {
+            return found == LongCommands.Length.LONG;
+        }
+        unreadEntries = state.views.live().pollReaderMet() ? 0 : Math.min(unreadEntries + 1, UNREAD_ENTRIES_MAX);
+        return unreadEntries < UNREAD_ENTRIES_MAX;
+    }
+
+    private int leavesSpanned(final int tableId, final DirectBuffer bounds, final int from, final int fromLength, final int to, final int toLength) {
+        final BTree tree =
+            tableId == KeyValueCommands.DEFAULT_TABLE ? state.tables.table(KeyValueStateMachine.DEFAULT_TABLE_NAME) : state.tables.table(tableId);
+        if (width == null || !width.isFor(state.tables.arena())) {
+            try {
+                width = new RangeWidth(state.tables.arena());
+            } catch (final OutOfMemoryError ex) {
+                // A full heap must not stop the Applier, and has no room for a freeze either.
+                return 0;
+            }
+        }
+        return tree == null ? 0 : width.of(tree, bounds, from, fromLength, to, toLength);
     }
 
     /** Freezes the state before the cursor's entry. Returns false if the arena or the heap lacks room; otherwise {@link #unfreeze} must follow. */
