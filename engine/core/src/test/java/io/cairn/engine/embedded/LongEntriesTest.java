@@ -194,7 +194,8 @@ final class LongEntriesTest {
     @Test
     void shouldFreezeOnlyForLongEntriesAndFreeTheOriginals() {
         open("state.cache.size", "64m");
-        assertFalse(isFrozenDuring(puts(1_000, NEW)));
+        assertFalse(isFrozenDuring(puts(250, NEW)));
+        assertTrue(isFrozenDuring(puts(500, NEW)));
         assertTrue(isFrozenDuring(puts(ROWS, new byte[400])));
         store.write(puts(ROWS, new byte[480]));
         assertTrue(isFrozenDuring(puts(ROWS, new byte[480])));

@@ -19,7 +19,7 @@ import org.agrona.DirectBuffer;
  */
 final class LongEntries {
     /** A batch of this many rows takes a few milliseconds at most: in memory, and if each row reads its leaf from disk. */
-    private static final int SHORT_ROWS_MAX = 1_024;
+    private static final int SHORT_ROWS_MAX = 256;
     private static final int SHORT_UNCACHED_ROWS_MAX = 64;
     /** Range deletes with empty bounds change the most pages for their length. */
     private static final long CHANGED_PAGES_PER_BYTE_MAX = 8;
