@@ -4,31 +4,23 @@ import org.agrona.DirectBuffer;
 
 /**
  * Measures key ranges in leaves, from cached branches alone. Owned by the arena's writer thread.
- *
- * @hidden
  */
-public final class RangeWidth {
+final class RangeWidth {
     private final PageArena arena;
     private final KeyBuffer key;
     private final KeyBuffer endKey;
 
-    /** Creates an instance for the trees of one arena. */
-    public RangeWidth(final PageArena arena) {
+    RangeWidth(final PageArena arena) {
         this.arena = arena;
         key = new KeyBuffer(arena);
         endKey = new KeyBuffer(arena);
-    }
-
-    /** Returns true if this instance measures the trees of that arena. */
-    public boolean isFor(final PageArena other) {
-        return arena == other;
     }
 
     /**
      * Returns how many leaves lie after the one in which a range begins, up to the one in which it ends. An empty end is open. Returns
      * {@link Integer#MAX_VALUE} if the two have different parents, or the answer might need the disk.
      */
-    public int of(final BTree tree, final DirectBuffer bounds, final int from, final int fromLength, final int to, final int toLength) {
+    int of(final BTree tree, final DirectBuffer bounds, final int from, final int fromLength, final int to, final int toLength) {
         if (Math.max(fromLength, toLength) > PageDescriptor.keyLengthMax(arena.pageSize())) {
             return Integer.MAX_VALUE;
         }

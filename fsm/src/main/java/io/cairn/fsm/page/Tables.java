@@ -4,6 +4,7 @@ import io.cairn.fsm.census.PageLocator;
 import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.trace.ChangeGate;
 import io.cairn.fsm.trace.WriteListener;
+import org.agrona.DirectBuffer;
 
 /**
  * A set of named B-trees that share one arena and are frozen together. Owned by the writer thread (the Applier), except for the methods that state
@@ -14,6 +15,7 @@ import io.cairn.fsm.trace.WriteListener;
  */
 public final class Tables {
     private final PageArena arena;
+    private final RangeWidth rangeWidth;
     private final TableCatalog catalog;
 
     /** Creates a state without tables in an empty arena. */
@@ -23,6 +25,7 @@ public final class Tables {
 
     private Tables(final PageArena arena, final int catalogRoot) {
         this.arena = arena;
+        rangeWidth = new RangeWidth(arena);
         catalog = new TableCatalog(arena, catalogRoot);
     }
 
@@ -130,6 +133,15 @@ public final class Tables {
     /** Returns the tree of the named table, or null if it does not exist. */
     public BTree table(final String name) {
         return catalog.tree(catalog.tableId(name));
+    }
+
+    /**
+     * Returns the number of leaves that a range of a table reaches after its first, or more. It reads nothing from disk.
+     *
+     * @hidden
+     */
+    public int leavesSpanned(final BTree tree, final DirectBuffer bounds, final int from, final int fromLength, final int to, final int toLength) {
+        return rangeWidth.of(tree, bounds, from, fromLength, to, toLength);
     }
 
     /**

@@ -8,7 +8,6 @@ import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.census.LongCommands;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.PageArena;
-import io.cairn.fsm.page.RangeWidth;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
@@ -36,7 +35,6 @@ final class LongEntries {
     /** The arena's retired pages at the last freeze. */
     private int retiredPagesBefore;
     private int unreadEntries;
-    private RangeWidth width;
 
     /** @param startupLastIndex the end of the replay at startup, beside which nobody reads. */
     LongEntries(final AppliedState state, final PendingCommands pending, final int admittedPages, final long startupLastIndex) {
@@ -67,15 +65,7 @@ final class LongEntries {
     private int leavesSpanned(final int tableId, final DirectBuffer bounds, final int from, final int fromLength, final int to, final int toLength) {
         final BTree tree =
             tableId == KeyValueCommands.DEFAULT_TABLE ? state.tables.table(KeyValueStateMachine.DEFAULT_TABLE_NAME) : state.tables.table(tableId);
-        if (width == null || !width.isFor(state.tables.arena())) {
-            try {
-                width = new RangeWidth(state.tables.arena());
-            } catch (final OutOfMemoryError ex) {
-                // A full heap must not stop the Applier, and has no room for a freeze either.
-                return 0;
-            }
-        }
-        return tree == null ? 0 : width.of(tree, bounds, from, fromLength, to, toLength);
+        return tree == null ? 0 : state.tables.leavesSpanned(tree, bounds, from, fromLength, to, toLength);
     }
 
     /** Freezes the state before the cursor's entry. Returns false if the arena or the heap lacks room; otherwise {@link #unfreeze} must follow. */
