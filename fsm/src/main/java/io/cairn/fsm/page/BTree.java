@@ -3,7 +3,6 @@ package io.cairn.fsm.page;
 import io.cairn.fsm.jit.Outlined;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
@@ -91,9 +90,6 @@ public final class BTree {
         final int valueLength) {
         key.load(keyBuffer, keyOffset, keyLength);
         checkValue(valueBuffer, valueOffset, valueLength);
-        if (isGuarded() && !holds(keyBuffer, keyOffset, keyLength, new UnsafeBuffer(valueBuffer, valueOffset, valueLength))) {
-            beforeChange();
-        }
         if (isObserved()) {
             catalog.listener.onPut(catalog.name(tableId), keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength);
         }
@@ -137,9 +133,6 @@ public final class BTree {
         final int valueLength) {
         key.load(keyBuffer, keyOffset, keyLength);
         checkValue(valueBuffer, valueOffset, valueLength);
-        if (isGuarded()) {
-            beforeChange();
-        }
         lastPutVersion = -1;
         final int guard = arena.enter();
         try {
@@ -191,9 +184,6 @@ public final class BTree {
         if (root.pageId == NULL_PAGE) {
             return false;
         }
-        if (isGuarded() && get(keyBuffer, keyOffset, keyLength, new UnsafeBuffer(new byte[1]), 0, 0) >= 0) {
-            beforeChange();
-        }
         lastPutVersion = -1;
         final int guard = arena.enter();
         try {
@@ -225,9 +215,6 @@ public final class BTree {
         final int toOffset,
         final int toLength,
         final long limit) {
-        if (isGuarded() && size > 0) {
-            beforeChange();
-        }
         key.load(from, fromOffset, fromLength);
         if (to != null) {
             endKey.load(to, toOffset, toLength);
@@ -278,9 +265,6 @@ public final class BTree {
 
     /** Removes all entries. The tree's pages are freed incrementally during later page allocations. */
     public void clear() {
-        if (isGuarded() && size > 0) {
-            beforeChange();
-        }
         if (root.pageId != NULL_PAGE) {
             onRemoved(null, 0, 0, size);
             arena.drop(root.pageId);
@@ -296,19 +280,6 @@ public final class BTree {
      */
     public boolean isObserved() {
         return catalog != null && catalog.listener != null;
-    }
-
-    private boolean isGuarded() {
-        return catalog != null && catalog.gate.isGuarded();
-    }
-
-    private void beforeChange() {
-        catalog.gate.beforeChange(catalog.name(tableId));
-    }
-
-    private boolean holds(final DirectBuffer keyBuffer, final int keyOffset, final int keyLength, final DirectBuffer value) {
-        final UnsafeBuffer stored = new UnsafeBuffer(new byte[value.capacity()]);
-        return get(keyBuffer, keyOffset, keyLength, stored, 0, stored.capacity()) == value.capacity() && stored.compareTo(value) == 0;
     }
 
     private void onRemoved(final DirectBuffer from, final int offset, final int length, final long rows) {

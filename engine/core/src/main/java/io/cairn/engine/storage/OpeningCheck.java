@@ -8,39 +8,29 @@ import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.trace.ChangeGate;
 import org.agrona.ExpandableArrayBuffer;
 
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Consumer;
-
 /**
- * Refuses a machine whose {@code open} and {@code restore} create two {@code Timers}, change a timer, or change a member's restored rows. Each
+ * Refuses a machine whose {@code open} and {@code restore} create two {@code Timers} or change a timer. Each
  * member runs these methods at another point of the log, so the members would differ. Only the result counts: a machine may write again what is
  * there. The changes are only in memory, so a refusal loses nothing. Used by the thread that opens the state.
  */
-final class OpeningCheck implements Consumer<String> {
+final class OpeningCheck {
     private final Tables tables;
     private final String machineName;
-    private final boolean checksTimers;
-    /** The rows of tables with lower ids are checked. */
-    private final int checkedIdLimit;
-    /** For each checked table that was written to, its hash before that. */
-    private final Map<String, Long> hashes = new TreeMap<>();
+    /** The hash of the timers before their first change, or null if there was none. */
+    private Long hashBefore;
     private long timersCreatedCount;
 
     /** Starts to watch the state. An existing log that is replayed from its start may rely on timers that earlier releases let {@code open} set. */
     OpeningCheck(final NodeState state, final NodeSettings settings, final boolean isNewLog) {
         tables = state.tables();
         machineName = settings.stateMachineName();
-        checksTimers = isNewLog || state.index() > 0;
-        checkedIdLimit = settings.member() && state.index() > 0 ? tables.nextTableId() : 0;
         timersCreatedCount = tables.gate().timersCreatedCount();
-        tables.gate().watcher(settings.isKeyValue() ? null : this);
+        tables.gate().watcher(isNewLog || state.index() > 0 ? this::beforeTimerChange : null);
     }
 
-    @Override
-    public void accept(final String table) {
-        if (ChangeGate.TIMERS_TABLE.equals(table) ? checksTimers : tables.tableId(table) < checkedIdLimit) {
-            hashes.computeIfAbsent(table, this::hash);
+    private void beforeTimerChange() {
+        if (hashBefore == null) {
+            hashBefore = hash();
         }
     }
 
@@ -54,19 +44,16 @@ final class OpeningCheck implements Consumer<String> {
 
     void finish() {
         tables.gate().watcher(null);
-        for (final Map.Entry<String, Long> before : hashes.entrySet()) {
-            if (hash(before.getKey()) != before.getValue()) {
-                final String what = ChangeGate.TIMERS_TABLE.equals(before.getKey()) ? "a timer" : "rows of the table " + before.getKey();
-                throw new EngineException("the state machine '" + machineName + "' changed " + what + " in open() or restore(), so its state " +
-                    "would depend on when a node restarts: do that in apply(), or raise version() and do it in upgrade()");
-            }
+        if (hashBefore != null && hashBefore != hash()) {
+            throw new EngineException("the state machine '" + machineName + "' changed a timer in open() or restore(), so its state " +
+                "would depend on when a node restarts: do that in apply(), or raise version() and do it in upgrade()");
         }
     }
 
-    private long hash(final String name) {
+    private long hash() {
         final ContentHash hash = new ContentHash();
         final ExpandableArrayBuffer value = new ExpandableArrayBuffer();
-        final BTree table = tables.table(name);
+        final BTree table = tables.table(ChangeGate.TIMERS_TABLE);
         final BTreeCursor cursor = table == null ? null : table.cursor();
         for (boolean isOn = cursor != null && cursor.seekFirst(); isOn; isOn = cursor.next()) {
             hash.add(cursor.key(), 0, cursor.keyLength());

@@ -37,12 +37,7 @@ final class ChangesOutsideEntriesTest {
     private static final Consumer<Machine> NOTHING = machine -> { };
     private static final List<Consumer<Machine>> CHANGES = List.of(
         machine -> machine.timers.schedule(2, 0),
-        machine -> machine.timers.cancel(1),
-        machine -> machine.rows.put(BYTES, 0, 1, BYTES, 1, 1),
-        machine -> machine.rows.append(BYTES, 1, 1, BYTES, 0, 1),
-        machine -> machine.rows.remove(BYTES, 0, 1),
-        machine -> machine.rows.removeRange(BYTES, 0, 0, null, 0, 0, 1),
-        machine -> machine.context.tables().drop("$rows"));
+        machine -> machine.timers.cancel(1));
 
     @TempDir
     private Path dir;
@@ -96,7 +91,7 @@ final class ChangesOutsideEntriesTest {
     }
 
     @Test
-    void shouldRefuseEveryChangeToARestoredStateAndLoseNothing() {
+    void shouldRefuseEveryChangeToRestoredTimersAndLoseNothing() {
         runAndStop();
         for (final Consumer<Machine> change : CHANGES) {
             inRestore = change;
@@ -122,7 +117,17 @@ final class ChangesOutsideEntriesTest {
     }
 
     @Test
-    void shouldFailAQueryBeforeItChangesAnything() {
+    void shouldAcceptAScratchTableThatRestoreClearsAndQueriesFill() {
+        runAndStop();
+        inRestore = machine -> machine.rows.clear();
+        inQuery = machine -> machine.rows.put(BYTES, 1, 1, BYTES, 0, 1);
+        cluster.launch(0);
+        assertEquals(1, cluster.query(cluster.leader(), new byte[1]));
+        assertEquals(1, newest.rows.size());
+    }
+
+    @Test
+    void shouldFailAQueryBeforeItChangesATimer() {
         cluster.launch(0);
         cluster.command(new byte[1]);
         for (final Consumer<Machine> change : CHANGES) {
