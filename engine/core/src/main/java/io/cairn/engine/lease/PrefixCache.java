@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  */
 public final class PrefixCache implements AutoCloseable {
     /** A healthy cache confirms its position about twice a second. */
-    private static final Duration STALE_AFTER = Duration.ofSeconds(2);
+    static final Duration STALE_AFTER = Duration.ofSeconds(2);
 
     private final Backend ownedBackend;
     private final PrefixFollower follower;

@@ -22,6 +22,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
  * <p>A stream is silent both when nothing changes and when its member is cut off. So a linearizable query asks for the current log index. Once the
  * stream has passed that index in the same history, the rows are at least as new as the moment at which the query was sent. The query is urgent,
  * because the time that it spent behind the application's writes would count as staleness.
+ *
+ * <p>After a power loss another entry can have that index, and the stream throws only once it has reached a member again. So a stale cache also
+ * compares its term with that of the store's position. That call may block, which is harmless once the listener knows of the staleness.
  */
 final class PrefixFollower implements AutoCloseable {
     private static final long PROBE_NS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -131,14 +134,15 @@ final class PrefixFollower implements AutoCloseable {
                     onProgress.accept(true);
                     return;
                 }
-                confirm(stream.nextIndex() - 1);
+                confirm(stream);
                 onProgress.accept(!changes.isEmpty());
                 changes.clear();
             }
         }
     }
 
-    private void confirm(final long appliedIndex) {
+    private void confirm(final Watch stream) {
+        final long appliedIndex = stream.nextIndex() - 1;
         if (probe == null && scheduler.nanoTime() - probeSentNs >= PROBE_NS) {
             probeSentNs = scheduler.nanoTime();
             probedIndex = appliedIndex;
@@ -149,7 +153,7 @@ final class PrefixFollower implements AutoCloseable {
                 if (answer.index() > appliedIndex || backend.historyId() != historyId) {
                     return;
                 }
-                if (answer.index() >= probedIndex) {
+                if (answer.index() >= probedIndex && !mayBeUndone(stream)) {
                     currentAtNs = probeSentNs;
                     failure = null;
                 }
@@ -158,6 +162,14 @@ final class PrefixFollower implements AutoCloseable {
             }
             probe = null;
         }
+    }
+
+    private boolean mayBeUndone(final Watch stream) {
+        if (stalenessNs() <= PrefixCache.STALE_AFTER.toNanos()) {
+            return false;
+        }
+        onProgress.accept(false);
+        return stream.isInEarlierTerm();
     }
 
     private void apply(final KeyValueChange change) {

@@ -11,6 +11,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.config.ThreadingMode;
@@ -38,6 +39,7 @@ final class StoreBackend implements Backend {
     private final Supplier<MachineClient> urgentSource;
     private final Subscriber changes;
     private final LongSupplier historyId;
+    private final Supplier<StreamPosition> position;
     /** Null until it is first used. Guarded by this object's monitor. */
     private MachineClient urgent;
 
@@ -49,12 +51,13 @@ final class StoreBackend implements Backend {
 
     private StoreBackend(
         final KeyValueStore store, final MachineClient ordered, final Supplier<MachineClient> urgentSource, final Subscriber changes,
-        final LongSupplier historyId) {
+        final LongSupplier historyId, final Supplier<StreamPosition> position) {
         this.store = store;
         this.ordered = ((EmbeddedMachineClient)ordered).inBackground();
         this.urgentSource = urgentSource;
         this.changes = changes;
         this.historyId = historyId;
+        this.position = position;
     }
 
     static Backend of(final CairnClient client) {
@@ -63,7 +66,8 @@ final class StoreBackend implements Backend {
                 "leases and caches need a client with its own thread and current reads; connect one without invoker and ReadFrom.LOCAL");
         }
         return new StoreBackend(
-            client.keyValueStore(), client.machineClient(), () -> EngineAccess.urgentMachineClient(client), client::subscribe, client::historyId);
+            client.keyValueStore(), client.machineClient(), () -> EngineAccess.urgentMachineClient(client), client::subscribe, client::historyId,
+            client::position);
     }
 
     static Backend of(final StorageEngine engine) {
@@ -72,7 +76,7 @@ final class StoreBackend implements Backend {
         }
         return new StoreBackend(
             engine.keyValueStore(), engine.machineClient(), () -> EngineAccess.urgentMachineClient(engine),
-            (from, tableId, prefix) -> engine.subscribe(from), engine::historyId);
+            (from, tableId, prefix) -> engine.subscribe(from), engine::historyId, engine::position);
     }
 
     @Override
@@ -147,6 +151,18 @@ final class StoreBackend implements Backend {
             @Override
             public long nextIndex() {
                 return stream.nextIndex();
+            }
+
+            @Override
+            public boolean isInEarlierTerm() {
+                try {
+                    return stream.term() != 0 && stream.term() < position.get().term();
+                } catch (final KeyValueException ex) {
+                    if (ex.status() != ReplyStatus.UNSUPPORTED) {
+                        throw ex;
+                    }
+                    return false;
+                }
             }
 
             @Override

@@ -12,6 +12,8 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.StoreRig;
+import io.cairn.engine.lease.port.Backend;
+import io.cairn.engine.lease.port.Watch;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.fsm.lease.LeaseCommands;
 import org.agrona.IoUtil;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +32,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 
 import static io.cairn.engine.fixture.StoreRig.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -45,6 +52,54 @@ final class ClusterLeasesTest {
 
     @TempDir
     private Path dir;
+
+    @Test
+    void shouldKeepACacheStaleAtTheStoresIndexInAnEarlierTerm() {
+        try (StoreRig rig = StoreRig.remote(dir, 1); Backend real = StoreBackend.of(rig.client)) {
+            final AtomicInteger checks = new AtomicInteger();
+            final AtomicLong index = new AtomicLong();
+            final ClassLoader loader = Backend.class.getClassLoader();
+            final Backend cutOff = (Backend)Proxy.newProxyInstance(loader, new Class<?>[] {Backend.class}, (self, call, args) -> {
+                final Object result = call.invoke(real, args);
+                return result instanceof Watch watch ? new CutOffWatch(watch, index::get, checks) : result;
+            });
+            try (PrefixCache cache = new PrefixCache(cutOff, false, "default", bytes("s/"), changed -> { }).start()) {
+                rig.members.restart(0);
+                rig.members.leader();
+                Members.await(cache::isStale);
+                Members.await(() -> {
+                    index.set(rig.members.engine(0).appliedIndex());
+                    return checks.get() >= 3 || !cache.isStale();
+                });
+                assertTrue(cache.isStale());
+            }
+        }
+    }
+
+    /** A watch that reaches no member, and stands at a chosen index, as one can after a power loss. */
+    private record CutOffWatch(Watch real, LongSupplier index, AtomicInteger checks) implements Watch {
+        @Override
+        public boolean poll(final long timeoutNs) {
+            LockSupport.parkNanos(timeoutNs);
+            return true;
+        }
+
+        @Override
+        public long nextIndex() {
+            return index.getAsLong() + 1;
+        }
+
+        @Override
+        public boolean isInEarlierTerm() {
+            checks.incrementAndGet();
+            return real.isInEarlierTerm();
+        }
+
+        @Override
+        public void close() {
+            real.close();
+        }
+    }
 
     @Test
     void shouldWarnDuringAnOutageAndKeepTheLease() throws InterruptedException {

@@ -10,6 +10,11 @@ public interface Watch extends AutoCloseable {
     /** Returns the index of the first entry that has not been delivered. */
     long nextIndex();
 
+    /** Asks the store, and returns true if it has reached a later term than the last entry delivered. Returns false if terms are unknown. */
+    default boolean isInEarlierTerm() {
+        return false;
+    }
+
     @Override
     void close();
 }
