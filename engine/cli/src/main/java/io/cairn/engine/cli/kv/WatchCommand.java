@@ -33,6 +33,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.ToIntBiFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Implements {@code cairn watch}, which prints a cluster's changes as they are committed. */
@@ -51,6 +53,9 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(4);
     private static final Duration SLOW_STATUS_TIMEOUT = Duration.ofSeconds(30);
+    private static final Pattern BUILD_LEVEL = Pattern.compile("feature level (\\d{1,9})");
+    /** Programs that know this level give and check positions, whatever the level of their cluster. */
+    private static final int POSITIONS_LEVEL = 7;
 
     @Option(names = "--from", paramLabel = "INDEX", description = "First entry of the log (default: what is committed from now on).")
     private Long fromIndex;
@@ -115,7 +120,7 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
         try (CairnClient client = connect(); KeyValueStore store = client.keyValueStore()) {
             final byte[] keyPrefix = prefix == null ? new byte[0] : Arguments.encode(prefix);
             if (fromIndex == null) {
-                fromIndex = committedIndex(client) + 1;
+                startNow(client);
             }
             if (events) {
                 watchEvents(client, keyPrefix);
@@ -139,7 +144,9 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
     private void startAfter(final StreamPosition position) {
         fromIndex = position.index() + 1;
         term = position.term();
-        requiredHistoryId = position.historyId();
+        if (requiredHistoryId == 0) {
+            requiredHistoryId = position.historyId();
+        }
     }
 
     private void watchEvents(final CairnClient client, final byte[] keyPrefix) {
@@ -191,32 +198,53 @@ public final class WatchCommand extends ClusterClientCommand implements Runnable
         return root.isJson() && (allEvents || events || after != null);
     }
 
-    /** Returns the highest commit index reported by the members listed in {@code --cluster}. */
-    private long committedIndex(final CairnClient client) {
+    /** Starts from a position if one is to be had. Otherwise the watch starts at the commit index, and learns the term from its first reply. */
+    private void startNow(final CairnClient client) {
+        final List<AdminReply> statuses = statuses(client);
+        final boolean hasLeader = statuses.stream().anyMatch(reply -> reply.status().leader() >= 0);
+        if (hasLeader && statuses.stream().allMatch(WatchCommand::knowsPositions)) {
+            try {
+                startAfter(client.position());
+                return;
+            } catch (final KeyValueException ignore) {
+                // The quorum was lost meanwhile. A watch outlasts that.
+            }
+        }
+        fromIndex = statuses.stream().mapToLong(reply -> reply.status().commitIndex()).max().orElseThrow() + 1;
+    }
+
+    /** A watch from a position could not fail over to an older member. */
+    private static boolean knowsPositions(final AdminReply status) {
+        final Matcher level = BUILD_LEVEL.matcher(status.properties().getOrDefault(AdminReply.BUILD, ""));
+        return level.find() && Integer.parseInt(level.group(1)) >= POSITIONS_LEVEL;
+    }
+
+    /** Returns the replies of the members listed in {@code --cluster}, at least one. */
+    private List<AdminReply> statuses(final CairnClient client) {
         try {
-            return committedIndex(client, STATUS_TIMEOUT);
+            return statuses(client, STATUS_TIMEOUT);
         } catch (final CliFailure noneAnswered) {
             // A member has accepted this client, so the cluster is probably just slow.
-            return committedIndex(client, SLOW_STATUS_TIMEOUT);
+            return statuses(client, SLOW_STATUS_TIMEOUT);
         }
     }
 
-    private long committedIndex(final CairnClient client, final Duration timeout) {
+    private List<AdminReply> statuses(final CairnClient client, final Duration timeout) {
         final List<CompletableFuture<AdminReply>> replies = Stream.of(cluster.replace(" ", "").split(","))
             .map(member -> client.administer(member, AdminRequest.withOperation(AdminRequest.STATUS), timeout)).toList();
-        long index = -1;
+        final List<AdminReply> answered = new ArrayList<>();
         RuntimeException failure = null;
         for (final CompletableFuture<AdminReply> reply : replies) {
             try {
-                index = Math.max(index, reply.join().status().commitIndex());
+                answered.add(reply.join());
             } catch (final CompletionException ex) {
                 failure = ex;
             }
         }
-        if (index < 0) {
+        if (answered.isEmpty()) {
             throw new CliFailure(String.valueOf(failure.getCause().getMessage()), failure);
         }
-        return index;
+        return answered;
     }
 
     private void print(final KeyValueChange change, final KeyValueStore store) {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -134,6 +135,16 @@ final class WatchCommandTest {
         assertTrue(run.code == 1 && run.err.contains("has undone"), run.err);
         assertEquals(2, CliRun.of("watch", "--cluster", members.endpoint(0), "--after=" + first, "--from=1").code);
         assertEquals(2, CliRun.of("watch", "--cluster", members.endpoint(0), "--after=12").code);
+    }
+
+    @Test
+    void shouldStartNowInTheRequiredHistory() {
+        final CompletableFuture<String> printed = CompletableFuture.supplyAsync(() -> watch("--limit=1"));
+        try (KeyValueStore store = members.engine(members.leader()).keyValueStore()) {
+            Members.await(() -> store.put("new".getBytes(UTF_8), "x".getBytes(UTF_8)) > 0 && printed.isDone());
+        }
+        assertEquals("put\tdefault\tnew\tx\n", printed.join());
+        assertTrue(CliRun.of("watch", "--cluster", members.endpoint(0), "--history=abc").err.contains("history abc"));
     }
 
     private static StreamPosition positionIn(final String json) {
