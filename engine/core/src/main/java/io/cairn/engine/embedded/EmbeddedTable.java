@@ -99,7 +99,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     /** Like {@link #queryRows}, but does not wait for the reply, even on the blocking view. */
     <T> CompletableFuture<T> queryRowsAsync(final List<byte[]> keys, final Call.Decoder<T> decoder) {
-        return calls.query(false, isPending(keys), out -> out.client().getMany(id, keys), decoder);
+        return calls.waitingForRoom().query(false, isPending(keys), out -> out.client().getMany(id, keys), decoder);
     }
 
     /** Returns true if an asynchronous write of this store may still change this table. The two methods below ask the same about keys. */

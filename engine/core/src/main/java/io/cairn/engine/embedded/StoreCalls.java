@@ -100,6 +100,11 @@ final class StoreCalls {
         return commands.isRemote() ? new StoreCalls(this, timeoutNs, Call.AtLimit.EXCEED) : this;
     }
 
+    /** Returns a view for the asynchronous steps of a caller that blocks anyway, which must not fail because too many calls are open. */
+    StoreCalls waitingForRoom() {
+        return atLimit == Call.AtLimit.FAIL ? new StoreCalls(this, timeoutNs, Call.AtLimit.WAIT) : this;
+    }
+
     /** Waits for a future, unless a remote cluster does not answer or the thread is interrupted. Returns true if it is done. */
     boolean awaitOnClose(final CompletableFuture<?> future) {
         final Thread caller = Thread.currentThread();

@@ -110,6 +110,22 @@ final class ReadsWithoutVersionsTest {
     }
 
     @Test
+    void shouldLetABlockingMultiGetWaitForRoomOnAClientThatFailsWhenFull() {
+        final List<byte[]> keys = IntStream.range(0, 600).mapToObj(i -> bytes(i)).toList();
+        keys.stream().map(key -> store.putAsync(key, new byte[4_000])).toList().forEach(store::await);
+        try (CairnClient narrow = CairnClient.connect(members.context().inFlightMax(1).failWhenFull(true));
+            KeyValueStore reader = narrow.keyValueStore()) {
+            reader.get(A);
+            final CompletableFuture<List<byte[]>> read = CompletableFuture.supplyAsync(() -> reader.multiGet(keys));
+            for (int i = 0; i < 60; i++) {
+                store.put(A, B);
+                reader.get(A);
+            }
+            assertEquals(keys.size(), read.join().size());
+        }
+    }
+
+    @Test
     void shouldReadAgainWhenAWriteComesBetweenTheRepliesToAMultiGet() {
         final List<byte[]> keys = IntStream.range(0, 1_100).mapToObj(i -> bytes(10_000 + i)).toList();
         IntStream.range(0, keys.size()).mapToObj(i -> store.putAsync(keys.get(i), new byte[i < 600 ? 4_000 : 1])).toList().forEach(store::await);
