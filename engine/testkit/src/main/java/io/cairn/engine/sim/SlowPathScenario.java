@@ -50,6 +50,7 @@ final class SlowPathScenario {
     private final int valueBytes;
     private final UnsafeBuffer value = new UnsafeBuffer(new byte[LARGE_BYTES]);
     private StorageEngine leader;
+    private int leaderId;
     private long termCount;
     private AsyncKeyValue loader;
     private AsyncKeyValue bystander;
@@ -74,6 +75,7 @@ final class SlowPathScenario {
         timeline.event("a new cluster starts on a slow path, with values of " + valueBytes + " bytes: " + mix);
         require(operator.await(this::isFounded, PROGRESS_MAX_NS), "the cluster does not start");
         leader = operator.leader().engine();
+        leaderId = operator.leader().id();
         termCount = cluster.invariants.hardStateChecker().termCount();
         loader = leader.newClient();
         bystander = leader.newClient();
@@ -169,6 +171,8 @@ final class SlowPathScenario {
     private void poll(final AsyncKeyValue client) {
         if (client.inFlight() > 0) {
             client.poll((correlationId, status, index, buffer, offset, length) -> requireAccepted(status), client.inFlight());
+            // A poll runs the leader's duty cycle.
+            cluster.onWork(leaderId);
         }
     }
 
