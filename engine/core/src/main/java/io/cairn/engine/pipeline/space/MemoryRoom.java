@@ -16,8 +16,8 @@ public final class MemoryRoom {
     /** An entry of up to this size always fits. The manual's allowance covers it, and the Applier is paced between entries. */
     public static final long SMALL_BYTES = 16L << 20;
 
-    /** For the files being read, the buffers of the next snapshot and compiled code. */
-    private static final long MARGIN_BYTES = 16L << 20;
+    /** For the files being read and the clean pages in use. A generous margin would refuse commits that fit. */
+    private static final long MARGIN_BYTES = 4L << 20;
     /** The page tables, on the heap and in the kernel, take this share of the pages. */
     private static final int TABLES_DIVISOR = 64;
     /** Clean pages keep this share of the cache. */
