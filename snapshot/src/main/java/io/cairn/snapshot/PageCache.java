@@ -107,6 +107,11 @@ public final class PageCache {
         return pool.dirtyBytes() + pool.retainedBytes();
     }
 
+    /** Returns the size of the clean pages that stay when {@link #unevictableBytes()} exceeds the limit. */
+    public long cleanBytesMin() {
+        return pool.cleanFramesMin() * pageSize;
+    }
+
     /** Returns the size of one arena's live pages that are in no snapshot yet. */
     public long dirtyBytes(final PageArena arena) {
         return arena.memory() instanceof CachedPages pages ? pages.dirtyBytes() : 0;

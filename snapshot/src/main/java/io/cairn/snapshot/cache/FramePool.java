@@ -44,6 +44,9 @@ public final class FramePool {
     private static final int PREFAULT_FRAMES_MAX = 512;
     private static final int AHEAD_BYTES_MAX = 8 << 20;
     private static final int AHEAD_SHARE = 16;
+    private static final int CLEAN_SHARE = 8;
+    private static final int OVERFULL_CLEAN_SHARE = 64;
+    private static final int CLEAN_FRAMES_MIN = 128;
     /** Memory that stays unused for this long is released to the operating system. */
     private static final long SPARE_WINDOW_NS = TimeUnit.SECONDS.toNanos(8);
 
@@ -407,8 +410,7 @@ public final class FramePool {
     }
 
     /**
-     * Evicts pages from the probation queue first, then by the CLOCK algorithm. Clean pages keep at least an eighth of the capacity, or every lookup
-     * would have to read branch pages from disk.
+     * Evicts pages from the probation queue first, then by the CLOCK algorithm. It leaves {@link #cleanFramesKept} clean pages.
      *
      * @param needed the number of frames that the caller is about to take.
      */
@@ -417,7 +419,7 @@ public final class FramePool {
             final int wanted;
             final int tried;
             synchronized (this) {
-                if (mapped + needed <= capacity - reserve || mapped - dirty.get() - retained.get() <= capacity / 8) {
+                if (mapped + needed <= capacity - reserve || mapped - dirty.get() - retained.get() <= cleanFramesKept()) {
                     return 0;
                 }
                 wanted = (int)Math.max(1, Math.min(reserve / 4, BATCH_FRAMES_MAX));
@@ -430,6 +432,19 @@ public final class FramePool {
             }
             return tried == wanted ? tried : tried + sweep(wanted - tried, false);
         }
+    }
+
+    /**
+     * Clean pages keep a share of the capacity, or every lookup would have to read branch pages from disk. They give up most of it before the pool
+     * grows beyond its capacity, because that memory may be the last that the process has.
+     */
+    private long cleanFramesKept() {
+        return Math.max(cleanFramesMin(), Math.min(capacity / CLEAN_SHARE, capacity - dirty.get() - retained.get()));
+    }
+
+    /** Returns how many clean pages stay when pages that cannot be evicted fill the pool. */
+    public long cleanFramesMin() {
+        return Math.min(capacity / CLEAN_SHARE, Math.max(capacity / OVERFULL_CLEAN_SHARE, CLEAN_FRAMES_MIN));
     }
 
     /** Moves the hand until it has unmapped {@code wanted} frames, and returns their number. The caller holds only {@link #handLock}. */

@@ -20,8 +20,6 @@ public final class MemoryRoom {
     private static final long MARGIN_BYTES = 4L << 20;
     /** The page tables, on the heap and in the kernel, take this share of the pages. */
     private static final int TABLES_DIVISOR = 64;
-    /** Clean pages keep this share of the cache. */
-    private static final int CLEAN_DIVISOR = 8;
     private static final long SAMPLE_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final NodeSettings settings;
@@ -55,7 +53,7 @@ public final class MemoryRoom {
             sample(cache);
             sampledNs = nowNs;
         }
-        return Math.max(cache.capacityBytes(), sampledBytes - cache.capacityBytes() / CLEAN_DIVISOR);
+        return Math.max(cache.capacityBytes(), sampledBytes - cache.cleanBytesMin());
     }
 
     private void sample(final PageCache cache) {
