@@ -384,13 +384,13 @@ final class SimulatedMember {
 
     /** Drops the engine. It runs no checks, so that at the end of a simulation a second failure cannot hide the first. */
     void abandon() {
-        hooks.onProcessEnded();
         readCounters();
         engine = null;
         stream = null;
     }
 
     private void replaceDisk() {
+        hooks.onProcessEnded();
         storage.onStop(isLosingPower, verifiesLog || mix.variant().isSingleNode());
         verifySnapshots();
         isLosingPower = false;

@@ -60,6 +60,11 @@ final class CustomMachineFaultsTest {
     }
 
     @Test
+    void shouldCloseWhileCommandsWaitForTheRoomThatASlowSnapshotFrees() {
+        new Simulation(733355, new TimersUnderTest(), Reduction.NONE).run();
+    }
+
+    @Test
     void shouldFireEveryTimerUnderFloodsAndBesideASickDisk() {
         final Coverage coverage = run(THREE_MEMBERS.and(mix -> mix.variant().isSickDisk() && mix.bounds().floodMeanNs() > 0), TimersUnderTest::new);
         assertReached(coverage, Coverage.Event.FLOOD);
