@@ -12,6 +12,7 @@ import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.config.ConfigKey;
@@ -22,6 +23,7 @@ import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.engine.status.CountersView;
 import io.cairn.fsm.Bytes;
+import io.cairn.fsm.ReadView;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.ScanRange;
 import org.agrona.DirectBuffer;
@@ -251,7 +253,7 @@ final class EveryMethod {
         return text.append("\n").toString();
     }
 
-    private static Object invoke(final Object object, final Method method, final int number) throws Exception {
+    private Object invoke(final Object object, final Method method, final int number) throws Exception {
         final Class<?>[] types = method.getParameterTypes();
         final Object[] arguments = new Object[types.length];
         for (int i = 0; i < types.length; i++) {
@@ -268,7 +270,7 @@ final class EveryMethod {
         }
     }
 
-    private static Object argument(final Class<?> type, final int number) {
+    private Object argument(final Class<?> type, final int number) {
         final Map<Class<?>, Object> known = Map.ofEntries(
             Map.entry(int.class, number), Map.entry(long.class, (long)number), Map.entry(boolean.class, number != 0),
             Map.entry(byte[].class, new byte[] {'k'}), Map.entry(String.class, "name"), Map.entry(Duration.class, Duration.ofSeconds(1)),
@@ -292,6 +294,12 @@ final class EveryMethod {
         }
         if (Object.class == type) {
             return known.get(byte[].class);
+        }
+        if (StreamPosition.class == type) {
+            return found.getOrDefault(type, new StreamPosition(1, 0, 0));
+        }
+        if (ReadView.class == type) {
+            return found.get(type);
         }
         if (SessionIdentity.class == type) {
             return null;
@@ -325,7 +333,7 @@ final class EveryMethod {
         final List<Thread> threads = new ArrayList<>();
         for (final Object object : walk.found.values()) {
             if (!"invoker".equals(mode) || object == engine) {
-                final Thread thread = new Thread(() -> callUntil(isOver, object), "racing " + object.getClass().getSimpleName());
+                final Thread thread = new Thread(() -> walk.callUntil(isOver, object), "racing " + object.getClass().getSimpleName());
                 thread.setDaemon(true);
                 thread.start();
                 threads.add(thread);
@@ -355,7 +363,7 @@ final class EveryMethod {
         }
     }
 
-    private static void callUntil(final AtomicBoolean isOver, final Object object) {
+    private void callUntil(final AtomicBoolean isOver, final Object object) {
         final List<Method> methods = methods(object);
         while (!isOver.get()) {
             for (final Method method : methods) {
