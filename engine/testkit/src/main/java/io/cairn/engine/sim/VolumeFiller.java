@@ -440,7 +440,7 @@ final class VolumeFiller implements ReplyHandler {
         return phase == Phase.FILLING || (isBeforeFilling && members.stream().anyMatch(one -> one.isUp() && exceedsCapacity(one)));
     }
 
-    /** Returns true if the live data alone leaves less than the reserves. It asks nothing of the budget, and counts no dead byte. */
+    /** Returns true if the data leaves less than the reserves. It asks nothing of the budget, and counts no waste that is worth a compaction. */
     private boolean exceedsCapacity(final SimulatedMember one) {
         final StorageEngine node = one.engine();
         final long volumeBytes = cluster.mix.variant().volume();
@@ -451,9 +451,12 @@ final class VolumeFiller implements ReplyHandler {
         final long deletesBytes = (long)Limits.BATCH_OPERATIONS_MAX / divisor * PAGES_PER_DELETE * PageDamage.PAGE_BYTES;
         final long slackBytes = Math.max(marginBytes + liveBytes / 8, deletesBytes + marginBytes / 2);
         final long cleaningBytes = 2 * (marginBytes + store.upkeep().overheadBytes());
-                // Each file takes whole blocks, which costs a volume this small several percent.
+        // Headers and indexes are not scaled down with the volume, and a compaction must free more than it writes of them.
+        final boolean isCompact = DiskUse.withParity(store.upkeep().cleanableBytes()) < marginBytes / 8 + store.upkeep().overheadBytes();
+        final long keptBytes = isCompact ? Math.max(liveBytes, store.newest().map(store::chainBytes).orElse(0L)) : liveBytes;
+        // Each file takes whole blocks, which costs a volume this small several percent.
         final long paddingBytes = one.disk().files().stream().mapToLong(file -> Math.floorMod(-one.disk().sizeOf(file), BLOCK_BYTES)).sum();
-        return liveBytes + paddingBytes + slackBytes + cleaningBytes + EngineAccess.log(node).diskBytesMin() > volumeBytes;
+        return keptBytes + paddingBytes + slackBytes + cleaningBytes + EngineAccess.log(node).diskBytesMin() > volumeBytes;
     }
 
     private void enter(final Phase next, final Coverage.Event event) {
