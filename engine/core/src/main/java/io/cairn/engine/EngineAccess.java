@@ -225,6 +225,11 @@ public final class EngineAccess {
         return engine.positions().space.timersWaitedMs > 0;
     }
 
+    /** Returns how much of the waiting batch the Applier can still reach. */
+    public static int waitingBatchBytes(final StorageEngine engine) {
+        return engine.positions().space.footprintRequest.command.capacity();
+    }
+
     /** Returns the number of pages evicted from the 2Q probation queue, which holds pages read only once. Requires a page cache. */
     public static long probationEvictionCount(final StorageEngine engine) {
         return engine.storage().cache().probationEvictionCount();

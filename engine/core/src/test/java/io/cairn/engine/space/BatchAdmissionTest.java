@@ -156,6 +156,7 @@ final class BatchAdmissionTest {
                 other.write(puts(0, 1, 1));
                 cluster.driveFor(500);
                 assertEquals(1, client.poll(handler, 2) + other.poll(handler, 1));
+                assertEquals(0, EngineAccess.waitingBatchBytes(engine), "the located batch is still referenced");
 
                 memory.isSnapshotterBlocked = false;
                 cluster.driveUntil("all replies", () -> client.poll(handler, 1) + other.poll(handler, 1) > 0 && statuses.size() == 3);

@@ -138,8 +138,7 @@ final class SpaceCheck {
 
     /** Flush the write buffer first. If a page is damaged, this throws, and the rebuilt state answers. */
     void answer(final FootprintRequest request, final long timestampMs) {
-        request.footprint = locate(request.command, 0, request.command.capacity(), timestampMs);
-        request.isAnswered = true;
+        request.answer(locate(request.command, 0, request.commandLength, timestampMs));
     }
 
     private static int headerLength(final LogCursor entry) {

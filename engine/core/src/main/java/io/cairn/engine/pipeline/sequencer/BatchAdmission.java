@@ -159,7 +159,7 @@ final class BatchAdmission {
             return Verdict.WAIT;
         }
         final long availableBytes = neededBytes > limitBytes ? limitBytes : Math.max(0, limitBytes - unevictableBytes);
-        ledger.memoryRefusal = new SpaceLedger.MemoryRefusal(request.command.capacity(), neededBytes, availableBytes);
+        ledger.memoryRefusal = new SpaceLedger.MemoryRefusal(request.commandLength, neededBytes, availableBytes);
         return Verdict.REFUSE;
     }
 

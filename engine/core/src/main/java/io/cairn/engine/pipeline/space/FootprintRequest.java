@@ -5,7 +5,11 @@ import org.agrona.DirectBuffer;
 
 /** The Sequencer's request that the Applier locate a batch in the state, before the batch is logged. */
 public final class FootprintRequest {
+    private static final byte[] EMPTY = new byte[0];
+
+    /** A view that belongs to this request. It is empty after {@link #answer}. */
     public final DirectBuffer command;
+    public final int commandLength;
     /** The last entry of the log, which must be applied first. */
     public final long afterIndex;
 
@@ -16,5 +20,13 @@ public final class FootprintRequest {
     public FootprintRequest(final DirectBuffer command, final long afterIndex) {
         this.command = command;
         this.afterIndex = afterIndex;
+        commandLength = command.capacity();
+    }
+
+    /** Applier only. Its decoder still refers to the view, which would keep a refused batch on the heap until the next one is applied. */
+    public void answer(final BatchFootprint found) {
+        command.wrap(EMPTY);
+        footprint = found;
+        isAnswered = true;
     }
 }
