@@ -112,7 +112,9 @@ final class PowerCutTest {
         process.toHandle().destroyForcibly();
         process.waitFor();
         // The guard keeps the shutdown from reaching the file system that holds the image.
-        assertEquals("", shell("mountpoint -q mounted && xfs_io -x -c shutdown mounted && umount mounted && " + MOUNT));
+        assertEquals("", shell("mountpoint -q mounted && xfs_io -x -c shutdown mounted && umount mounted"));
+        // Another process's mount namespace may keep the shut-down file system alive, and mounting the same file would return that.
+        assertEquals("", shell("cp --sparse=always image copy && mv copy image && " + MOUNT));
         try (BufferedReader rest = process.inputReader(StandardCharsets.US_ASCII)) {
             rest.lines().forEach(line -> acknowledged[Integer.parseInt(line)]++);
         }
