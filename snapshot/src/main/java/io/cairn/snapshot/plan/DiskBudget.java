@@ -155,8 +155,7 @@ public final class DiskBudget {
     /** Committed entries stay in the log until they are applied and in a snapshot. Only a member that others can lead can afford to wait. */
     private long applyBytesWithReserve() {
         final long wantedBytes = Math.max(deleteBytesWithReserve(), Math.max(use.entryBytes, terms.ungrantedBytes));
-        final boolean canBeLed = input.isFollowing || (input.hasPeers && !input.isLeading);
-        final boolean savesRoom = canBeLed && terms.model.losesRoom(terms.freeBytes, wantedBytes, terms.ungrantedBytes);
+        final boolean savesRoom = terms.canBeLed() && terms.model.losesRoom(terms.freeBytes, wantedBytes, terms.ungrantedBytes);
         final boolean waits = savesRoom || (input.isFollowing && mayPass());
         return waits ? terms.writeBytes : wantedBytes;
     }

@@ -255,6 +255,10 @@ final class SpaceTerms {
         return input.isWriting || use.writingBytes > 0;
     }
 
+    boolean canBeLed() {
+        return input.isFollowing || (input.hasPeers && !input.isLeading);
+    }
+
     boolean keepsFallback() {
         return limits.fallback().isRenewed() && !use.isFallbackDropped;
     }

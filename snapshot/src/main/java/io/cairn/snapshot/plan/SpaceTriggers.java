@@ -64,7 +64,17 @@ final class SpaceTriggers {
         final long wantedBytes = Math.max(terms.tighterMargin / 8 + use.overheadBytes, isLastResort ? 0 : worthBytes);
         // Replacing a large file with smaller ones also lowers the reserve for cleaning.
         final long gainBytes = terms.keepsFallback() ? use.wasteBytes : use.deadBytes + Math.max(0, use.cleaningSpaceBytes - terms.fileBytesMax);
-        return terms.isShort && !terms.hasOptionalFallback() && (input.isCompacting || gainBytes - use.pinnedBytes >= wantedBytes);
+        return terms.isShort && !terms.hasOptionalFallback() && (input.isCompacting || gainBytes - use.pinnedBytes >= wantedBytes || isLastChance());
+    }
+
+    /**
+     * Returns true if one more snapshot could make a follower stop applying to save its room to clean. It must use that room first, whatever the
+     * estimated gain: that omits the overhead of its many small snapshots, and no longer grows once it has stopped.
+     */
+    private boolean isLastChance() {
+        final boolean doesFollowerWait = terms.canBeLed() && use.entryBytes > terms.writeBytes;
+        final long freeAfterBytes = terms.freeBytes - use.overheadBytes;
+        return doesFollowerWait && !terms.keepsFallback() && terms.model.losesRoom(freeAfterBytes, use.entryBytes, terms.ungrantedBytes);
     }
 
     boolean needsCompactionFinished() {

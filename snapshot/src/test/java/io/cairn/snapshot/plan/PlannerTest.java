@@ -615,6 +615,25 @@ final class PlannerTest {
         assertEquals(use.entryBytes, plan.applyBytes, "once that room is gone, only deletes can help");
     }
 
+    @Test
+    void shouldCompactOnceBeforeAFollowerStops() {
+        start(NO_FALLBACK);
+        input.isLeading = false;
+        input.isFollowing = true;
+        input.entries = 0;
+        use.overheadBytes = 4 * MIB;
+        assertEquals(Action.NONE, planWithoutWaste(14 * MIB - MARGIN).plan.action, "no entry waits");
+
+        use.entryBytes = 32 * MIB;
+        assertEquals(Action.NONE, planWithoutWaste(20 * MIB - MARGIN).plan.action);
+        assertEquals(Action.COMPACT, planWithoutWaste(14 * MIB - MARGIN).plan.action);
+        assertEquals(Action.COMPACT, planWithoutWaste(5 * MIB - MARGIN).plan.action);
+
+        input.isCompactionBlocked = true;
+        assertEquals(Action.NONE, plan().plan.action);
+        assertEquals(0, plan.applyBytes);
+    }
+
     private void failSnapshot() {
         start(new PlanLimits(0, 0, 0, 0, 0, 0, MIB, FallbackMode.NONE, false, SECOND, 30 * SECOND));
         use.nextDirtyBytes = 10 * MIB;
