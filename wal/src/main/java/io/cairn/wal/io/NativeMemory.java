@@ -119,6 +119,11 @@ public final class NativeMemory {
         Reference.reachabilityFence(buffer);
     }
 
+    /** Returns true if the C library of 64-bit Linux can be called. */
+    public static boolean hasNativeCode() {
+        return PosixMemory.POSIX != null;
+    }
+
     /** Runs an action, such as unmapping memory, after {@code owner} has become unreachable. The action must not refer to the owner. */
     public static void whenUnreachable(final Object owner, final Runnable action) {
         CLEANER.register(owner, action);

@@ -18,7 +18,7 @@ final class DatagramBurst implements Agent {
     /** The driver reports its work in bytes. If one cycle moved at least this many, more datagrams are probably waiting. */
     static final int FULL_BYTES = 1_024;
 
-    private static final int DATAGRAMS_MAX = 32;
+    static final int DATAGRAMS_MAX = 32;
 
     private final Agent[] agents;
 

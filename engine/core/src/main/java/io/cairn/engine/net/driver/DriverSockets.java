@@ -37,6 +37,8 @@ final class DriverSockets {
     /** Installs itself in the context of a driver that has not been launched yet. */
     DriverSockets(final MediaDriver.Context context, final AdmissionControl admission, final SocketSelector watch, final PathFaults faults,
         final SocketBuffers buffers) {
+        // A mistyped property fails the launch, rather than each socket.
+        UdpOffload.isWanted();
         this.admission = admission;
         this.watch = watch;
         this.faults = faults;

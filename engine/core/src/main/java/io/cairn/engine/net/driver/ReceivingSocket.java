@@ -43,6 +43,8 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     private final NanoClock clock;
     private final ByteBuffer ticket = ByteBuffer.allocate(TicketDescriptor.LENGTH);
     private boolean hasReceived;
+    /** Null if datagrams are received singly. */
+    private RunReceiver runs;
 
     /** Sends NAKs for the stream whose gap is being reported. */
     private final class Naks implements StreamGaps.NakSender {
@@ -80,9 +82,15 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     @Override
     public void openChannel() {
         super.openChannel();
+        runs = RunReceiver.of(receiveDatagramChannel(), new DatagramDispatch(this, errorHandler));
         if (watch != null) {
             watch.add(receiveDatagramChannel());
         }
+    }
+
+    @Override
+    public InetSocketAddress receive(final ByteBuffer buffer) {
+        return runs == null ? super.receive(buffer) : runs.receive(buffer);
     }
 
     /** Called by the driver's conductor, before the socket is opened. */

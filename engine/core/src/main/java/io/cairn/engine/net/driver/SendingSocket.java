@@ -52,6 +52,7 @@ final class SendingSocket extends SendChannelEndpoint {
     private long setupCount;
     private long ticket;
     private UnsafeBuffer probe;
+    private RunSender runs;
 
     SendingSocket(
         final UdpChannel channel,
@@ -78,6 +79,7 @@ final class SendingSocket extends SendChannelEndpoint {
     @Override
     public void openChannel() {
         super.openChannel();
+        runs = shared == null ? new RunSender(sendDatagramChannel, null) : new RunSender(shared.receiveDatagramChannel(), peer);
         if (shared != null) {
             shared.attach(this);
         }
@@ -101,6 +103,7 @@ final class SendingSocket extends SendChannelEndpoint {
         super.unregisterForSend(publication);
         heartbeats.remove(InboundStreams.key(publication.sessionId(), publication.streamId()));
         pending.onRemoved(publication.sessionId(), peer);
+        runs.onRemoved(publication.sessionId(), publication.streamId());
     }
 
     @Override
@@ -110,8 +113,12 @@ final class SendingSocket extends SendChannelEndpoint {
         }
         final boolean isSetup = buffer.remaining() == SETUP_LENGTH &&
             buffer.get(buffer.position() + HeaderFlyweight.TYPE_FIELD_OFFSET) == HeaderFlyweight.HDR_TYPE_SETUP;
-        if (isSetup && isAbandoned(buffer)) {
-            return SETUP_LENGTH;
+        if (isSetup) {
+            setupView.wrap(buffer, buffer.position(), SETUP_LENGTH);
+            if (pending.isAbandoned(setupView.sessionId())) {
+                return SETUP_LENGTH;
+            }
+            runs.onSetup(setupView);
         }
         if (token == null || !isSetup) {
             detector.onSent(buffer.remaining());
@@ -131,11 +138,6 @@ final class SendingSocket extends SendChannelEndpoint {
         return stream != null && !stream.isNeeded(dataView.termId(), dataView.termOffset(), clock.nanoTime());
     }
 
-    private boolean isAbandoned(final ByteBuffer setup) {
-        setupView.wrap(setup, setup.position(), SETUP_LENGTH);
-        return pending.isAbandoned(setupView.sessionId());
-    }
-
     private int sendWithToken(final byte[] setup) {
         view.putBytes(0, setup);
         token.write(view, ticket);
@@ -143,12 +145,13 @@ final class SendingSocket extends SendChannelEndpoint {
     }
 
     private int transmit(final ByteBuffer buffer) {
-        if (LOSS != null && LOSS.isLost(peer)) {
-            final int length = buffer.remaining();
+        final int length = buffer.remaining();
+        if (LOSS == null ? runs.trySend(buffer) : LOSS.isLost(peer)) {
             buffer.position(buffer.limit());
             return length;
         }
-        return shared == null ? super.send(buffer) : shared.sendTo(buffer, peer);
+        final int sentBytes = shared == null ? super.send(buffer) : shared.sendTo(buffer, peer);
+        return sentBytes == 0 ? 0 : length;
     }
 
     @Override
@@ -174,6 +177,7 @@ final class SendingSocket extends SendChannelEndpoint {
         if (stream != null) {
             stream.onStatus(status.consumptionTermId(), status.consumptionTermOffset(), clock.nanoTime());
         }
+        runs.onStatus(status);
         super.onStatusMessage(status, buffer, length, source, conductor);
     }
 
