@@ -99,6 +99,16 @@ final class PeersCommandTest {
         }
     }
 
+    /** Needs openssl. */
+    @Test
+    @Tag("soak")
+    void shouldMeasureAClusterWithTlsColdAndWarm() {
+        assertEquals(0, run("--suite deployed --only cairn --duration 300ms --jvm-warm-up 1s --runs 1"), err.toString());
+        for (final String series : List.of("put, 1 kB, 64 threads, cold", "put, 60 kB, 16 threads", "get, 1 kB, 16 threads", "mutual TLS")) {
+            assertTrue(out.toString().contains(series), out.toString());
+        }
+    }
+
     /** A broker is started. */
     @Test
     @Tag("soak")

@@ -8,6 +8,7 @@ import io.cairn.bench.peers.capacity.BatchesPeer;
 import io.cairn.bench.peers.cluster.ClusterPeer;
 import io.cairn.bench.peers.kv.KvSuite;
 import io.cairn.bench.peers.log.LogPeer;
+import io.cairn.bench.peers.service.DeployedPeer;
 import io.cairn.bench.peers.service.ServiceSuite;
 import io.cairn.bench.peers.streams.StreamsPeer;
 import io.cairn.bench.peers.streams.TopologyPeer;
@@ -34,7 +35,7 @@ final class PeerSuites {
     static final List<String> FIXED_KEYS = List.of("durability", "wal.dir", "snapshot.dir", "state.dir");
 
     @Option(names = "--suite", paramLabel = "NAME",
-        description = "service, kv, batches, log, cluster, streams or topology (default: kv; service if one of its options is given).")
+        description = "service, kv, batches, log, cluster, deployed, streams or topology (default: kv; service if one of its options is given).")
     private String suiteName;
 
     @Option(names = "--only", paramLabel = "NAME", split = ",",
@@ -81,7 +82,9 @@ final class PeerSuites {
                 + "aggregates", List.of(), plan -> TopologyPeer.all()),
             service(commandLine).suite(),
             new Suite(BATCHES, "one thread appends sorted batches of up to 100,000 rows and deletes ranges, another reads 1,000 times a second, "
-                + "16-byte keys, 8-byte values", List.of(), plan -> BatchesPeer.all(plan)));
+                + "16-byte keys, 8-byte values", List.of(), plan -> BatchesPeer.all(plan)),
+            new Suite("deployed", "three processes with fsync, mutual TLS and the datagrams of a network, whose client all threads share",
+                List.of(), plan -> DeployedPeer.all()));
         final List<String> names = suites.stream().map(Suite::name).toList();
         DataOptions.require(commandLine, names.contains(name), "--suite " + name + ": there are " + String.join(", ", names));
         final Suite suite = suites.get(names.indexOf(name));

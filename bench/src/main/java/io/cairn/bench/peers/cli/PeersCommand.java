@@ -40,7 +40,9 @@ import java.util.concurrent.TimeUnit;
         "Compares Cairn with its alternatives, each in its best documented configuration: in alternating runs, with the same client, sizes, "
             + "durability and durations. The report shows losses as well as wins.",
         "Suites: service (many threads share an embedded store), kv (one thread), log (appending records), cluster (replicated commands), "
-            + "batches (reads beside large batches), streams (state stores of Kafka Streams, also by 'cairn-bench streams'), "
+            + "batches (reads beside large batches), "
+            + "deployed (a cluster with TLS, cold and warm, with etcd if it is on the PATH), "
+            + "streams (state stores of Kafka Streams, also by 'cairn-bench streams'), "
             + "topology (an application of Kafka Streams on a broker that is started for it); each takes minutes."
     })
 final class PeersCommand extends DirectoryCommand {
@@ -76,7 +78,8 @@ final class PeersCommand extends DirectoryCommand {
     private Long durationNs;
 
     @Option(names = "--jvm-warm-up", paramLabel = "TIME", converter = Converters.DurationNs.class,
-        description = "cluster: time of unrecorded load on a new JVM, while it compiles (default: 30s; 3s with --quick).")
+        description = "cluster: time of unrecorded load on a new JVM, while it compiles; deployed: time of the cold phase "
+            + "(default: 30s; 3s with --quick).")
     private Long compileNs;
 
     @Option(names = "--snapshot-size", paramLabel = "SIZE", converter = Converters.SizeBytes.class,

@@ -29,8 +29,8 @@ public final class ClusterServicePeer extends Peer {
 
     /** Returns the peers to compare: Cairn, and etcd if it is on the PATH. */
     public static List<Peer> all() {
-        final Peer cairn = new ClusterServicePeer("cairn-store", new SharedCairnCluster());
-        return SharedEtcd.find().map(etcd -> List.of(cairn, new ClusterServicePeer("etcd", new SharedEtcd(etcd)))).orElse(List.of(cairn));
+        final Peer cairn = new ClusterServicePeer("cairn-store", new SharedCairnCluster(false));
+        return SharedEtcd.find().map(etcd -> List.of(cairn, new ClusterServicePeer("etcd", new SharedEtcd(etcd, false)))).orElse(List.of(cairn));
     }
 
     @Override

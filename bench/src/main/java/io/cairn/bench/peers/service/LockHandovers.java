@@ -40,7 +40,7 @@ public final class LockHandovers implements AutoCloseable {
 
     /** Starts Cairn, and returns a description of it. */
     public String startCairn(final Path directory, final int count) {
-        final SharedCairnCluster cluster = new SharedCairnCluster();
+        final SharedCairnCluster cluster = new SharedCairnCluster(false);
         resources.add(0, cluster::close);
         cluster.open(directory, true);
         final Leases leases = Leases.of(cluster.client());
@@ -54,7 +54,7 @@ public final class LockHandovers implements AutoCloseable {
 
     /** Starts etcd, and returns a description of it. */
     public String startEtcd(final Path directory, final int count) throws Exception {
-        final SharedEtcd cluster = new SharedEtcd(SharedEtcd.find().orElseThrow());
+        final SharedEtcd cluster = new SharedEtcd(SharedEtcd.find().orElseThrow(), false);
         resources.add(0, cluster::close);
         cluster.open(directory, true);
         final Client client = cluster.client();

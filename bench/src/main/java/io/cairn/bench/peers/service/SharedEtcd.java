@@ -7,6 +7,7 @@ import io.cairn.bench.process.Programs;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.ClientBuilder;
 import io.etcd.jetcd.KV;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.maintenance.StatusResponse;
@@ -16,6 +17,7 @@ import org.agrona.CloseHelper;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,19 +42,22 @@ final class SharedEtcd implements SharedStore {
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Path program;
+    private final boolean usesTls;
     private final List<MemberProcess> processes = new ArrayList<>();
     /** First each member's client URL, then each member's peer URL. */
     private List<String> urls;
     private io.etcd.jetcd.Client client;
+    private Certificates files;
 
-    SharedEtcd(final Path program) {
+    SharedEtcd(final Path program, final boolean usesTls) {
+        this.usesTls = usesTls;
         this.program = program;
     }
 
     @Override
     public String configuration() {
         return "etcd " + version() + " with default settings; one shared client of jetcd "
-            + LibraryVersion.fromJarName(KV.class) + ", connected to the leader, linearizable reads";
+            + LibraryVersion.fromJarName(KV.class) + ", connected to the leader, linearizable reads" + (usesTls ? "; mutual TLS" : "");
     }
 
     @Override
@@ -60,7 +65,8 @@ final class SharedEtcd implements SharedStore {
         if (!isSynced) {
             throw new IllegalArgumentException("etcd is measured with fsync only");
         }
-        urls = LoopbackPorts.findFreeTcp(2 * MEMBERS).stream().map(port -> "http://127.0.0.1:" + port).toList();
+        files = usesTls ? Certificates.create(directory.resolve("tls")) : null;
+        urls = LoopbackPorts.findFreeTcp(2 * MEMBERS).stream().map(port -> (usesTls ? "https" : "http") + "://127.0.0.1:" + port).toList();
         IntStream.range(0, MEMBERS).forEach(id -> processes.add(member(directory, id)));
         processes.forEach(MemberProcess::start);
         client = connect(awaitLeader());
@@ -90,12 +96,27 @@ final class SharedEtcd implements SharedStore {
         final List<String> command = List.of(program.toString(), "--name", "m" + id, "--data-dir", directory.resolve("member-" + id).toString(),
             "--listen-client-urls", urls.get(id), "--advertise-client-urls", urls.get(id),
             "--listen-peer-urls", urls.get(MEMBERS + id), "--initial-advertise-peer-urls", urls.get(MEMBERS + id), "--initial-cluster", cluster);
-        return new MemberProcess("etcd", id, command, directory)
+        return new MemberProcess("etcd", id, Stream.concat(command.stream(), tlsOptions()).toList(), directory)
             .environment(variables -> variables.keySet().removeIf(name -> name.startsWith("ETCD_")));
     }
 
-    private static io.etcd.jetcd.Client connect(final String url) {
-        return io.etcd.jetcd.Client.builder().endpoints(url).build();
+    private Stream<String> tlsOptions() {
+        return !usesTls ? Stream.empty() : Stream.of("--", "--peer-").flatMap(prefix -> Stream.of(prefix + "client-cert-auth",
+            prefix + "cert-file=" + files.certificate(Certificates.MEMBER), prefix + "key-file=" + files.key(Certificates.MEMBER),
+            prefix + "trusted-ca-file=" + files.certificate(Certificates.AUTHORITY)));
+    }
+
+    private io.etcd.jetcd.Client connect(final String url) {
+        final ClientBuilder builder = io.etcd.jetcd.Client.builder().endpoints(url);
+        if (usesTls) {
+            try {
+                builder.authority("localhost").sslContext(tls -> tls.trustManager(files.certificate(Certificates.AUTHORITY).toFile())
+                    .keyManager(files.certificate(Certificates.CLIENT).toFile(), files.key(Certificates.CLIENT).toFile()));
+            } catch (final IOException ex) {
+                throw new UncheckedIOException(ex);
+            }
+        }
+        return builder.build();
     }
 
     private String awaitLeader() throws InterruptedException {
@@ -112,7 +133,7 @@ final class SharedEtcd implements SharedStore {
         throw new IllegalStateException("etcd elected no leader within " + TimeUnit.NANOSECONDS.toSeconds(READY_TIMEOUT_NS) + " s");
     }
 
-    private static boolean isLeader(final String url) throws InterruptedException {
+    private boolean isLeader(final String url) throws InterruptedException {
         try (io.etcd.jetcd.Client asking = connect(url)) {
             final StatusResponse status = asking.getMaintenanceClient().statusMember(url).get(2, TimeUnit.SECONDS);
             return status.getLeader() == status.getHeader().getMemberId();
