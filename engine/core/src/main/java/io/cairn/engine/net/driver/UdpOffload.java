@@ -1,5 +1,6 @@
 package io.cairn.engine.net.driver;
 
+import io.cairn.engine.config.ConfigException;
 import io.cairn.wal.io.NativeMemory;
 import org.agrona.UnsafeApi;
 
@@ -31,11 +32,11 @@ final class UdpOffload {
         }
     }
 
-    /** @throws IllegalArgumentException if the property has another value than true or false. */
+    /** @throws ConfigException if the property has another value than true or false. */
     static boolean isWanted() {
         final String value = System.getProperty(PROPERTY, "true").strip();
         if (!value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
-            throw new IllegalArgumentException("the system property " + PROPERTY + " is '" + value + "': set it to true or false");
+            throw new ConfigException("the system property " + PROPERTY + " is '" + value + "': set it to true or false");
         }
         return Boolean.parseBoolean(value);
     }

@@ -8,6 +8,7 @@ import io.aeron.protocol.DataHeaderFlyweight;
 import io.aeron.protocol.HeaderFlyweight;
 import io.aeron.protocol.SetupFlyweight;
 import io.aeron.protocol.StatusMessageFlyweight;
+import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.net.Endpoints;
@@ -114,6 +115,37 @@ final class UdpOffloadTest {
         assertEquals(List.of(MTU, MTU), receiveRun());
     }
 
+    /** Only the header of padding is sent, so what follows it in the term is no datagram. */
+    @Test
+    void shouldEndARunBeforePaddingAndStartAgainInTheNextTerm() throws IOException {
+        append(MTU, MTU, MTU - 32);
+        frame(3 * MTU - 32, TERM_LENGTH - 3 * MTU + 32).headerType(HeaderFlyweight.HDR_TYPE_PAD);
+        assertTrue(offer(0, MTU));
+        assertEquals(List.of(MTU, MTU), receiveRun());
+
+        lengths.clear();
+        sender.onStatus(status(TERM_LENGTH / 2).consumptionTermOffset(TERM_LENGTH / 2 + 3 * MTU));
+        for (int i = 0; i < 4; i++) {
+            frame(i * MTU, MTU).termId(1);
+        }
+        assertTrue(offer(0, MTU));
+        assertEquals(List.of(MTU, MTU, MTU), receiveRun());
+        frame(MTU, MTU).termId(0);
+        assertFalse(offer(MTU, MTU), "a retransmission from the previous term");
+    }
+
+    @Test
+    void shouldNotUseTheDescriptorOfAClosedSocket() throws IOException {
+        append(MTU, MTU);
+        from.close();
+        // It gets the lowest free descriptor.
+        from = DatagramChannel.open();
+        assertFalse(offer(0, MTU));
+
+        to.close();
+        assertNull(receiver.receive(received));
+    }
+
     /** The kernel refuses a run without checksums, as it does for a device that cannot compute them. */
     @Test
     void shouldLoseNothingAndStopTryingWhenASendFails() {
@@ -154,7 +186,7 @@ final class UdpOffloadTest {
         assertNull(RunReceiver.of(from, (buffer, length, source) -> lengths.add(length)));
 
         System.setProperty(UdpOffload.PROPERTY, "of");
-        assertTrue(assertThrows(IllegalArgumentException.class, this::listen).getMessage().contains("true or false"));
+        assertTrue(assertThrows(ConfigException.class, this::listen).getMessage().contains("true or false"));
     }
 
     @Test
