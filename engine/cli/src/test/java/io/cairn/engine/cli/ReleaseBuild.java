@@ -58,7 +58,8 @@ final class ReleaseBuild {
         run(work, List.of(jdkTool("java"), "-XX:TieredStopAtLevel=1", "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED",
             "-cp", sbeTool() + File.pathSeparator + libraries(), "-Dsbe.output.dir=generated", "-Dsbe.validation.stop.on.error=true",
             "uk.co.real_logic.sbe.SbeTool"), files(work, ".+/codec/[^/]+\\.xml"));
-        Files.write(work.resolve("sources.txt"), files(work, ".+\\.java"));
+        // Micrometer is an optional library, which the program does not have.
+        Files.write(work.resolve("sources.txt"), files(work, "(?!.+/micrometer/).+\\.java"));
         run(work, List.of(jdkTool("javac"), "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "--release", "17", "-encoding", "UTF-8",
             "-proc:none", "-nowarn", "-XDstringConcat=inline", "-cp", libraries(), "-d", "classes"), List.of("@sources.txt"));
         final Path classes = work.resolve("classes");
