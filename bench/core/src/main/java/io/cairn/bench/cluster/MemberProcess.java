@@ -28,7 +28,8 @@ public final class MemberProcess implements AutoCloseable {
     /** The JVM flags of {@code engine/bin/cairn node}, so that benchmarks measure what operators run. */
     public static final List<String> NODE_FLAGS = List.of(
         "-XX:+UseSerialGC", "-Xmn16m", "-XX:+PerfDisableSharedMem", "-XX:+UnlockDiagnosticVMOptions", "-XX:GuaranteedSafepointInterval=300000",
-        "-XX:PerMethodTrapLimit=0", "-XX:PerBytecodeTrapLimit=0", "-XX:-UseTypeSpeculation", "-XX:InlineSmallCode=1000",
+        "-XX:PerMethodTrapLimit=0", "-XX:PerBytecodeTrapLimit=0", "-XX:-UseTypeSpeculation",
+        "-XX:FreqInlineSize=50", "-XX:InlineSmallCode=500", "-XX:MaxInlineLevel=5",
         "-XX:ThreadPriorityPolicy=1", "-XX:CompilerThreadPriority=0");
     private static final Pattern COLLECTOR = Pattern.compile("-XX:\\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC");
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
