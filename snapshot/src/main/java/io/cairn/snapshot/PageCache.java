@@ -5,6 +5,7 @@ import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.memory.AnonymousExtentSource;
 import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.cache.FramePool;
+import io.cairn.snapshot.cache.SpillSpace;
 
 /**
  * A page cache with one memory limit, shared by any number of arenas whose pages are stored in snapshot files.
@@ -107,9 +108,14 @@ public final class PageCache {
         return pool.dirtyBytes() + pool.retainedBytes();
     }
 
-    /** Returns the size of the clean pages that stay when {@link #unevictableBytes()} exceeds the limit. */
-    public long cleanBytesMin() {
-        return pool.cleanFramesMin() * pageSize;
+    /** Lets a writer that works in batches move those pages to a file, when they exceed both the limit and the process's memory. */
+    public void spillTo(final SpillSpace space) {
+        pool.spillTo(space);
+    }
+
+    /** Returns the part of {@link #unevictableBytes()} that is in such a file. */
+    public long spilledBytes() {
+        return pool.spilledBytes();
     }
 
     /** Returns the size of one arena's live pages that are in no snapshot yet. */

@@ -85,17 +85,6 @@ final class EvictionOrderTest {
         assertTrue(missesOfReading(0, KEYS) > 5 * CACHE_PAGES, "the values were not read from the files");
     }
 
-    @Test
-    void shouldGiveUpCleanPagesWhenChangedOnesExceedTheCache() {
-        for (int key = 0; key < KEYS / 2; key += 3) {
-            put(key);
-        }
-        assertTrue(cache.unevictableBytes() > cache.capacityBytes());
-
-        final long otherPages = (cache.usedBytes() - cache.unevictableBytes()) / PAGE_SIZE;
-        assertTrue(otherPages < CACHE_PAGES / 10, otherPages + " pages");
-    }
-
     /** Also lets the cache shrink to its bound. */
     private void save(final long index) {
         take(store, state, index, true);

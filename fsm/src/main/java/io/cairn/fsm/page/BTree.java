@@ -450,8 +450,11 @@ public final class BTree {
     /** Moves {@code path} to the leaf that covers the loaded key, and returns the result of {@link SlottedPage#search} in that leaf. */
     private int find() {
         final long route = root.lookups == null ? LookupBatch.NO_ROUTE : root.lookups.takeRoute(key);
-        // The addresses in the path are valid only within the same epoch.
+        // The addresses in the path are valid only within the same epoch, and while changed pages stay in their frames.
         final boolean isAtLastPut = lastPutVersion == root.version && cataloguedEpoch == arena.epoch();
+        if (isAtLastPut && arena.memory().hasSpilled()) {
+            path.refresh();
+        }
         if (isAtLastPut && shape.wasLastInsertNext() && !key.isLong() && path.belongsAfter(lastPutIndex, key)) {
             return ~(lastPutIndex + 1);
         }

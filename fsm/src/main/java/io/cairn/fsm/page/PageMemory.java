@@ -167,6 +167,11 @@ public interface PageMemory extends AutoCloseable {
         return 0;
     }
 
+    /** Returns true if a changed page has ever left memory. Until then the writer may keep its address from one guard to the next. */
+    default boolean hasSpilled() {
+        return false;
+    }
+
     /** Releases a guard that {@link #enter()} returned on this thread. */
     default void exit(final int guard) {
     }

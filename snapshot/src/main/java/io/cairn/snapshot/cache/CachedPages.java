@@ -22,23 +22,26 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.LongToIntFunction;
 
+import static io.cairn.snapshot.cache.PageEntry.ADDRESS;
+import static io.cairn.snapshot.cache.PageEntry.CLEAN;
+import static io.cairn.snapshot.cache.PageEntry.DIRTY;
+import static io.cairn.snapshot.cache.PageEntry.IDLE;
+import static io.cairn.snapshot.cache.PageEntry.REFERENCED;
+import static io.cairn.snapshot.cache.PageEntry.RETAINED;
+import static io.cairn.snapshot.cache.PageEntry.RETIRED;
+import static io.cairn.snapshot.cache.PageEntry.SEQUENCE_SHIFT;
+import static io.cairn.snapshot.cache.PageEntry.STATE;
+import static io.cairn.snapshot.cache.PageEntry.TRIED;
+import static io.cairn.snapshot.cache.PageEntry.VOID;
+import static io.cairn.snapshot.cache.PageEntry.WRITTEN;
+import static io.cairn.snapshot.cache.PageEntry.hasFrame;
+import static io.cairn.snapshot.cache.PageEntry.isSpilled;
 import static io.cairn.snapshot.cache.PageLocations.EXTENT_MASK;
 import static io.cairn.snapshot.cache.PageLocations.EXTENT_SHIFT;
 
 /**
- * The page table of one arena. It maps each page id to a cache frame, or marks the page as absent. Every update of an entry is a single
- * compare-and-set.
- *
- * <pre>
- *   in a frame   address | state | referenced     CLEAN     a snapshot file holds these bytes: may be evicted
- *                                                 DIRTY     live, and in no snapshot
- *                                                 RETAINED  retired, in no snapshot, and still readable through a frozen root
- *                                                 IDLE      free; the frame waits for the next use of the id, and may be evicted
- *                        | retired                only frozen roots can read it
- *                        | written                not clean yet, but unchanged since a snapshot took its bytes
- *   absent       negative: sequence | VOID        on disk, or without content
- *                                   | TRIED       evicted at the end of its {@link Probation}
- * </pre>
+ * The page table of one arena. It maps each page id to a cache frame, or marks the page as absent. Every update of a {@link PageEntry} is
+ * a single compare-and-set.
  *
  * <p>On a miss, a thread reads the page itself and installs it only if the entry is unchanged. Each absent entry has a unique sequence number, which
  * prevents installing the bytes of an earlier use of the id (ABA). Threads that miss the same page do not wait for each other.
@@ -50,30 +53,11 @@ public final class CachedPages implements PageMemory, MissTimes {
     /** The number of page ids by which the table grows at a time. */
     public static final int EXTENT_PAGES = PageLocations.EXTENT_PAGES;
 
-    private static final long REFERENCED = 1;
-    private static final long CLEAN = 0;
-    private static final long DIRTY = 2;
-    private static final long RETAINED = 4;
-    private static final long IDLE = 6;
-    private static final long STATE = 6;
-    private static final long RETIRED = 8;
-    private static final long WRITTEN = 16;
-    private static final long ADDRESS = ~31L;
-    private static final long VOID = 2;
-    private static final long TRIED = 4;
-    private static final int SEQUENCE_SHIFT = 3;
     /** Stack space that a miss needs for the JDK's file I/O, and for class loading on the first miss. */
     private static final int MISS_STACK_FRAMES = 5;
     private static final VarHandle ENTRY = MethodHandles.arrayElementVarHandle(long[].class);
     private static final long ENTRIES_OFFSET = UnsafeApi.arrayBaseOffset(long[].class);
     private static final Outlined<CachedPages> REFERENCE = CachedPages::reference;
-
-    /** The guard value returned inside a batch, followed by the indexes into {@link #batch}, which is padded against false sharing. */
-    private static final int BATCH_GUARD = -1;
-    private static final int THREAD = 16;
-    private static final int DEPTH = 17;
-    private static final int OPEN_GUARD = 18;
-    private static final int COUNT = 19;
 
     private final FramePool pool;
     private final PageLocations locations;
@@ -81,7 +65,8 @@ public final class CachedPages implements PageMemory, MissTimes {
     private final FilePrefetch filePrefetch = new FilePrefetch(this);
     private final ChainLoader chains;
     private final long zeroFrame;
-    private final long[] batch = new long[COUNT + 16];
+    private final PageSpill spill;
+    private final WriterBatch batch;
     private final AtomicLong sequence = new AtomicLong();
     private final AtomicLong dirty = new AtomicLong();
     /** Counts page allocations and modifications. Only the arena's writer updates it. */
@@ -91,13 +76,14 @@ public final class CachedPages implements PageMemory, MissTimes {
     private volatile long[][] table = new long[1][];
     private volatile int pageCount;
     private volatile boolean isClosed;
-    private long lastBatchThreadId;
 
     public CachedPages(final FramePool pool) {
         this.pool = pool;
         locations = new PageLocations(pool.pageSize);
         warmer = new CacheWarmer(this, locations, pool);
         chains = new ChainLoader(this, locations, pool);
+        spill = new PageSpill(this, pool);
+        batch = new WriterBatch(pool, spill);
         zeroFrame = pool.register(this);
     }
 
@@ -149,12 +135,17 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     @Override
     public void tolerateDamage() {
-        locations.tolerateDamage(() -> isInBatch(threadId()));
+        locations.tolerateDamage(batch::isOnThisThread);
     }
 
     @Override
     public boolean exceedsCache() {
         return pageCount > pool.capacityFrames();
+    }
+
+    @Override
+    public boolean hasSpilled() {
+        return pool.spillCount.get() != 0;
     }
 
     @Override
@@ -181,11 +172,11 @@ public final class CachedPages implements PageMemory, MissTimes {
     private long reference(final int pageId) {
         while (true) {
             final long entry = entry(pageId);
-            if (entry > 0) {
+            if (hasFrame(entry)) {
                 replace(pageId, entry, entry | REFERENCED);
                 return entry & ADDRESS;
             }
-            if ((entry & VOID) != 0) {
+            if (entry < 0 && (entry & VOID) != 0) {
                 return zeroFrame;
             }
             final long frame = miss(pageId, entry);
@@ -207,7 +198,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     /** Reads a page into a new frame. Returns the frame, or 0 if another thread changed the entry first. */
     private long load(final int pageId, final long entry) {
         // A stack overflow during the read would leak a frame or a file descriptor, so check the stack first. A batch checks it once, when it starts.
-        if (!isInBatch(threadId())) {
+        if (!batch.isOnThisThread()) {
             StackProbe.require(MISS_STACK_FRAMES, pageId);
         }
         if (!VirtualThreads.isCurrent()) {
@@ -228,7 +219,10 @@ public final class CachedPages implements PageMemory, MissTimes {
         try {
             final boolean isRead = run != null && run.tryDecode(locations, pageId, frame, pool.pageSize) ||
                 (isNeeded ? read(pageId, entry, frame) : locations.tryRead(pageId, frame));
-            isInstalled = isRead && replace(pageId, entry, frame | CLEAN);
+            isInstalled = isRead && replace(pageId, entry, frame | (isSpilled(entry) ? entry & ~ADDRESS : CLEAN));
+            if (isInstalled && isSpilled(entry)) {
+                spill.release(entry);
+            }
             return isInstalled ? frame : 0;
         } finally {
             if (!isInstalled) {
@@ -239,11 +233,14 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     /** Reads and verifies a page at {@code address}. Returns false if the read failed because the entry changed concurrently. */
     private boolean read(final int pageId, final long entry, final long address) {
+        if (isSpilled(entry)) {
+            return spill.read(pageId, entry, address);
+        }
         return locations.tryRead(pageId, address) || locations.retryRead(pageId, address, () -> entry(pageId) == entry);
     }
 
     private long acquire(final int pageId, final long entry) {
-        return wasRecentlyEvicted(entry) ? pool.acquire() : pool.acquireOnProbation(this, pageId);
+        return isSpilled(entry) || wasRecentlyEvicted(entry) ? pool.acquire() : pool.acquireOnProbation(this, pageId);
     }
 
     /**
@@ -256,7 +253,8 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     @Override
     public long addressIfCached(final int pageId) {
-        return Math.max(0, entry(pageId)) & ADDRESS;
+        final long entry = entry(pageId);
+        return hasFrame(entry) ? entry & ADDRESS : 0;
     }
 
     @Override
@@ -271,7 +269,7 @@ public final class CachedPages implements PageMemory, MissTimes {
             final int guard = enter();
             try {
                 entry = entry(pageId);
-                if (!isOnDisk(entry)) {
+                if (!PageEntry.isOnDisk(entry) && !isSpilled(entry)) {
                     UnsafeApi.copyMemory(entry > 0 ? entry & ADDRESS : zeroFrame, address, pool.pageSize);
                     return;
                 }
@@ -301,7 +299,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     public void modify(final int pageId) {
         modifyCount.lazySet(modifyCount.getPlain() + 1);
         long entry = entry(pageId);
-        while (entry < 0 || !changeState(pageId, entry, DIRTY | REFERENCED)) {
+        while (!hasFrame(entry) || !changeState(pageId, entry, DIRTY | REFERENCED)) {
             if (address(pageId) == zeroFrame) {
                 throw new IllegalStateException("page " + pageId + " is free, or its arena is closed");
             }
@@ -328,7 +326,7 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     @Override
     public void awaitFrames() {
-        if (pool.throttle.isEngaged() && !isInBatch(threadId())) {
+        if (pool.throttle.isEngaged() && !batch.isOnThisThread()) {
             awaitThrottle();
         }
     }
@@ -351,63 +349,22 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     @Override
     public int enter() {
-        final long threadId = threadId();
-        if (!isInBatch(threadId)) {
-            return pool.grace.enter(threadId);
-        }
-        batch[COUNT]++;
-        if (batch[DEPTH]++ == 0 && (batch[OPEN_GUARD] == 0 || pool.grace.isFromPreviousPhase((int)batch[OPEN_GUARD]))) {
-            releaseBatchGuard();
-            batch[OPEN_GUARD] = pool.grace.enter(threadId);
-            batch[COUNT]--;
-        }
-        return BATCH_GUARD;
+        return batch.enter();
     }
 
     @Override
     public void exit(final int guard) {
-        if (guard == BATCH_GUARD) {
-            batch[DEPTH]--;
-        } else {
-            pool.grace.exit(guard);
-        }
+        batch.exit(guard);
     }
 
-    /** Keeps one read guard open across operations. The guard is renewed between two operations if a grace period is waiting for it. */
     @Override
     public void beginBatch() {
-        final long threadId = threadId();
-        if (lastBatchThreadId != threadId) {
-            lastBatchThreadId = threadId;
-        }
-        batch[THREAD] = threadId;
+        batch.begin();
     }
 
     @Override
     public void endBatch() {
-        releaseBatchGuard();
-        batch[THREAD] = 0;
-        batch[DEPTH] = 0;
-        if (batch[COUNT] >= EXTENT_PAGES) {
-            pool.batchedGuards.getAndAdd(batch[COUNT]);
-            batch[COUNT] = 0;
-        }
-    }
-
-    private boolean isInBatch(final long threadId) {
-        return threadId == lastBatchThreadId && threadId == batch[THREAD];
-    }
-
-    private void releaseBatchGuard() {
-        if (batch[OPEN_GUARD] != 0) {
-            pool.grace.exit((int)batch[OPEN_GUARD]);
-            batch[OPEN_GUARD] = 0;
-        }
-    }
-
-    @SuppressWarnings("deprecation") // Thread.threadId() requires JDK 19.
-    private static long threadId() {
-        return Thread.currentThread().getId();
+        batch.end();
     }
 
     @Override
@@ -441,7 +398,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     /** Copies a restored, already verified page into the cache. Thread-safe. */
     public void preload(final int pageId, final long bytes) {
         final long entry = entry(pageId);
-        if (isOnDisk(entry)) {
+        if (PageEntry.isOnDisk(entry)) {
             final long frame = acquire(pageId, entry);
             UnsafeApi.copyMemory(bytes, frame, pool.pageSize);
             if (!replace(pageId, entry, frame | CLEAN)) {
@@ -511,7 +468,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     void closeUnneededFiles() {
         locations.retainIf(pageId -> {
             final long entry = entry(pageId);
-            return entry > 0 ? (entry & STATE) == CLEAN : isOnDisk(entry);
+            return entry > 0 ? (entry & STATE) == CLEAN : PageEntry.isOnDisk(entry);
         });
     }
 
@@ -546,15 +503,15 @@ public final class CachedPages implements PageMemory, MissTimes {
     /** Loads a page from a buffered run, or from its file if the run does not hold it intact. Returns false if the page is not on disk. */
     boolean loadFrom(final int pageId, final PageRun run) {
         final long entry = entry(pageId);
-        if (isOnDisk(entry)) {
+        if (PageEntry.isOnDisk(entry)) {
             readAndInstall(pageId, entry, run, true);
         }
-        return isOnDisk(entry);
+        return PageEntry.isOnDisk(entry);
     }
 
     @Override
     public int loadChain(final int pageId, final int below, final int above, final LongToIntFunction successor) {
-        if (!isInBatch(threadId())) {
+        if (!batch.isOnThisThread()) {
             StackProbe.require(MISS_STACK_FRAMES + 1, pageId);
         }
         return chains.load(pageId, below, above, successor);
@@ -567,11 +524,11 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     boolean tryLoad(final int pageId, final PageRun run) {
         final long entry = entry(pageId);
-        return isOnDisk(entry) && readAndInstall(pageId, entry, run, false) != 0;
+        return PageEntry.isOnDisk(entry) && readAndInstall(pageId, entry, run, false) != 0;
     }
 
     boolean isOnDisk(final int pageId) {
-        return isOnDisk(entry(pageId));
+        return PageEntry.isOnDisk(entry(pageId));
     }
 
     int pageCount() {
@@ -623,11 +580,20 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     private void onUnmapped(final long entry, final LongArrayList unmapped) {
+        onRemoved(entry);
+        if (hasFrame(entry)) {
+            unmapped.addLong(entry & ADDRESS);
+        }
+    }
+
+    private void onRemoved(final long entry) {
         count(entry & STATE, -1);
         if ((entry & RETIRED) != 0) {
             retired.getAndDecrement();
         }
-        unmapped.addLong(entry & ADDRESS);
+        if (isSpilled(entry)) {
+            spill.release(entry);
+        }
     }
 
     /** Removes every page from the table and collects the frames. The caller holds the pool's lock. */
@@ -642,6 +608,9 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     private boolean changeState(final int pageId, final long entry, final long flags) {
+        if (isSpilled(entry) && !PageEntry.isUnsaved(flags)) {
+            return tryDropSpilled(pageId, entry, (flags & STATE) == IDLE ? VOID : 0);
+        }
         if (!replace(pageId, entry, entry & ADDRESS | flags)) {
             return false;
         }
@@ -655,6 +624,14 @@ public final class CachedPages implements PageMemory, MissTimes {
         return true;
     }
 
+    private boolean tryDropSpilled(final int pageId, final long entry, final long absentFlags) {
+        final boolean isDropped = replace(pageId, entry, absentEntry(absentFlags));
+        if (isDropped) {
+            onRemoved(entry);
+        }
+        return isDropped;
+    }
+
     private void count(final long state, final int delta) {
         if (state == DIRTY) {
             dirty.getAndAdd(delta);
@@ -666,23 +643,19 @@ public final class CachedPages implements PageMemory, MissTimes {
         }
     }
 
-    private static boolean isOnDisk(final long entry) {
-        return entry < 0 && (entry & VOID) == 0;
-    }
-
     private long absentEntry(final long flags) {
         return Long.MIN_VALUE | sequence.incrementAndGet() << SEQUENCE_SHIFT | flags;
     }
 
     /** Returns a page's table entry. An id that was never allocated reads as empty, because a reader that has lost its pin may ask for any id. */
-    private long entry(final int pageId) {
+    long entry(final int pageId) {
         final long[][] extents = table;
         final int index = pageId >>> EXTENT_SHIFT;
         final long[] extent = index < extents.length ? extents[index] : null;
         return extent == null ? Long.MIN_VALUE | VOID : UnsafeApi.getLongVolatile(extent, offset(pageId));
     }
 
-    private boolean replace(final int pageId, final long expected, final long entry) {
+    boolean replace(final int pageId, final long expected, final long entry) {
         return UnsafeApi.compareAndSetLong(Objects.requireNonNull(table[pageId >>> EXTENT_SHIFT]), offset(pageId), expected, entry);
     }
 

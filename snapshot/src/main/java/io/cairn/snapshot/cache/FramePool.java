@@ -44,23 +44,27 @@ public final class FramePool {
     private static final int PREFAULT_FRAMES_MAX = 512;
     private static final int AHEAD_BYTES_MAX = 8 << 20;
     private static final int AHEAD_SHARE = 16;
-    private static final int CLEAN_SHARE = 8;
-    private static final int OVERFULL_CLEAN_SHARE = 64;
-    private static final int CLEAN_FRAMES_MIN = 128;
     /** Memory that stays unused for this long is released to the operating system. */
     private static final long SPARE_WINDOW_NS = TimeUnit.SECONDS.toNanos(8);
 
     final int pageSize;
     final GracePeriods grace = new GracePeriods();
     final MissThrottle throttle = new MissThrottle(grace, this::tryReclaim, MissThrottle.STALL_NS);
-    /** These three counters track the mapped frames in the states DIRTY, RETAINED and IDLE of {@link CachedPages}. */
+    /** These three counters track the pages in the states DIRTY, RETAINED and IDLE of {@link CachedPages}. */
     final AtomicLong dirty = new AtomicLong();
     final AtomicLong retained = new AtomicLong();
     final AtomicLong idle = new AtomicLong();
+    /** How many of those pages are spilled, and so have no frame, and how often one was about to be. */
+    final AtomicLong spilled = new AtomicLong();
+    final AtomicLong spillCount = new AtomicLong();
     final LongAdder misses = new LongAdder();
     final LatencyHistogram missTimes = new LatencyHistogram();
     final SpanPool readSpans = new SpanPool(Operation.PAGE_READ);
     final AtomicLong batchedGuards = new AtomicLong();
+    /** Null if pages are never spilled. */
+    volatile SpillSpace spillSpace;
+    /** With more {@link #unevictableFrames} than this, new reads wait for the writer's next check, since they could bring spilled pages back. */
+    volatile long awaitSpillAbove = Long.MAX_VALUE;
 
     private final FrameMemory memory;
     /** Guards the hand's position and {@link #swept}. */
@@ -127,6 +131,25 @@ public final class FramePool {
 
     public long retainedBytes() {
         return retained.get() * pageSize;
+    }
+
+    public long spilledBytes() {
+        return spilled.get() * pageSize;
+    }
+
+    public void spillTo(final SpillSpace space) {
+        spillSpace = space;
+    }
+
+    long unevictableFrames() {
+        return dirty.get() + retained.get() - spilled.get();
+    }
+
+    /** Takes back the frame of a page that has just been spilled. */
+    synchronized void onSpilled(final long frame) {
+        spilled.getAndIncrement();
+        mapped--;
+        unmapped.addLong(frame);
     }
 
     /** Records a read of {@code pages} pages that an operation waited for. The span is from {@link #readSpans}, and may be null. */
@@ -259,7 +282,8 @@ public final class FramePool {
      */
     private boolean isShortOfFrames() {
         final int pending = awaitingGrace.size() + unmapped.size();
-        return pending > BATCH_FRAMES_MAX && mapped + pending > capacity - reserve / 4;
+        final boolean isSpillDue = spilled.get() > 0 && unevictableFrames() > awaitSpillAbove;
+        return isSpillDue || pending > BATCH_FRAMES_MAX && mapped + pending > capacity - reserve / 4;
     }
 
     /**
@@ -410,7 +434,8 @@ public final class FramePool {
     }
 
     /**
-     * Evicts pages from the probation queue first, then by the CLOCK algorithm. It leaves {@link #cleanFramesKept} clean pages.
+     * Evicts pages from the probation queue first, then by the CLOCK algorithm. Clean pages keep at least an eighth of the capacity, or every lookup
+     * would have to read branch pages from disk.
      *
      * @param needed the number of frames that the caller is about to take.
      */
@@ -419,7 +444,7 @@ public final class FramePool {
             final int wanted;
             final int tried;
             synchronized (this) {
-                if (mapped + needed <= capacity - reserve || mapped - dirty.get() - retained.get() <= cleanFramesKept()) {
+                if (mapped + needed <= capacity - reserve || mapped - unevictableFrames() <= capacity / 8) {
                     return 0;
                 }
                 wanted = (int)Math.max(1, Math.min(reserve / 4, BATCH_FRAMES_MAX));
@@ -432,19 +457,6 @@ public final class FramePool {
             }
             return tried == wanted ? tried : tried + sweep(wanted - tried, false);
         }
-    }
-
-    /**
-     * Clean pages keep a share of the capacity, or every lookup would have to read branch pages from disk. They give up most of it before the pool
-     * grows beyond its capacity, because that memory may be the last that the process has.
-     */
-    private long cleanFramesKept() {
-        return Math.max(cleanFramesMin(), Math.min(capacity / CLEAN_SHARE, capacity - dirty.get() - retained.get()));
-    }
-
-    /** Returns how many clean pages stay when pages that cannot be evicted fill the pool. */
-    public long cleanFramesMin() {
-        return Math.min(capacity / CLEAN_SHARE, Math.max(capacity / OVERFULL_CLEAN_SHARE, CLEAN_FRAMES_MIN));
     }
 
     /** Moves the hand until it has unmapped {@code wanted} frames, and returns their number. The caller holds only {@link #handLock}. */

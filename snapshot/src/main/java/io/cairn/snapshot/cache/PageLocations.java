@@ -328,6 +328,15 @@ public final class PageLocations {
         throw new DamagedPageException("page " + pageId + " in " + file.file.path() + " is damaged: " + findings.list().get(0).message());
     }
 
+    /** Records that a spilled page cannot be read, so that the state is rebuilt from the snapshots and the log. */
+    synchronized DamagedPageException onSpillDamaged(final int pageId, final String failure) {
+        final Findings findings = new Findings("scratch");
+        findings.add("spill file", 0, pageId, failure);
+        damage = findings;
+        isDamaged |= isFatal.getAsBoolean();
+        return new DamagedPageException("page " + pageId + " in the spill file is damaged: " + failure + "; check the disk of the snapshots");
+    }
+
     private boolean readRepaired(final OpenFile file, final int pageId, final long address) {
         final long location = locationOf(pageId);
         if (file == null || file.origin == null || !PageRecord.isValid(location, pageSize)) {

@@ -59,6 +59,11 @@ public interface SimulationHooks {
         // Only the simulator counts them.
     }
 
+    /** Called when changed pages begin to be spilled to a file. */
+    default void onSpillBegun() {
+        // Only the simulator counts that.
+    }
+
     /** Called when a snapshot starts, with the reason that triggered it. */
     default void onSnapshotBegun(final Reason reason) {
         // Only the simulator counts snapshot triggers.

@@ -72,8 +72,10 @@ public final class StateFactory {
         if (configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
             deleteScratchFiles(configuration.directory(ConfigKeys.STATE_DIR, settings.dataDirectory().resolve(NodeStorage.STATE_DIRECTORY)));
         }
-        return new PageCache(
+        final PageCache cache = new PageCache(
             CacheSize.automaticBytes(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES));
+        cache.spillTo(new PageRoom(settings, () -> cache));
+        return cache;
     }
 
     /** Creates an empty state. A cluster member uses page format 1 until its log raises the feature level. */

@@ -44,6 +44,12 @@ final class BatchAdmissionTest {
 
     private static final class Memory implements SimulationHooks {
         private volatile boolean isSnapshotterBlocked;
+        private volatile boolean hasSpilled;
+
+        @Override
+        public void onSpillBegun() {
+            hasSpilled = true;
+        }
 
         @Override
         public long pageMemoryBytes(final long measuredBytes) {
@@ -89,7 +95,8 @@ final class BatchAdmissionTest {
     @ValueSource(strings = {"callers", "dedicated"})
     @Tag("full")
     void shouldRefuseOnlyTheCommitsWhosePagesExceedTheMemory(final String mode, @TempDir final Path dir) {
-        final EngineContext context = EngineAccess.withHooks(new EngineContext(), new Memory()).dataDirectory(dir).set("threading.mode", mode)
+        final Memory memory = new Memory();
+        final EngineContext context = EngineAccess.withHooks(new EngineContext(), memory).dataDirectory(dir).set("threading.mode", mode)
             .set("durability", "os").set("state.page.size", "32k").set("state.cache.size", "16m");
         try (Cairn store = Cairn.open(context)) {
             for (int first = 0; first < ROWS; first += 100) {
@@ -100,7 +107,10 @@ final class BatchAdmissionTest {
             assertTrue(refusal.getMessage().contains("need about 32 MiB of memory, and the process has 23 MiB"), refusal.getMessage());
             assertArrayEquals(VALUE, store.get(VolumeRig.key(0)));
 
-            store.write(puts(0, 7, 700));
+            // An estimate a little over the memory could be wrong, so this one is applied, and spills.
+            store.write(puts(0, 7, 850));
+            assertTrue(memory.hasSpilled);
+            IntStream.range(0, 850).forEach(row -> assertEquals(1, store.get(VolumeRig.key(7 * row)).length));
             store.write(puts(ROWS, 1, 10_000));
             // These reach every leaf too, but free each before the next.
             final WriteBatch deletes = new WriteBatch();

@@ -28,7 +28,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 final class MemoryLimitTest {
     /** The cache, the heap and 256 MiB. */
     private static final String LIMIT = "416m";
-    private static final int LEAVES = 90_000;
+    private static final int LEAVES = 110_000;
     private static final int ROWS_PER_LEAF = 4;
     private static final int KILLED = 9;
 
@@ -91,16 +91,19 @@ final class MemoryLimitTest {
     private static void commitLargest(final Cairn store, final int run) {
         final byte[] value = Arrays.copyOf(new byte[] {(byte)(run + 1)}, 40);
         final WriteBatch batch = new WriteBatch();
+        int fittingLeaves = LEAVES;
         for (int leaves = LEAVES; leaves > LEAVES / 3; batch.clear()) {
             IntStream.range(0, leaves).forEach(leaf -> batch.put(VolumeRig.key(2 * ROWS_PER_LEAF * leaf + run), value));
             try {
                 store.write(batch);
                 assertTrue(leaves < LEAVES, "no commit was refused");
+                assertTrue(leaves > fittingLeaves, "a commit was refused that may fit");
                 return;
             } catch (final KeyValueException ex) {
                 final Matcher sizes = Pattern.compile("about (\\d+) MiB .* has (\\d+) MiB").matcher(ex.getMessage());
                 assertTrue(sizes.find(), ex.getMessage());
-                leaves = leaves * Integer.parseInt(sizes.group(2)) / Integer.parseInt(sizes.group(1));
+                fittingLeaves = leaves * Integer.parseInt(sizes.group(2)) / Integer.parseInt(sizes.group(1));
+                leaves = Math.min(leaves * 99 / 100, fittingLeaves * 13 / 10);
             }
         }
         throw new AssertionError("commits are refused that would fit");

@@ -112,6 +112,7 @@ final class Coverage {
         EVENT_DELIVERED,
         EVENT_GAP_REPORTED,
         SLOW_MACHINE_SNAPSHOT,
+        PAGES_SPILLED,
         EXPIRY_BURST,
         BACKUP_VERIFIED,
         BACKUP_OF_A_FOLLOWER,
@@ -196,7 +197,7 @@ final class Coverage {
 
     /** Possible consequences of faults or of a machine. They are counted, but a campaign is not required to reach them. */
     private static final Set<Event> CONSEQUENCES = EnumSet.of(
-        Event.SLOW_MACHINE_SNAPSHOT,
+        Event.SLOW_MACHINE_SNAPSHOT, Event.PAGES_SPILLED,
         Event.DAMAGE_STOPPED_A_MEMBER, Event.LEFT_TO_A_PERSON, Event.START_OVER_DAMAGE, Event.RECORDS_REPAIRED, Event.STATE_REBUILT,
         Event.RESTART_NEEDED_AFTER_ERRORS, Event.BLOCKED_CHANGE_ABANDONED, Event.VOLUME_ENLARGED, Event.EVENT_DELIVERED, Event.EVENT_GAP_REPORTED);
 

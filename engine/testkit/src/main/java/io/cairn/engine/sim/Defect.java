@@ -171,8 +171,9 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 mix -> mix.cache().cachePages() > 0).startingAt(2),
             new Defect("clean-a-page-that-changed-after-it-was-written", CACHE + "CachedPages.java", "(entry & WRITTEN) != 0 &&",
                 "(entry & STATE) != CLEAN &&", 60, mix -> mix.cache().cachePages() > 0).startingAt(2),
-            new Defect("forget-the-file-of-a-cached-page", CACHE + "CachedPages.java", "entry > 0 ? (entry & STATE) == CLEAN : isOnDisk(entry)",
-                "isOnDisk(entry)", 60, mix -> mix.cache().cachePages() > 0).startingAt(2),
+            new Defect("forget-the-file-of-a-cached-page", CACHE + "CachedPages.java",
+                "entry > 0 ? (entry & STATE) == CLEAN : PageEntry.isOnDisk(entry)",
+                "PageEntry.isOnDisk(entry)", 60, mix -> mix.cache().cachePages() > 0).startingAt(2),
             new Defect("serve-a-page-without-its-checksum", SNAPSHOT + "format/PageDecoder.java", "computed != checksum", "false", 60,
                 // Exclude other kinds of corruption: without the checksum, a corrupt offset could crash the JVM.
                 mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0)

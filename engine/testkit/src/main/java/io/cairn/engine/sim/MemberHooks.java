@@ -90,6 +90,17 @@ final class MemberHooks implements SimulationHooks {
         return PENDING_COMMANDS_MAX;
     }
 
+    /** A member has no memory beyond its cache, so it spills the changed pages that exceed a small one. */
+    @Override
+    public long pageMemoryBytes(final long measuredBytes) {
+        return 0;
+    }
+
+    @Override
+    public void onSpillBegun() {
+        coverage.add(Coverage.Event.PAGES_SPILLED);
+    }
+
     @Override
     public long scaled(final long threshold) {
         return (threshold + thresholdDivisor - 1) / thresholdDivisor;

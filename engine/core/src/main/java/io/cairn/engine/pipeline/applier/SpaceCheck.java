@@ -6,11 +6,11 @@ import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.space.EntryCost;
 import io.cairn.engine.pipeline.space.FootprintRequest;
-import io.cairn.engine.pipeline.space.MemoryRoom;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.PageRoom;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.census.BatchCensus;
 import io.cairn.fsm.census.BatchFootprint;
@@ -35,7 +35,7 @@ final class SpaceCheck {
     private final PendingCommands pending;
     private final PageCache cache;
     private final EntryCost cost;
-    private final MemoryRoom memory;
+    private final PageRoom memory;
 
     /** With {@link #arena}, belongs to the current state. */
     private Tables tables;
@@ -51,7 +51,7 @@ final class SpaceCheck {
     SpaceCheck(final PipelinePositions positions, final PendingCommands pending, final NodeSettings settings, final NodeStorage storage) {
         this.pending = pending;
         cache = storage.cache();
-        memory = new MemoryRoom(settings, storage);
+        memory = new PageRoom(settings, storage::cache);
         ledger = positions.space;
         writeLimit = positions.writeLimit;
         cost = new EntryCost(ledger, storage.state());

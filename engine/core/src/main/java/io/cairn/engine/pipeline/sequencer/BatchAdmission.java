@@ -5,11 +5,11 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.sequencer.SpaceAdmission.Verdict;
 import io.cairn.engine.pipeline.space.FootprintRequest;
-import io.cairn.engine.pipeline.space.MemoryRoom;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.engine.storage.PageRoom;
 import io.cairn.fsm.census.BatchFootprint;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
@@ -35,7 +35,7 @@ final class BatchAdmission {
     private final SpaceLedger ledger;
     private final RaftCore core;
     private final NodeStorage storage;
-    private final MemoryRoom memory;
+    private final PageRoom memory;
     private final NanoClock clock;
     /** A remote client's buffer can go while its request waits. The ring and a local write stay until the request is decided. */
     private final boolean mustCopy;
@@ -59,7 +59,7 @@ final class BatchAdmission {
         ledger = positions.space;
         core = member.core;
         storage = member.storage;
-        memory = new MemoryRoom(settings, storage);
+        memory = new PageRoom(settings, storage::cache);
         clock = settings.nanoClock();
         mustCopy = path.remote() != null;
     }
@@ -135,7 +135,7 @@ final class BatchAdmission {
 
     /** Decides whether the memory holds a batch's pages. Only its footprint can get it refused, because the bound is often far too high. */
     Verdict admitToMemory(final long boundBytes, final long lastIndex) {
-        if (boundBytes <= MemoryRoom.SMALL_BYTES) {
+        if (boundBytes <= PageRoom.SMALL_BYTES) {
             return Verdict.FITS;
         }
         if (positions.applied.get() >= Math.min(lastLargeIndex, lastIndex)) {
@@ -152,11 +152,15 @@ final class BatchAdmission {
         }
         final long neededBytes = request.footprint.peakBytes();
         final long limitBytes = memory.limitBytes();
-        final boolean maySnapshotHelp = neededBytes <= limitBytes && dirtyBytes >= DIRTY_BYTES_MIN && positions.snapshotsFailing.get() == 0;
+        final long admittedBytes = limitBytes + memory.toleranceBytes(neededBytes, request.commandLength);
+        final boolean maySnapshotHelp = neededBytes <= admittedBytes && dirtyBytes >= DIRTY_BYTES_MIN && positions.snapshotsFailing.get() == 0;
         if (maySnapshotHelp && waitedNs < WAIT_MAX_NS) {
             ledger.isSnapshotWanted = true;
             ledger.snapshotterWakeup.signal();
             return Verdict.WAIT;
+        }
+        if (neededBytes + unevictableBytes <= admittedBytes) {
+            return Verdict.FITS;
         }
         final long availableBytes = neededBytes > limitBytes ? limitBytes : Math.max(0, limitBytes - unevictableBytes);
         ledger.memoryRefusal = new SpaceLedger.MemoryRefusal(request.commandLength, neededBytes, availableBytes);
@@ -164,7 +168,7 @@ final class BatchAdmission {
     }
 
     void onLogged(final long boundBytes, final long index) {
-        if (boundBytes > MemoryRoom.SMALL_BYTES) {
+        if (boundBytes > PageRoom.SMALL_BYTES) {
             unappliedBytes += boundBytes;
             lastLargeIndex = index;
         }

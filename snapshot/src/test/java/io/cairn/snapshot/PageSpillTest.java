@@ -1,0 +1,190 @@
+package io.cairn.snapshot;
+
+import io.cairn.fsm.StateDigest;
+import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.page.Pin;
+import io.cairn.fsm.page.Tables;
+import io.cairn.snapshot.cache.SpillSpace;
+import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.StorageIo;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+import static io.cairn.snapshot.StoreFixture.context;
+import static io.cairn.snapshot.StoreFixture.drive;
+import static io.cairn.snapshot.StoreFixture.take;
+import static io.cairn.snapshot.TestState.PAGE_SIZE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Batches that change many times the pages that fit the memory, beside a model without a cache. */
+@Timeout(120)
+final class PageSpillTest implements SpillSpace {
+    private static final int CACHE_PAGES = 64;
+    private static final int KEYS = 2_000;
+
+    private final PageCache cache = new PageCache(CACHE_PAGES * PAGE_SIZE, PAGE_SIZE);
+    private final PageArena arena = cache.newArena(1 << 16);
+    private final SnapshotStore store = new SnapshotStore(context(new SimulatedStorageIo(1)).conclude());
+    private final TestState state = new TestState(new Tables(arena));
+    private final TestState model = new TestState();
+    private final SimulatedStorageIo disk = new SimulatedStorageIo(2).countsOpenFiles(true);
+    private StorageIo io = disk;
+    private Path path = Path.of("/spill");
+    private StorageFile file;
+    private long memoryBytes;
+    private long diskBytes = Long.MAX_VALUE;
+    private long seed;
+
+    @Override
+    public long memoryBytes() {
+        return memoryBytes;
+    }
+
+    @Override
+    public long diskBytes() {
+        return diskBytes;
+    }
+
+    @Override
+    public StorageFile createFile() {
+        file = io.open(path, OpenMode.CREATE_NEW);
+        io.delete(path);
+        return file;
+    }
+
+    @BeforeEach
+    void open() {
+        cache.spillTo(this);
+        state.tables().create("$a");
+        state.tables().create("$b");
+    }
+
+    @AfterEach
+    void close() {
+        state.close();
+        model.close();
+        store.close();
+        assertEquals(0, disk.openHandles());
+        assertEquals(0, cache.spilledBytes());
+        assertEquals(0, cache.unevictableBytes());
+    }
+
+    @Test
+    void shouldStayWithinTheMemoryAndCloseTheFileAfterASnapshot() {
+        apply(KEYS);
+        assertTrue(cache.dirtyBytes() > 5 * cache.capacityBytes());
+        take(store, state, 1, true);
+
+        assertTrue(cache.usedBytes() < 2 * cache.capacityBytes(), cache.usedBytes() + " bytes");
+        assertEquals(0, disk.openHandles());
+        assertEquals(model.digest(), state.digest());
+    }
+
+    @Test
+    void shouldKeepViewsAndSnapshotsIntactWhileTheirPagesAreSpilled() {
+        for (int index = 1; index <= 8; index++) {
+            apply(KEYS / 2);
+            final long pinnedDigest = model.digest();
+            try (Pin pin = state.freeze()) {
+                apply(KEYS / 4);
+                final long savedDigest = model.digest();
+                final SnapshotWriter writer = store.begin(state.request(index).incremental(true));
+                if (index % 3 == 0) {
+                    model.removeAll();
+                    state.removeAll();
+                }
+                for (int slice = 0; slice < 4 * index; slice++) {
+                    writer.doWork(0);
+                    apply(20);
+                }
+                assertEquals(SnapshotWriter.State.PUBLISHED, drive(writer));
+                assertTrue(cache.spilledBytes() > 0);
+                assertEquals(pinnedDigest, digest(pin));
+                try (TestState restored = new TestState(store.restore(writer.manifest().orElseThrow(), TestState::newArena).tables())) {
+                    assertEquals(savedDigest, restored.digest());
+                }
+            }
+            assertEquals(model.digest(), state.digest());
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldServeAReaderThatBringsPagesBackWhileTheWriterSpillsThem(@TempDir final Path dir) {
+        io = new MappedStorageIo();
+        path = dir.resolve("spill");
+        apply(KEYS);
+        final long expected = model.digest();
+        try (Pin pin = state.freeze()) {
+            final CompletableFuture<Void> reader = CompletableFuture.runAsync(() -> {
+                for (int i = 0; i < 200; i++) {
+                    assertEquals(expected, digest(pin));
+                }
+            });
+            while (!reader.isDone()) {
+                apply(10);
+            }
+            reader.join();
+        }
+        assertEquals(model.digest(), state.digest());
+    }
+
+    @Test
+    void shouldWriteNothingWhileTheMemorySufficesOrTheSnapshotNeedsTheDisk() {
+        memoryBytes = 1L << 30;
+        apply(KEYS);
+        memoryBytes = 0;
+        diskBytes = 0;
+        apply(KEYS);
+
+        assertNull(file);
+    }
+
+    @Test
+    void shouldKeepPagesInMemoryIfTheyCannotBeWritten() {
+        disk.capacityBytes(100 * PAGE_SIZE);
+        apply(KEYS);
+
+        assertTrue(cache.spilledBytes() > 0 && cache.spilledBytes() <= 100 * PAGE_SIZE, cache.spilledBytes() + " bytes");
+        assertEquals(model.digest(), state.digest());
+    }
+
+    @Test
+    void shouldReportADamagedPageInsteadOfServingIt() {
+        apply(KEYS);
+        for (long position = PAGE_SIZE - 1; position < file.size(); position += PAGE_SIZE) {
+            file.write(position, new UnsafeBuffer(new byte[] {42}), 0, 1);
+        }
+
+        assertThrows(DamagedPageException.class, state::digest);
+        assertTrue(arena.memory().isDamaged());
+        assertEquals(1, store.takeDamage(arena).size());
+    }
+
+    private long digest(final Pin pin) {
+        return StateDigest.of(state.tables().view(pin), 0, true);
+    }
+
+    private void apply(final int changes) {
+        model.change(new SplittableRandom(++seed), changes, KEYS);
+        arena.memory().beginBatch();
+        state.change(new SplittableRandom(seed), changes, KEYS);
+        arena.memory().endBatch();
+    }
+}
