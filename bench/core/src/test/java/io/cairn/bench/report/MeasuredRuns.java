@@ -32,7 +32,7 @@ final class MeasuredRuns {
     /** The product under which the runs of the plain group commit are stored. */
     static final String GROUP_COMMIT = "group-commit";
 
-    private static final List<String> FIELDS = List.of(Summary.CORES, "diskBytes", "memoryBytes");
+    private static final List<String> FIELDS = List.of(Summary.CORES, "diskBytes", "peakDiskBytes", "memoryBytes", "deviceWrittenBytes");
     private static final Map<String, Double> NS_PER_UNIT = Map.of("us", 1e3, "ms", 1e6, "s", 1e9);
 
     /** One figure of a benchmark, for all products. */
