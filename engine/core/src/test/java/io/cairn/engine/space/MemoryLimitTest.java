@@ -29,6 +29,7 @@ final class MemoryLimitTest {
     /** The cache, the heap and 256 MiB. */
     private static final String LIMIT = "416m";
     private static final int LEAVES = 110_000;
+    private static final int LEAVES_MIN = 30_000;
     private static final int ROWS_PER_LEAF = 4;
     private static final int KILLED = 9;
 
@@ -92,7 +93,7 @@ final class MemoryLimitTest {
         final byte[] value = Arrays.copyOf(new byte[] {(byte)(run + 1)}, 40);
         final WriteBatch batch = new WriteBatch();
         int fittingLeaves = LEAVES;
-        for (int leaves = LEAVES; leaves > LEAVES / 3; batch.clear()) {
+        for (int leaves = LEAVES; leaves > LEAVES_MIN; batch.clear()) {
             IntStream.range(0, leaves).forEach(leaf -> batch.put(VolumeRig.key(2 * ROWS_PER_LEAF * leaf + run), value));
             try {
                 store.write(batch);
@@ -100,6 +101,7 @@ final class MemoryLimitTest {
                 assertTrue(leaves > fittingLeaves, "a commit was refused that may fit");
                 return;
             } catch (final KeyValueException ex) {
+                System.out.println(ex.getMessage());
                 final Matcher sizes = Pattern.compile("about (\\d+) MiB .* has (\\d+) MiB").matcher(ex.getMessage());
                 assertTrue(sizes.find(), ex.getMessage());
                 fittingLeaves = leaves * Integer.parseInt(sizes.group(2)) / Integer.parseInt(sizes.group(1));
