@@ -157,6 +157,36 @@ final class PageSpillTest implements SpillSpace {
     }
 
     @Test
+    void shouldReuseTheSlotsOfReturnedPagesWhenTheFileMayNotGrow() {
+        apply(KEYS);
+        final long fileBytes = file.size();
+        diskBytes = 0;
+        bringBack(cache.spilledBytes() / 2);
+        apply(0);
+
+        assertTrue(cache.unevictableBytes() - cache.spilledBytes() < 2 * cache.capacityBytes());
+        assertEquals(fileBytes, file.size());
+        assertEquals(model.digest(), state.digest());
+    }
+
+    @Test
+    void shouldMakeAReaderWaitForTheWriterOnceASpillIsDue() throws InterruptedException {
+        apply(KEYS / 2);
+        final UnsafeBuffer value = new UnsafeBuffer(new byte[5 << 20]);
+        state.tables().create("large").put(value, 0, 1, value, 0, value.capacity());
+        bringBack(PAGE_SIZE);
+        final Thread reader = new Thread(arena.memory()::awaitFrames);
+        reader.start();
+        while (reader.getState() != Thread.State.TIMED_WAITING) {
+            assertTrue(reader.isAlive(), "the reader did not wait");
+            reader.join(1);
+        }
+        memoryBytes = 1L << 30;
+        apply(0);
+        reader.join();
+    }
+
+    @Test
     void shouldKeepPagesInMemoryIfTheyCannotBeWritten() {
         disk.capacityBytes(100 * PAGE_SIZE);
         apply(KEYS);
@@ -175,6 +205,13 @@ final class PageSpillTest implements SpillSpace {
         assertThrows(DamagedPageException.class, state::digest);
         assertTrue(arena.memory().isDamaged());
         assertEquals(1, store.takeDamage(arena).size());
+    }
+
+    private void bringBack(final long bytes) {
+        final long leftBytes = cache.spilledBytes() - bytes;
+        for (int pageId = 0; pageId < arena.pageCount() && cache.spilledBytes() > leftBytes; pageId++) {
+            arena.address(pageId);
+        }
     }
 
     private long digest(final Pin pin) {

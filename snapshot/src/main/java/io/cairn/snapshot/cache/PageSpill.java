@@ -56,7 +56,8 @@ final class PageSpill {
     }
 
     private boolean hasRoom(final SpillSpace space) {
-        return pool.spilled.get() < PageEntry.SLOTS_MAX / 2 && space.diskBytes() >= (long)pageIds.length * pool.pageSize;
+        return file.freeSlots() >= pageIds.length ||
+            pool.spilled.get() < PageEntry.SLOTS_MAX / 2 && space.diskBytes() >= (long)pageIds.length * pool.pageSize;
     }
 
     /** Returns false if this arena has no page left to spill. */

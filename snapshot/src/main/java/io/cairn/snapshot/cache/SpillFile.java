@@ -15,6 +15,7 @@ final class SpillFile {
     private final int pageSize;
     private final BitSet used = new BitSet();
     private volatile StorageFile file;
+    private int slotCount;
 
     SpillFile(final int pageSize) {
         this.pageSize = pageSize;
@@ -26,6 +27,7 @@ final class SpillFile {
         }
         final int slot = used.nextClearBit(0);
         used.set(slot);
+        slotCount = Math.max(slotCount, slot + 1);
         return slot;
     }
 
@@ -34,7 +36,13 @@ final class SpillFile {
         if (used.isEmpty()) {
             CloseHelper.quietClose(file);
             file = null;
+            slotCount = 0;
         }
+    }
+
+    /** Returns how many more pages the file takes without growing. */
+    synchronized int freeSlots() {
+        return slotCount - used.cardinality();
     }
 
     /** Returns the page's checksum. */
