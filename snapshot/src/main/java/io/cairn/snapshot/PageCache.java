@@ -5,7 +5,7 @@ import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.memory.AnonymousExtentSource;
 import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.cache.FramePool;
-import io.cairn.snapshot.cache.SpillSpace;
+import io.cairn.snapshot.pace.SpillSpace;
 
 /**
  * A page cache with one memory limit, shared by any number of arenas whose pages are stored in snapshot files.

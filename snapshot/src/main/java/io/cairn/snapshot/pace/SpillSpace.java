@@ -1,4 +1,4 @@
-package io.cairn.snapshot.cache;
+package io.cairn.snapshot.pace;
 
 import io.cairn.wal.io.StorageFile;
 
