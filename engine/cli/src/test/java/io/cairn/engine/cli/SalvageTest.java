@@ -77,7 +77,7 @@ final class SalvageTest {
         final CliRun plain = CliRun.of("export", "--data-dir", paths.get("DIR"), paths.get("salvaged.export"));
         assertTrue(plain.code == 1 && plain.err.contains("export --salvage"), plain.err);
 
-        final String section = Files.readString(Path.of("../../docs/operations.md")).split("### Pages are lost")[1];
+        final String section = Files.readString(Path.of("../../docs/recovery.md")).split("### Pages are lost")[1];
         final List<CliRun> runs = section.split("```")[1].lines().map(String::strip).filter(line -> line.startsWith("cairn "))
             .map(line -> CliRun.of(Stream.of(line.split(" ")).skip(1).map(word -> paths.getOrDefault(word, word)).toArray(String[]::new))).toList();
         runs.forEach(run -> assertTrue(run.code == 0 && run.out.contains("salvaged=true"), run.out + run.err));

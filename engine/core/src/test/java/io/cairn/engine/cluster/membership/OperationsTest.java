@@ -18,7 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * The cluster procedures of docs/operations.md. Each runs with a complete log of several segments, and with a log that was compacted after a
+ * The cluster procedures of docs/cluster.md. Each runs with a complete log of several segments, and with a log that was compacted after a
  * snapshot.
  */
 final class OperationsTest {
