@@ -1,6 +1,7 @@
 package io.cairn.engine.client;
 
 import io.cairn.engine.client.IndexRecord.Recorded;
+import io.cairn.engine.client.attempt.CurrentAttempt;
 import io.cairn.fsm.ApplyStatus;
 
 import java.util.LinkedHashMap;
@@ -15,6 +16,11 @@ record IndexedValues<V>(Codec<V> codec, IndexCatalog<V> catalog) implements Code
 
     /** Implements {@link KeyValueStore#table(String, KeyCodec, Codec, List)}. */
     static <K, V> TypedTable<K, V> open(
+        final KeyValueStore store, final String name, final KeyCodec<K> keys, final Codec<V> given, final List<? extends Index<V, ?>> indexes) {
+        return CurrentAttempt.repeatably(() -> openAndRecord(store, name, keys, given, indexes));
+    }
+
+    private static <K, V> TypedTable<K, V> openAndRecord(
         final KeyValueStore store, final String name, final KeyCodec<K> keys, final Codec<V> given, final List<? extends Index<V, ?>> indexes) {
         final Map<String, Index<V, ?>> declared = new LinkedHashMap<>();
         for (final Index<V, ?> index : indexes) {

@@ -1,5 +1,7 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.attempt.TableView;
+
 import java.util.AbstractCollection;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
@@ -12,6 +14,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** The entries and the values of a {@link TableMap}. */
+@TableView
 final class TableMapViews {
     private TableMapViews() {
     }
