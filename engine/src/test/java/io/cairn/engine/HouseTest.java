@@ -13,6 +13,8 @@ import com.tngtech.archunit.lang.ArchRule;
 
 import java.io.PrintStream;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
@@ -22,6 +24,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.conditions.ArchConditions.callCodeUnitWhere;
 import static com.tngtech.archunit.lang.conditions.ArchConditions.callMethod;
@@ -104,6 +107,19 @@ final class HouseTest {
         .orShould(callMethod(System.class, "identityHashCode", Object.class))
         .orShould(callMethod(Object.class, "hashCode"))
         .orShould(callMethod(Math.class, "random"));
+
+    @ArchTest
+    static final ArchRule TRANSACTIONS_REACH_THE_STORE_THROUGH_THEIR_PORT = noClasses().that().resideInAPackage("io.cairn.engine.transaction..")
+        .should().dependOnClassesThat(resideInAPackage("io.cairn.engine..")
+            .and(not(resideInAnyPackage("io.cairn.engine.transaction..", "io.cairn.engine.client..", "io.cairn.engine.node.events"))));
+
+    @ArchTest
+    static final ArchRule TRANSACTIONS_WAIT_THROUGH_THEIR_SCHEDULER = noClasses().that().resideInAPackage("io.cairn.engine.transaction..")
+        .should(dependOnClockOrChance())
+        .orShould().dependOnClassesThat(belongToAnyOf(LockSupport.class, ThreadLocalRandom.class))
+        .orShould(callCodeUnitWhere(target(owner(resideInAPackage("java..")))
+            .and(target(nameMatching("nanoTime|currentTimeMillis|await.*|wait|sleep|yield|completeOnTimeout|orTimeout")))))
+        .because("a seed must repeat their runs on virtual time");
 
     @ArchTest
     static final ArchRule ONLY_TOOLS_SPEAK_ON_THE_CONSOLE = noClasses()

@@ -11,6 +11,7 @@ import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.signal.Backoff;
+import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
@@ -376,9 +377,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
             return;
         }
         if (isWrite) {
-            OptimisticTransaction.checkNotSpeculative();
+            RunningBodies.checkNotSpeculative();
         } else {
-            OptimisticTransaction.beforeRead();
+            RunningBodies.beforeRead();
         }
     }
 

@@ -11,7 +11,9 @@ import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.client.attempt.CurrentAttempt;
 import io.cairn.engine.export.Importer;
+import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
@@ -28,7 +30,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 
 /**
  * A thread-safe {@link KeyValueStore} built on an {@link EmbeddedClient}. It is its own default table.
@@ -40,6 +41,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
 
     private final StoreGroup group;
     private final StoreCalls calls;
+    private final StoreAdapter storeAdapter;
 
     /**
      * Creates a store that owns the given client.
@@ -62,6 +64,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         super(null, group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
         this.group = group;
         this.calls = calls;
+        storeAdapter = new StoreAdapter(this, calls);
     }
 
     /**
@@ -144,10 +147,10 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
 
     private CompletableFuture<KeyValueTable> createTable(final boolean isAwaited, final String name) {
         final byte[] nameBytes = bytes(name);
-        return calls.command(
+        return CurrentAttempt.repeatably(() -> calls.command(
             isAwaited,
             to -> to.createTable(nameBytes),
-            (status, index, answer) -> new EmbeddedTable(this, group, calls, name, answer.tableId()));
+            (status, index, answer) -> new EmbeddedTable(this, group, calls, name, answer.tableId())));
     }
 
     @Override
@@ -218,59 +221,28 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         return calls.command(isAwaited ? null : calls.pending.marksOfBatch(batch.buffer(), batch.lengthBytes()), call, call);
     }
 
-    /** Like {@link #write(WriteBatch)}, with a {@linkplain Call.Request#onQueued task} to run before the wait. */
-    BatchResult write(final WriteBatch batch, final Runnable onQueued) {
-        final BatchCall call = new BatchCall(batch, calls.channel(), onQueued);
-        return await(calls.command(true, call, call));
-    }
-
-    /** Evaluates a batch of conditions as a query, blocking. It does not wait for this store's asynchronous writes. */
-    BatchResult check(final WriteBatch conditions) {
-        final int length = conditions.lengthBytes();
-        return await(calls.query(true, false, out -> out.client().query(conditions.buffer(), 0, length), EmbeddedKeyValueStore::batchResult));
-    }
-
     static BatchResult batchResult(final int status, final long index, final KeyValueReplies answer) {
         return status == ApplyStatus.OK ? new BatchResult(true, index, -1) : new BatchResult(false, index, answer.failedCondition());
     }
 
     @Override
     public OpenTransaction begin() {
-        return new ExplicitTransaction(this);
+        return group.transactions().begin(storeAdapter);
     }
 
     @Override
     public <T> T transaction(final Function<Transaction, T> body) {
-        return TransactionRunner.run(this, body, false);
+        return group.transactions().run(storeAdapter, body, false);
     }
 
     @Override
     public <T> T speculativeTransaction(final Function<Transaction, T> body) {
-        return TransactionRunner.run(this, body, true);
-    }
-
-    void closeWithStore(final TimedPin pin) {
-        group.pinnedStores.add(pin, calls::isClosed);
-    }
-
-    LongConsumer outageCheck() {
-        return calls.outageCheck();
-    }
-
-    void requireOpen() {
-        if (calls.isClosed()) {
-            throw new KeyValueException(ReplyStatus.CLOSED);
-        }
+        return group.transactions().run(storeAdapter, body, true);
     }
 
     /** Runs calls from inside a transaction's body as if another thread made them. For simulations, which cause conflicts on a single thread. */
     public static void asAnotherCaller(final Runnable task) {
-        final OptimisticTransaction attempt = OptimisticTransaction.suspend();
-        try {
-            task.run();
-        } finally {
-            OptimisticTransaction.resume(attempt);
-        }
+        RunningBodies.runOutside(task);
     }
 
     /** Returns a store that only reads the given versions, and closes {@code owned}, which may be null. */

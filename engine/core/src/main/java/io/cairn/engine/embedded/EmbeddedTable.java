@@ -10,6 +10,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TimeToLive;
+import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
@@ -38,6 +39,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     /** An iterator copies a range of up to this many bytes instead of pinning the state. */
     private static final int COPIED_RANGE_BYTES_MAX = 4 << 10;
 
+    final TableAdapter adapter;
+
     private final KeyValueStore store;
     private final StoreGroup group;
     private final StoreCalls calls;
@@ -58,6 +61,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         this.id = id;
         holdsIndexes = KeyValueStore.INDEXES_TABLE.equals(name);
         isBlocking = false;
+        adapter = new TableAdapter(this);
         blockingView = new EmbeddedTable(this);
     }
 
@@ -69,6 +73,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         id = table.id;
         holdsIndexes = table.holdsIndexes;
         isBlocking = true;
+        adapter = table.adapter;
         blockingView = this;
     }
 

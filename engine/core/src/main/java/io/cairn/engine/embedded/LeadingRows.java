@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.Limits;

@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.transaction.KeyBounds;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.jit.StackProbe;

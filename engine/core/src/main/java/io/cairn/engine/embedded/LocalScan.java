@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.transaction.KeyBounds;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.page.OptimisticCursor;
 import io.cairn.fsm.page.OptimisticTree;

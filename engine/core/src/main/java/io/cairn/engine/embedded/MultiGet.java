@@ -3,6 +3,8 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.transaction.port.ReadSpan;
+import io.cairn.engine.transaction.port.Table;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
@@ -18,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  * its replies agree. Different threads may use an instance, but only one at a time.
  */
 final class MultiGet {
-    static final int KEYS_MAX = 1_024;
+    static final int KEYS_MAX = Table.KEYS_PER_QUERY_MAX;
 
     private static final int KEY_BYTES_MAX = 32 * 1_024;
     private static final int REREADS_MAX = 64;

@@ -47,10 +47,14 @@ final class PinnedStores implements AutoCloseable {
         });
     }
 
-    /** Releases the version of an open transaction too when its store is closed. If that has just happened, its timer does. */
-    void add(final TimedPin pin, final BooleanSupplier isOwnerClosed) {
+    /**
+     * Releases the version of an open transaction too when its store is closed. If that has just happened, its timer does.
+     *
+     * @return what cancels this.
+     */
+    Runnable add(final AutoCloseable pin, final BooleanSupplier isOwnerClosed) {
         open.put(pin, isOwnerClosed);
-        pin.onEnd(() -> open.remove(pin));
+        return () -> open.remove(pin);
     }
 
     private void release(final AutoCloseable pin) {

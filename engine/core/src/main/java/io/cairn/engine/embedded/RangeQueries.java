@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.SizeEstimate;
+import io.cairn.engine.transaction.KeyBounds;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.codec.EstimateSizeEncoder;
 import io.cairn.fsm.codec.MessageHeaderEncoder;

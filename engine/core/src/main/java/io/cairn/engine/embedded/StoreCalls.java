@@ -5,6 +5,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.engine.pipeline.local.StackGuard;
+import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.threads.Threads;
@@ -121,7 +122,7 @@ final class StoreCalls {
 
     /** Pins a state that includes the entry at {@code leastIndex}. */
     Version version(final long leastIndex) {
-        OptimisticTransaction.beforeRead();
+        RunningBodies.beforeRead();
         return TimedVersion.of(group.version(leastIndex), versionTimeoutNs());
     }
 
@@ -137,7 +138,7 @@ final class StoreCalls {
 
     /** Returns the reader of the live state, or null if there is none. A read may use it only if no {@link #pending} write concerns it. */
     LocalReads localReads() {
-        OptimisticTransaction.beforeRead();
+        RunningBodies.beforeRead();
         return localReads != null && !isClosed.get() && localReads.isAvailable() ? localReads : null;
     }
 
@@ -155,7 +156,7 @@ final class StoreCalls {
 
     /** @param marks describe what an asynchronous command may change; null for a blocking command. */
     <T> CompletableFuture<T> command(final long[] marks, final Call.Command command, final Call.Decoder<T> decoder) {
-        OptimisticTransaction.onCommand(group);
+        group.transactions().beforeWrite();
         if (marks == null) {
             return submit(commands, Call.Kind.COMMAND, command, decoder);
         }
@@ -170,7 +171,7 @@ final class StoreCalls {
         if (localCommands == null) {
             return putThroughConnection(tableId, key, value, ttlMs);
         }
-        OptimisticTransaction.onCommand(group);
+        group.transactions().beforeWrite();
         StackGuard.requireForRequest(ThreadLocalRandom.current().nextInt());
         if (!tryBeginCall(Call.Kind.COMMAND)) {
             throw new KeyValueException(ReplyStatus.CLOSED);
@@ -185,7 +186,7 @@ final class StoreCalls {
     }
 
     private long putThroughConnection(final int tableId, final byte[] key, final byte[] value, final long ttlMs) {
-        OptimisticTransaction.onCommand(group);
+        group.transactions().beforeWrite();
         commands.requireStack();
         try (PutCalls.Put put = group.putCalls.take(tableId, key, value, ttlMs)) {
             final KeyValueException unfinished = runBlocking(commands, put.call);
@@ -216,7 +217,7 @@ final class StoreCalls {
 
     /** @param followsWrites true if a {@link #pending} write may change the result. */
     <T> CompletableFuture<T> query(final boolean isBlocking, final boolean followsWrites, final Call.Request request, final Call.Decoder<T> decoder) {
-        OptimisticTransaction.beforeRead();
+        RunningBodies.beforeRead();
         final StoreConnection connection = followsWrites ? commands : group.queries();
         final Call.Kind kind = followsWrites ? Call.Kind.QUERY : Call.Kind.UNORDERED_QUERY;
         return isBlocking ? submit(connection, kind, request, decoder) : submitAsync(connection, kind, null, request, decoder);

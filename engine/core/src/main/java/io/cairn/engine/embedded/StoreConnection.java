@@ -4,12 +4,14 @@ import io.cairn.engine.pipeline.link.RequestDeadlines;
 import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.pipeline.local.StackGuard;
 import io.cairn.engine.pipeline.signal.Backoff;
+import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.threads.Threads;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
 /**
@@ -33,6 +35,8 @@ final class StoreConnection implements AutoCloseable {
     private final Outlined<Call<?>> admitFunction = (call, unused) -> sendOrEnqueue(call);
     private final Outlined<Call<?>> roundFunction = (own, unused) -> run(own);
     private final Outlined<Call<?>> idleFunction = this::idle;
+    /** Null unless the engine is in invoker mode. */
+    private final Consumer<Callback> runFunction;
     private final EmbeddedClient client;
     private final CallWindow window;
     /** Null unless callers run the fsync on their own threads. */
@@ -85,6 +89,7 @@ final class StoreConnection implements AutoCloseable {
         backlog = silence == null ? null : new CallBacklog(window);
         arbiter = client.channel().groupCommitArbiter();
         inFlight = client::inFlight;
+        runFunction = isInvoker ? Callback::run : null;
         client.dedicateToStore();
         if (!isInvoker || isRemote()) {
             client.channel().listener(this::combine);
@@ -354,7 +359,7 @@ final class StoreConnection implements AutoCloseable {
         for (Callback task = nextInvokerTask(); task != null; task = nextInvokerTask()) {
             isIdle = false;
             try {
-                OptimisticTransaction.runOutside(task);
+                RunningBodies.runOutside(runFunction, task);
             } catch (final OutOfMemoryError ex) {
                 dispatch(task);
                 throw ex;

@@ -8,6 +8,8 @@ import io.cairn.engine.load.LoadTarget;
 import io.cairn.engine.load.StoreLoader;
 import io.cairn.engine.pipeline.link.MachineReader;
 import io.cairn.engine.pipeline.link.StoreWriter;
+import io.cairn.engine.transaction.RunningBodies;
+import io.cairn.engine.transaction.TransactionGroup;
 import io.cairn.engine.versions.Version;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.NanoClock;
@@ -50,8 +52,7 @@ public final class StoreGroup implements AutoCloseable {
     private final Map<BulkLoader, KeyValueStore> loaders = new ConcurrentHashMap<>();
     private volatile LoadTarget loadTarget = LoadTarget.REMOTE;
     private volatile LongSupplier historyId = () -> 0;
-    private volatile KeyQueues keyQueues;
-    private volatile CommitChains commitChains;
+    private volatile TransactionGroup transactions;
     /** Null unless the group is a remote client's. */
     private volatile Silence silence;
     private volatile Call.AtLimit atLimit = Call.AtLimit.WAIT;
@@ -106,8 +107,7 @@ public final class StoreGroup implements AutoCloseable {
         this.areRepliesSlow = areRepliesSlow;
         this.localReads = localReads;
         this.versions = versions;
-        keyQueues = isInvoker ? KeyQueues.forInvokerMode() : new KeyQueues();
-        commitChains = areRepliesSlow && !isInvoker ? new CommitChains() : null;
+        transactions = new TransactionGroup(new ThreadScheduler(), this::historyId, isInvoker, areRepliesSlow);
         pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
@@ -296,24 +296,18 @@ public final class StoreGroup implements AutoCloseable {
             index -> openTransactionVersions.borrow(this::version, historyId(), index, mayWait && !isInvoker ? silence.timeoutNs() : 0));
     }
 
-    /** Replaces the queues and chains, to give them other time limits. Call it while no transaction runs. */
-    void queueWith(final KeyQueues queues, final CommitChains chains) {
-        keyQueues = queues;
-        commitChains = chains;
+    /** Gives transactions another scheduler or other time limits. Call it while none runs. */
+    void transactWith(final TransactionGroup replacement) {
+        transactions = replacement;
     }
 
-    KeyQueues keyQueues() {
-        return keyQueues;
-    }
-
-    /** Returns null if commits are not chained, because they wait for nothing or one thread makes all. */
-    CommitChains commitChains() {
-        return commitChains;
+    TransactionGroup transactions() {
+        return transactions;
     }
 
     /** Must precede a read that bypasses the stores, so that it sees all that a transaction's body on this thread has seen. */
     public static void beforeDirectRead() {
-        OptimisticTransaction.beforeRead();
+        RunningBodies.beforeRead();
     }
 
     /** Returns the cluster's history id; 0 on a single node, and before the cluster's first reply. */

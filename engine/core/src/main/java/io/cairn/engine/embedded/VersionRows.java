@@ -6,6 +6,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.node.events.ApiEvents;
+import io.cairn.engine.transaction.KeyBounds;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.Bytes;

@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.transaction.KeyBounds;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.ReadView;
 import org.agrona.CloseHelper;

@@ -1,9 +1,12 @@
 package io.cairn.engine.transaction;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.client.Codec;
+import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.fixture.StoreRig;
 import io.cairn.fsm.ApplyStatus;
 import org.junit.jupiter.api.Tag;
@@ -12,6 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import static io.cairn.engine.embedded.EmbeddedKeyValueStore.asAnotherCaller;
@@ -80,11 +84,30 @@ final class OutsideWriteTest {
     }
 
     @Test
+    void shouldNameTheCallOfTheBodyWhenItWritesThroughATypedTableOrAMap() {
+        try (Cairn cairn = Cairn.temporary()) {
+            final TypedTable<String, String> table = cairn.table("t", KeyCodec.STRING, Codec.STRING);
+            final Map<String, Runnable> writes = Map.of("put", () -> table.put("a", "1"), "merge", () -> table.asMap().merge("a", "", String::concat),
+                "remove", () -> table.asMap().keySet().remove("a"), "clear", () -> table.asMap().entrySet().clear());
+            writes.forEach((method, write) -> {
+                final String message = assertThrows(IllegalStateException.class, () -> cairn.runTransaction(tx -> {
+                    tx.put(B, bytes(number(tx.get(RUNS))));
+                    asAnotherCaller(() -> cairn.increment(RUNS, 1));
+                    asAnotherCaller(() -> table.put("a", "0"));
+                    write.run();
+                })).getMessage();
+                assertTrue(message.contains(" " + method + " at " + OutsideWriteTest.class.getName()), message);
+            });
+        }
+    }
+
+    @Test
     void shouldRetryAfterOpeningATableOrWritingToAnotherEngine() {
         try (Cairn cairn = Cairn.temporary(); Cairn other = Cairn.temporary()) {
             final AtomicInteger attempts = new AtomicInteger();
             cairn.transaction(tx -> {
                 tx.table(cairn.createTable("t")).put(B, bytes(number(tx.get(A))));
+                cairn.table("typed", KeyCodec.STRING, Codec.STRING);
                 other.increment(RUNS, 1);
                 if (attempts.incrementAndGet() == 1) {
                     asAnotherCaller(() -> cairn.put(A, bytes(7)));

@@ -13,7 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** Transactions of all forms are strictly serializable under faults, and the check notices when they are not. */
 @Tag("full")
 final class TransactionHistoryTest {
-    private static final String EMBEDDED = "engine/core:io/cairn/engine/embedded/";
+    private static final String SOURCES = "engine/core:io/cairn/engine/transaction/";
     private static final int SEEDS = Integer.getInteger("cairn.transaction.seeds", 1);
 
     @TempDir
@@ -31,18 +31,18 @@ final class TransactionHistoryTest {
 
     @Test
     void shouldCatchADirtyRead() throws Exception {
-        expectCaught(new Defect("use-a-guess-without-confirming-it", EMBEDDED + "Guesses.java",
+        expectCaught(new Defect("use-a-guess-without-confirming-it", SOURCES + "Guesses.java",
             "boolean confirm() {", "boolean confirm() { state = State.CONFIRMED;", 1));
     }
 
     @Test
     void shouldCatchAGuessThatNobodyAskedFor() throws Exception {
-        expectCaught(new Defect("guess-in-every-transaction", EMBEDDED + "TransactionTurn.java", "mayGuess = isSpeculative;", "mayGuess = true;", 1));
+        expectCaught(new Defect("guess-in-every-transaction", SOURCES + "TransactionTurn.java", "mayGuess = isSpeculative;", "mayGuess = true;", 1));
     }
 
     @Test
     void shouldCatchAPhantom() throws Exception {
-        expectCaught(new Defect("leave-ranges-out-of-the-conditions", EMBEDDED + "ReadSet.java", "batch.ifCount(", "new WriteBatch().ifCount(", 1));
+        expectCaught(new Defect("leave-ranges-out-of-the-conditions", SOURCES + "ReadSet.java", "batch.ifCount(", "new WriteBatch().ifCount(", 1));
     }
 
     private void expectCaught(final Defect defect) throws Exception {

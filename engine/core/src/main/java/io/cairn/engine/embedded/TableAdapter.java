@@ -1,0 +1,58 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.transaction.port.ReadSpan;
+import io.cairn.engine.transaction.port.Table;
+import io.cairn.fsm.ApplyStatus;
+
+import java.util.List;
+
+/** A table as transactions read it. */
+record TableAdapter(EmbeddedTable table) implements Table {
+    /** A read on the caller's thread has no reply that would bound its bytes, so it takes this many keys. */
+    private static final int LOCAL_KEYS_MAX = 16;
+
+    @Override
+    public int id() {
+        return table.id();
+    }
+
+    @Override
+    public String name() {
+        return table.name();
+    }
+
+    @Override
+    public Row row(final byte[] key, final ReadSpan span) {
+        return table.readRow(key, span);
+    }
+
+    @Override
+    public List<Row> rows(final List<byte[]> keys, final ReadSpan span) {
+        try {
+            return table.readRows(keys, span);
+        } catch (final KeyValueException ex) {
+            return noRowsIfUnsupported(ex);
+        }
+    }
+
+    static List<Row> noRowsIfUnsupported(final KeyValueException failure) {
+        if (failure.status() != ApplyStatus.MALFORMED) {
+            throw failure;
+        }
+        return List.of();
+    }
+
+    @Override
+    public List<Row> leadingRows(final List<byte[]> keys, final ReadSpan span) {
+        return span.isLocal() ? rows(keys.subList(0, Math.min(keys.size(), LOCAL_KEYS_MAX)), span) : LeadingRows.read(table, keys, span);
+    }
+
+    @Override
+    public Page page(final KeyRange range, final ReadSpan span) {
+        return table.readPage(range, span);
+    }
+}

@@ -1,0 +1,54 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.transaction.port.Scheduler;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
+
+/** Gives transactions the system's clock and threads. */
+final class ThreadScheduler implements Scheduler {
+    @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    @Override
+    public long randomLong(final long bound) {
+        return ThreadLocalRandom.current().nextLong(bound);
+    }
+
+    @Override
+    public void park(final long timeoutNs) {
+        LockSupport.parkNanos(this, timeoutNs);
+    }
+
+    @Override
+    public void yieldThread() {
+        Thread.yield();
+    }
+
+    @Override
+    public void await(final Lock lock, final Condition condition, final long timeoutNs) throws InterruptedException {
+        condition.awaitNanos(timeoutNs);
+    }
+
+    @Override
+    public void signal(final Condition condition) {
+        condition.signal();
+    }
+
+    @Override
+    public void await(final CountDownLatch latch, final long timeoutNs) throws InterruptedException {
+        latch.await(timeoutNs, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    public void completeAfter(final CompletableFuture<Void> future, final long delayNs) {
+        future.completeOnTimeout(null, delayNs, TimeUnit.NANOSECONDS);
+    }
+}

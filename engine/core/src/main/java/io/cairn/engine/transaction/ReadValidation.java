@@ -1,0 +1,118 @@
+package io.cairn.engine.transaction;
+
+import io.cairn.engine.client.BatchResult;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.transaction.port.Store;
+import io.cairn.engine.transaction.port.Table;
+
+import java.util.function.Supplier;
+
+/**
+ * Decides whether all reads of a transaction hold in one version, without committing it. The policy is the same for a body and an open transaction:
+ * <ol>
+ * <li>Reads that saw one version hold there.</li>
+ * <li>Reads that ran on the caller's thread are read again there, which saves the hand-over to the Applier.</li>
+ * <li>Otherwise, or if writes come between again, their conditions are sent as one query. That is linearizable like any other, and is sent after the
+ * last read, so the reads are serialized at the version that answers it. It changes nothing, so a crash or failover can only make it fail or run
+ * again. Members of 0.2.1 refuse it.</li>
+ * <li>If the reads are many, or no version is found in these ways, the caller pins one.</li>
+ * </ol>
+ */
+final class ReadValidation {
+    /** Beyond these, reading a pinned version costs less than sending the rows back, and does not occupy the Applier. */
+    private static final int SMALL_CONDITIONS_MAX = Table.KEYS_PER_QUERY_MAX;
+    private static final int SMALL_BYTES_MAX = 256 << 10;
+
+    private ReadValidation() {
+    }
+
+    /** For an attempt that can run again on a pinned version. Also returns false if the reads are many, or the query is refused or would wait. */
+    static boolean holdsCheaply(final OptimisticTransaction attempt) {
+        return attempt.source().span().isOneVersion() || findVersion(attempt, ReadSet.EMPTY) != null;
+    }
+
+    /** For an attempt that cannot. Sends the query at any size, logs the conditions if it is refused, and returns false if that is refused too. */
+    static boolean holds(final OptimisticTransaction attempt) {
+        if (holdsCheaply(attempt)) {
+            return true;
+        }
+        final BatchResult result = attempt.hasInconsistentReads() ? null : unlessRefused(() -> checkAll(attempt.store(), attempt));
+        return result != null && result.isApplied();
+    }
+
+    /**
+     * Finds a version in which the attempt's reads and another one hold, and returns a source whose span begins there. Returns null if one of them
+     * is outdated, if they are many, or if the query is refused or would wait.
+     */
+    static LiveReads findVersion(final OptimisticTransaction attempt, final ReadSet newRead) {
+        return isSmall(attempt, newRead) ? unlessRefused(() -> findVersionOfSmall(attempt, newRead)) : null;
+    }
+
+    private static LiveReads findVersionOfSmall(final OptimisticTransaction attempt, final ReadSet newRead) {
+        if (attempt.source().span().isLocal()) {
+            final LiveReads again = new LiveReads();
+            final boolean holds = attempt.holdsIn(again) && newRead.holdsIn(again);
+            if (again.span().isOneVersion()) {
+                return holds ? again : null;
+            }
+        }
+        final BatchResult result = attempt.store().isBesideLongEntry() ? null : checkSmall(attempt, newRead);
+        if (result == null || !result.isApplied()) {
+            return null;
+        }
+        final LiveReads checked = new LiveReads();
+        checked.span().add(result.index());
+        return checked;
+    }
+
+    /** Reads that contradict each other have no conditions that could stand for them. */
+    private static boolean isSmall(final OptimisticTransaction attempt, final ReadSet newRead) {
+        return !attempt.hasInconsistentReads() && attempt.conditionCount() + newRead.conditionCount() <= SMALL_CONDITIONS_MAX &&
+            attempt.readSets().mapToLong(ReadSet::rowBytes).sum() + newRead.rowBytes() <= SMALL_BYTES_MAX;
+    }
+
+    /** Returns null if an index lookup has missed a row, or has too many to check. */
+    private static BatchResult checkSmall(final OptimisticTransaction attempt, final ReadSet newRead) {
+        final WriteBatch conditions = new WriteBatch();
+        attempt.readSets().forEach(reads -> reads.addConditions(conditions));
+        newRead.addConditions(conditions);
+        if (!attempt.checks().isEmpty()) {
+            final OptimisticTransaction checking = attempt.runChecks();
+            if (checking == null || !isSmall(checking, ReadSet.EMPTY)) {
+                return null;
+            }
+            attempt.addConditionsOf(checking, conditions);
+        }
+        return attempt.store().check(conditions);
+    }
+
+    private static BatchResult checkAll(final Store store, final OptimisticTransaction attempt) {
+        final WriteBatch conditions = attempt.toConditions();
+        return conditions == null ? null : CheckedCommit.write(
+            batch -> checkOrLog(store, batch), attempt, conditions, checking -> attempt.addConditionsOf(checking, attempt.toConditions()));
+    }
+
+    private static BatchResult checkOrLog(final Store store, final WriteBatch conditions) {
+        final BatchResult checked = unlessRefused(() -> store.check(conditions));
+        return checked == null ? store.write(conditions) : checked;
+    }
+
+    /** Returns null if the request is refused. */
+    private static <T> T unlessRefused(final Supplier<T> request) {
+        try {
+            return request.get();
+        } catch (final KeyValueException ex) {
+            if (isOutage(ex)) {
+                throw ex;
+            }
+            return null;
+        }
+    }
+
+    /** Returns true for a failure that says nothing about the request. */
+    static boolean isOutage(final KeyValueException failure) {
+        return failure.status() == ReplyStatus.CLOSED || failure.status() == ReplyStatus.UNKNOWN || failure.status() == ReplyStatus.UNAVAILABLE;
+    }
+}

@@ -1,0 +1,266 @@
+package io.cairn.engine.transaction;
+
+import io.cairn.engine.client.BatchResult;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.TransactionConflictException;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.node.events.ApiEvents;
+import io.cairn.engine.transaction.port.Pin;
+import io.cairn.engine.transaction.port.Store;
+import io.cairn.fsm.ApplyStatus;
+import org.agrona.CloseHelper;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Runs the attempts of one transaction on the caller's thread.
+ * <ul>
+ * <li>An attempt with writes commits only while it holds its keys in the {@link KeyQueues}. If another transaction holds them, the attempt logs
+ * nothing, waits for the keys and runs again. The body itself never waits for another's body.</li>
+ * <li>A speculative attempt that has waited may use {@link Guesses}. Unless its batch checks them, they are confirmed before its outcome is
+ * used.</li>
+ * <li>The outcome of an attempt that is read-only or throws stands if it passes the {@link ReadValidation}. Otherwise the next attempt reads a pinned
+ * version or, if none can be pinned, queues for its keys.</li>
+ * <li>An attempt whose body wrote past the transaction is the last one, because another would repeat that write.</li>
+ * </ul>
+ */
+final class TransactionRunner {
+    private static final int ATTEMPTS_MAX = 64;
+    private static final int VERSIONS_LOST_MAX = 2;
+    private static final long BACKOFF_FIRST_NS = TimeUnit.MICROSECONDS.toNanos(50);
+    private static final int BACKOFF_DOUBLINGS_MAX = 11;
+
+    private final TransactionGroup shared;
+    private final Store store;
+    private final KeyQueues.Locker locker;
+    private final TransactionTurn turn;
+    private final boolean isSpeculative;
+    private int conflicts;
+    private int versionsLost;
+    private boolean canPin = true;
+    /** True once a duplicate has escaped the body. Later attempts check unique indexes at their end, so that rows can swap their keys. */
+    private boolean defersDuplicates;
+
+    private enum NextStep { LIVE, PINNED, DONE }
+
+    private TransactionRunner(final TransactionGroup shared, final Store store, final KeyQueues.Locker locker, final boolean isSpeculative) {
+        this.shared = shared;
+        this.store = store;
+        this.locker = locker;
+        this.isSpeculative = isSpeculative;
+        turn = new TransactionTurn(store, shared.chains, locker, isSpeculative);
+    }
+
+    static <T> T run(final TransactionGroup shared, final Store store, final Function<Transaction, T> body, final boolean isSpeculative) {
+        Objects.requireNonNull(body, "body");
+        RunningBodies.checkNotNested(store);
+        try (KeyQueues.Locker locker = shared.queues.newLocker()) {
+            locker.endWaitsWith(store.outageCheck());
+            return new TransactionRunner(shared, store, locker, isSpeculative).run(body);
+        }
+    }
+
+    private <T> T run(final Function<Transaction, T> body) {
+        NextStep next = NextStep.LIVE;
+        for (int count = 0; count < ATTEMPTS_MAX; count++) {
+            final boolean guesses = turn.prepare(next == NextStep.LIVE);
+            final Pin pinned = next == NextStep.PINNED ? pin() : null;
+            final ReadSource source = pinned == null ? turn.newLiveSource(guesses) : new VersionReads(pinned);
+            final OptimisticTransaction attempt = new OptimisticTransaction(shared, store, source, locker, defersDuplicates);
+            final T result;
+            final WriteBatch batch;
+            try {
+                result = runBody(attempt, body, pinned);
+                batch = attempt.toBatch();
+            } catch (final Throwable thrown) {
+                if (!isOutage(thrown) && !source.confirm()) {
+                    continue;
+                }
+                if (attempt.outsideWrite() != null) {
+                    ApiEvents.onWriteOutsideTransaction(attempt.outsideWrite());
+                    if (thrown instanceof Exception && !isOutage(thrown) && !finishUnrepeatable(attempt, null)) {
+                        throw unrepeatableError(attempt, thrown);
+                    }
+                    throw thrown;
+                }
+                if (attempt.mayResolve(thrown)) {
+                    defersDuplicates = true;
+                    continue;
+                }
+                if (!hasLostVersion(attempt) && !mayStemFromInconsistentReads(attempt, thrown)) {
+                    throw thrown;
+                }
+                next = NextStep.PINNED;
+                continue;
+            }
+            if (batch == null ? !source.confirm() : turn.hasWrongGuess()) {
+                continue;
+            }
+            if (attempt.outsideWrite() != null) {
+                ApiEvents.onWriteOutsideTransaction(attempt.outsideWrite());
+                if (!finishUnrepeatable(attempt, batch)) {
+                    throw unrepeatableError(attempt, null);
+                }
+                return result;
+            }
+            if (hasLostVersion(attempt)) {
+                next = NextStep.PINNED;
+            } else if (batch == null) {
+                next = hasValidReads(attempt) ? NextStep.DONE : NextStep.PINNED;
+            } else {
+                next = commit(attempt, batch);
+            }
+            if (next == NextStep.DONE) {
+                return result;
+            }
+        }
+        throw new TransactionConflictException(
+            "the transaction conflicted with other writes " + ATTEMPTS_MAX + " times and changed nothing; read fewer keys in it, or try again");
+    }
+
+    private <T> T runBody(final OptimisticTransaction attempt, final Function<Transaction, T> body, final Pin pinned) {
+        try {
+            return attempt.run(body, isSpeculative);
+        } finally {
+            CloseHelper.close(pinned);
+        }
+    }
+
+    /**
+     * Commits an attempt that cannot be repeated, or validates its reads if the batch is null. Returns false on a conflict. It does not queue for its
+     * keys: the queues only prevent conflicts, and the batch's conditions alone make it serializable.
+     */
+    private boolean finishUnrepeatable(final OptimisticTransaction attempt, final WriteBatch batch) {
+        if (attempt.source().versionFailure() != null || attempt.hasInconsistentReads()) {
+            return false;
+        }
+        try {
+            return batch == null ? ReadValidation.holds(attempt) : write(attempt, attempt.writtenKeys().keySet(), batch);
+        } catch (final KeyValueException ex) {
+            final int status = ex.status() == ApplyStatus.MALFORMED ? ReplyStatus.UNSUPPORTED : ex.status();
+            final String reason = status == ex.status() ? ex.getMessage().replace(ReplyStatus.name(status) + ": ", "") : ReplyStatus.explain(status);
+            throw new KeyValueException(status,
+                attempt.outsideWrite() + " wrote past the transaction and is not undone; for the transaction, " + reason);
+        }
+    }
+
+    /** Returns false on a conflict. */
+    private boolean write(final OptimisticTransaction attempt, final Set<KeyQueues.Key> keys, final WriteBatch batch) {
+        final BatchResult result = CheckedCommit.write(checked -> turn.write(attempt, keys, checked), attempt, batch, attempt::toBatch);
+        return result != null && attempt.onWritten(result);
+    }
+
+    private static IllegalStateException unrepeatableError(final OptimisticTransaction attempt, final Throwable cause) {
+        return new IllegalStateException("the transaction conflicted and did not commit, but " + attempt.outsideWrite() +
+            " wrote past it and is not undone, so the body was not run again; write through table.in(tx) or tx.table(table)", cause);
+    }
+
+    /** Pins a version. Returns null if that is not possible, in which case the attempt reads the live state again. */
+    private Pin pin() {
+        final Pin pinned = canPin ? store.tryPin() : null;
+        canPin = pinned != null;
+        return pinned;
+    }
+
+    /**
+     * Returns true if the attempt's reads are consistent with one version. If they are not and no version can be pinned, first queues for the keys.
+     */
+    private boolean hasValidReads(final OptimisticTransaction attempt) {
+        if (canPin) {
+            return ReadValidation.holdsCheaply(attempt);
+        }
+        if (ReadValidation.holds(attempt)) {
+            return true;
+        }
+        onConflict(attempt);
+        turn.await(Map.of());
+        return false;
+    }
+
+    private boolean hasLostVersion(final OptimisticTransaction attempt) {
+        final KeyValueException loss = attempt.source().versionFailure();
+        if (loss != null && ++versionsLost > VERSIONS_LOST_MAX) {
+            throw loss;
+        }
+        return loss != null;
+    }
+
+    private boolean mayStemFromInconsistentReads(final OptimisticTransaction attempt, final Throwable thrown) {
+        if (isOutage(thrown)) {
+            return false;
+        }
+        try {
+            return !hasValidReads(attempt);
+        } catch (final KeyValueException ex) {
+            ex.addSuppressed(thrown);
+            throw ex;
+        }
+    }
+
+    private NextStep commit(final OptimisticTransaction attempt, final WriteBatch batch) {
+        final Map<KeyQueues.Key, KeyQueues.Access> written = attempt.writtenKeys();
+        if (attempt.hasInconsistentReads()) {
+            onConflict(attempt);
+        } else if (turn.tryTake(attempt, written)) {
+            try {
+                if (write(attempt, written.keySet(), batch)) {
+                    return NextStep.DONE;
+                }
+            } catch (final KeyValueException ex) {
+                if (isRefusal(ex.status()) && !attempt.source().confirm()) {
+                    return NextStep.LIVE;
+                }
+                if (ex.status() == ApplyStatus.MALFORMED) {
+                    // Older releases reject the condition types that they do not support as malformed.
+                    throw new KeyValueException(ReplyStatus.UNSUPPORTED);
+                }
+                if (!isInvalidBatch(ex.status()) || !mayStemFromInconsistentReads(attempt, ex)) {
+                    throw ex;
+                }
+                return NextStep.PINNED;
+            }
+            if (!turn.followsFailure()) {
+                onConflict(attempt);
+            }
+        }
+        turn.await(written);
+        return NextStep.LIVE;
+    }
+
+    /**
+     * Handles a conflict. The first is usually caused by a read from before the transaction held its keys. From the second on, the transaction also
+     * queues for the keys that it only read. It backs off on every other conflict only: against a process that commits continuously, the best time to
+     * retry is right after a conflict.
+     */
+    private void onConflict(final OptimisticTransaction attempt) {
+        turn.onConflict(attempt, ++conflicts > 1);
+        if (conflicts % 2 == 0) {
+            shared.scheduler.park(shared.scheduler.randomLong(BACKOFF_FIRST_NS << Math.min(conflicts, BACKOFF_DOUBLINGS_MAX)));
+        }
+    }
+
+    private static boolean isOutage(final Throwable thrown) {
+        return thrown instanceof KeyValueException failed && ReadValidation.isOutage(failed);
+    }
+
+    /** Returns true for rejections that depend on what the body wrote, and guarantee that nothing changed. */
+    private static boolean isInvalidBatch(final int status) {
+        return status == ApplyStatus.KEY_EMPTY || status == ApplyStatus.KEY_TOO_LONG || status == ApplyStatus.VALUE_TOO_LONG ||
+            status == ApplyStatus.UNKNOWN_TABLE || status == ReplyStatus.TOO_LARGE || status == ApplyStatus.BATCH_TOO_LARGE;
+    }
+
+    /** Returns true for rejections that guarantee that nothing changed, and that a body which wrote nothing would not have met. */
+    private static boolean isRefusal(final int status) {
+        return switch (status) {
+            case ReplyStatus.NO_SPACE, ApplyStatus.STATE_FULL, ReplyStatus.DAMAGED, ReplyStatus.NOT_LEADER, ReplyStatus.READ_ONLY,
+                ReplyStatus.PERMISSION_DENIED, ReplyStatus.UNSUPPORTED, ApplyStatus.MALFORMED -> true;
+            default -> isInvalidBatch(status);
+        };
+    }
+}

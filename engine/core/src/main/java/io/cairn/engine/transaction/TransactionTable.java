@@ -1,0 +1,350 @@
+package io.cairn.engine.transaction;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.engine.client.attempt.CommitCheck;
+import io.cairn.engine.transaction.WriteSet.Write;
+import io.cairn.engine.transaction.port.Table;
+import io.cairn.fsm.key.IndexKeys;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+import static io.cairn.engine.transaction.ReadSet.valueOf;
+import static io.cairn.engine.transaction.WriteSet.NEVER;
+
+/** The read set and write set of one transaction attempt on one table. */
+final class TransactionTable implements Transaction, AttemptTable {
+    /** The value of {@code Leases.LOCKS_TABLE}, whose package depends on this one. */
+    private static final String LOCKS_TABLE = "cairn.locks";
+
+    private final OptimisticTransaction transaction;
+    private final Table table;
+    private final ReadSet reads;
+    private final WriteSet writes;
+    /** These four are null until they are needed. */
+    private HiddenRanges hidden;
+    private HiddenRanges hiddenFromReaders;
+    private UncheckedTable unchecked;
+    private Map<Object, Object> attachments;
+
+    TransactionTable(final OptimisticTransaction transaction, final Table table, final WriteSet writes) {
+        this.transaction = transaction;
+        this.table = table;
+        this.writes = writes;
+        reads = new ReadSet(transaction, table);
+    }
+
+    /** Returns this table within the attempt of an unchecked lookup, which sees these writes. */
+    TransactionTable forReader(final OptimisticTransaction reader) {
+        if (hiddenFromReaders == null) {
+            hiddenFromReaders = new HiddenRanges();
+        }
+        final TransactionTable view = new TransactionTable(reader, table, writes);
+        view.hidden = new HiddenRanges(hiddenFromReaders);
+        return view;
+    }
+
+    /** Call it only on a result of {@link #forReader}, whose reads have proved consistent. */
+    void shareHiddenRanges() {
+        hidden.share();
+    }
+
+    OptimisticTransaction transaction() {
+        return transaction;
+    }
+
+    ReadSet reads() {
+        return reads;
+    }
+
+    WriteSet writes() {
+        return writes;
+    }
+
+    @Override
+    public Transaction unchecked() {
+        if (unchecked == null) {
+            unchecked = new UncheckedTable(transaction, table, this);
+        }
+        return unchecked;
+    }
+
+    @Override
+    public Transaction table(final KeyValueTable other) {
+        return transaction.table(other);
+    }
+
+    @Override
+    public byte[] get(final byte[] key) {
+        final byte[] own = copy(key, "key");
+        final Write write = writes.get(own);
+        final byte[] value = write == null ? valueOf(reads.read(own, false)) : write.value();
+        return value == null ? null : value.clone();
+    }
+
+    @Override
+    public List<byte[]> multiGet(final List<byte[]> keys) {
+        final List<byte[]> unread =
+            keys.stream().map(key -> copy(key, "key")).filter(key -> !reads.contains(key) && !writes.contains(key)).toList();
+        final List<Row> rows = unread.size() > 1 ? transaction.source().rows(table, unread) : List.of();
+        for (int i = 0; i < rows.size(); i++) {
+            reads.add(unread.get(i), rows.get(i), false);
+        }
+        return Transaction.super.multiGet(keys);
+    }
+
+    @Override
+    public Row getRow(final byte[] key) {
+        final byte[] own = copy(key, "key");
+        final Write current = visibleRow(own);
+        if (!current.timeToLive().isZero()) {
+            throw new IllegalStateException("this transaction gave the key a time to live, so its expiry is unknown until the commit; use get");
+        }
+        return current.value() == null ? null : new Row(own.clone(), current.value().clone(), current.expiryMs());
+    }
+
+    /** Returns the transaction's own write of the key if there is one, and otherwise the stored row as a {@code Write}. */
+    private Write visibleRow(final byte[] key) {
+        final Write write = writes.get(key);
+        if (write != null) {
+            return write;
+        }
+        final Row row = reads.read(key, true);
+        return new Write(valueOf(row), Duration.ZERO, row == null ? NEVER : row.expiryMs());
+    }
+
+    @Override
+    public List<Entry> scan(final KeyRange range) {
+        return iterate(range).toEntries();
+    }
+
+    @Override
+    public TransactionRows iterate(final KeyRange range) {
+        if (hidden == null) {
+            hidden = new HiddenRanges();
+        }
+        return new TransactionRows(transaction, table, range, writes, reads, hidden);
+    }
+
+    @Override
+    public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
+        writes.add(copy(key, "key"), new Write(copy(value, "value"), Objects.requireNonNull(timeToLive, "timeToLive"), NEVER));
+    }
+
+    @Override
+    public void putKeepingExpiry(final byte[] key, final byte[] value) {
+        putWithExpiryOf(key, value, this, key);
+    }
+
+    @Override
+    public void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
+        final byte[] ownKey = copy(key, "key");
+        final byte[] ownValue = copy(value, "value");
+        final Transaction unwrapped = source instanceof TransactionView view ? view.checked() : source;
+        if (!(unwrapped instanceof TransactionTable sourceTable) || sourceTable.transaction != transaction) {
+            throw new IllegalArgumentException("the source of the expiry belongs to another transaction; get it with table(...) of this one");
+        }
+        final Write current = sourceTable.visibleRow(copy(sourceKey, "sourceKey"));
+        writes.add(ownKey, new Write(ownValue, current.timeToLive(), current.expiryMs()));
+    }
+
+    @Override
+    public long commitIndex() {
+        return transaction.commitIndex();
+    }
+
+    @Override
+    public void requireLease(final long leaseId) {
+        transaction.requireLease(leaseId);
+    }
+
+    @Override
+    public void putLeased(final byte[] key, final byte[] value, final long leaseId) {
+        transaction.requireLease(leaseId);
+        writes.add(copy(key, "key"), new Write(copy(value, "value"), Duration.ZERO, leaseId));
+    }
+
+    @Override
+    public void delete(final byte[] key) {
+        writes.add(copy(key, "key"), new Write(null, Duration.ZERO, NEVER));
+    }
+
+    @Override
+    public Set<byte[]> unindexedKeys() {
+        return writes.unindexedKeys();
+    }
+
+    @Override
+    public List<Map.Entry<byte[], byte[]>> peek(final byte[] from, final byte[] to, final int rowsMax) {
+        transaction.checkActive();
+        final Page page = transaction.source().page(table, KeyRange.between(from, to).atMost(rowsMax + 1));
+        final boolean hasFirst = !page.rows().isEmpty() && Arrays.equals(page.rows().get(0).key(), from);
+        reads.add(from, hasFirst ? page.rows().get(0) : null, false);
+        final List<Map.Entry<byte[], byte[]>> rows = new ArrayList<>();
+        page.rows().forEach(row -> rows.add(Map.entry(row.key(), row.value())));
+        return page.hasMore() || rows.size() > rowsMax ? null : rows;
+    }
+
+    @Override
+    public int readAhead(final List<byte[]> keys) {
+        final List<Row> rows = keys.size() > 1 ? transaction.source().leadingRows(table, keys) : List.of();
+        for (int i = 0; i < rows.size(); i++) {
+            reads.add(keys.get(i).clone(), rows.get(i), false);
+        }
+        return Math.max(1, rows.size());
+    }
+
+    @Override
+    public void assumeAbsent(final byte[] key) {
+        reads.add(key, null, false);
+    }
+
+    @Override
+    public void forgetReads() {
+        transaction.forgetReads();
+    }
+
+    @Override
+    public <T> T readTentatively(final Supplier<T> task, final Predicate<T> isKept) {
+        return transaction.readTentatively(task, isKept);
+    }
+
+    @Override
+    public void addCheck(final CommitCheck check) {
+        transaction.addCheck(check);
+    }
+
+    @Override
+    public Predicate<byte[]> writtenSoFar() {
+        return writes.writtenSoFar();
+    }
+
+    @Override
+    public void onCheckExtended() {
+        transaction.source().onCheckExtended();
+    }
+
+    @Override
+    public boolean isRetried() {
+        return transaction.isRetried();
+    }
+
+    @Override
+    public boolean mustRepeat() {
+        return transaction.mustRepeat();
+    }
+
+    @Override
+    public int totalWriteCount() {
+        return transaction.writeCount();
+    }
+
+    void clearReads() {
+        reads.clear();
+        hidden = null;
+    }
+
+    /** Frees the memory of an ended transaction, which the application may keep referring to. */
+    void clear() {
+        clearReads();
+        writes.clear();
+        hiddenFromReaders = null;
+        unchecked = null;
+        attachments = null;
+    }
+
+    @Override
+    public <T> T attachment(final Object owner, final Class<T> type, final Supplier<T> factory) {
+        if (attachments == null) {
+            attachments = new HashMap<>();
+        }
+        return type.cast(attachments.computeIfAbsent(owner, absent -> factory.get()));
+    }
+
+    @Override
+    public void beforeCommit(final Runnable task) {
+        transaction.beforeCommit(task);
+    }
+
+    @Override
+    public boolean defersDuplicates() {
+        return transaction.defersDuplicates();
+    }
+
+    @Override
+    public <T> T detached(final Supplier<T> task) {
+        transaction.source().releaseVersion();
+        return RunningBodies.getOutside(task);
+    }
+
+    @Override
+    public void yieldKeys() {
+        transaction.yieldKeys();
+    }
+
+    boolean holdsIndexes() {
+        return IndexKeys.TABLE_NAME.equals(table.name());
+    }
+
+    boolean holdsLocks() {
+        return LOCKS_TABLE.equals(table.name());
+    }
+
+    private byte[] copy(final byte[] bytes, final String name) {
+        transaction.checkActive();
+        return Objects.requireNonNull(bytes, name).clone();
+    }
+
+    int conditionCount() {
+        return reads.conditionCount();
+    }
+
+    int scanCount() {
+        return reads.scanCount();
+    }
+
+    int writeCount() {
+        return writes.size();
+    }
+
+    void addConditions(final WriteBatch batch) {
+        reads.addConditions(batch);
+    }
+
+    void addWrites(final WriteBatch batch) {
+        writes.forEach((key, write) -> {
+            if (write.value() == null) {
+                batch.delete(table.id(), key);
+            } else if (write.expiryMs() == NEVER) {
+                batch.put(table.id(), key, write.value(), write.timeToLive());
+            } else {
+                batch.putUntil(table.id(), key, write.value(), write.expiryMs());
+            }
+        });
+    }
+
+    void addWrittenKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
+        writes.forEach((key, write) ->
+            keys.put(new KeyQueues.Key(table.id(), key, null), reads.contains(key) ? KeyQueues.Access.READ : KeyQueues.Access.BLIND_WRITE));
+        reads.addRanges(keys, writes::hasKeyIn);
+    }
+
+    void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
+        reads.addKeys(keys);
+        reads.addRanges(keys, covered -> true);
+    }
+}

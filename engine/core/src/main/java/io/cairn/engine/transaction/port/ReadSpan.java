@@ -1,0 +1,42 @@
+package io.cairn.engine.transaction.port;
+
+/** Tracks whether several reads of the live state all saw the same version. Not thread-safe. */
+public final class ReadSpan {
+    /** The index to record for a read during which the state changed. */
+    public static final long UNKNOWN = -1;
+
+    private static final long TIME_OF_ENTRY = -1;
+
+    private boolean isEmpty = true;
+    private boolean isOneVersion = true;
+    private boolean isLocal;
+    private long firstIndex;
+    private long firstTimeMs;
+
+    /** Records a query that the pipeline answered at the given index. */
+    public void add(final long index) {
+        add(index, TIME_OF_ENTRY);
+    }
+
+    /** Records a read on the caller's thread. The log time is compared too, because the writer may publish the next entry's time before its index. */
+    public void add(final long index, final long timeMs) {
+        isLocal = timeMs != TIME_OF_ENTRY;
+        if (isEmpty) {
+            isEmpty = false;
+            firstIndex = index;
+            firstTimeMs = timeMs;
+        } else if (index == UNKNOWN || index != firstIndex || timeMs != firstTimeMs) {
+            isOneVersion = false;
+        }
+    }
+
+    /** Returns true if the last read ran on the caller's thread. */
+    public boolean isLocal() {
+        return isLocal;
+    }
+
+    /** Returns true if all reads saw one version. Always true after a single read, which is atomic. */
+    public boolean isOneVersion() {
+        return isOneVersion;
+    }
+}
