@@ -115,6 +115,21 @@ final class EmbeddedHotKeyTest extends HotKeyRules {
     }
 
     @Test
+    void shouldLetOnlyASpeculativeTransactionYieldBeforeItQueues() {
+        final SkippingScheduler scheduler = new SkippingScheduler();
+        final TransactionGroup transactions = new TransactionGroup(scheduler, () -> 0, false, true);
+        StoreGroups.transactWith(store, transactions);
+        transactions.chains.onContention();
+        disk.release();
+        queues().newLocker().acquire(reads(HOT));
+        assertEquals(1, store.transaction(rig::increment));
+        assertEquals(0, scheduler.yieldCount);
+        queues().newLocker().acquire(reads(HOT));
+        assertEquals(2, store.speculativeTransaction(rig::increment));
+        assertEquals(32, scheduler.yieldCount);
+    }
+
+    @Test
     void shouldRefuseAWriteOrABodyOnAnotherEngine(@TempDir final Path dir) {
         try (StoreRig second = StoreRig.embedded(dir, "auto"); KeyValueStore other = second.store()) {
             assertThrows(IllegalStateException.class, () -> store.speculativeTransaction(tx -> other.put(HOT, HOT)));

@@ -105,6 +105,21 @@ final class KeyQueuesTest {
     }
 
     @Test
+    void shouldDoubleTheTurnOfAHolderThatHasLostOne() {
+        final SkippingScheduler clock = new SkippingScheduler();
+        final KeyQueues queues = new KeyQueues(clock);
+        final Locker slow = queues.newLocker();
+        for (final long seconds : List.of(1L, 2L, 4L, 8L, 16L, 16L)) {
+            slow.acquire(reads("a"));
+            final long startNs = clock.nanoTime();
+            try (Locker waiter = queues.newLocker()) {
+                waiter.acquire(reads("a"));
+            }
+            assertEquals(TimeUnit.SECONDS.toNanos(seconds), clock.nanoTime() - startNs);
+        }
+    }
+
+    @Test
     void shouldNeverWaitWhenOneThreadRunsAllTransactions() {
         final KeyQueues queues = KeyQueues.forInvokerMode(SCHEDULER);
         final Locker outer = queues.newLocker();
