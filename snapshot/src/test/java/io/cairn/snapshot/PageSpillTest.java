@@ -8,7 +8,9 @@ import io.cairn.fsm.page.Tables;
 import io.cairn.snapshot.pace.SpillSpace;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -28,6 +30,7 @@ import static io.cairn.snapshot.StoreFixture.drive;
 import static io.cairn.snapshot.StoreFixture.take;
 import static io.cairn.snapshot.TestState.PAGE_SIZE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -192,6 +195,16 @@ final class PageSpillTest implements SpillSpace {
         apply(KEYS);
 
         assertTrue(cache.spilledBytes() > 0 && cache.spilledBytes() <= 100 * PAGE_SIZE, cache.spilledBytes() + " bytes");
+        assertEquals(model.digest(), state.digest());
+    }
+
+    @Test
+    void shouldKeepPagesInMemoryIfTheirFsyncFails() {
+        disk.faults((number, operation, faultyPath) -> operation == SimulatedOperation.FORCE ? StorageException.Kind.IO : null);
+        apply(KEYS);
+
+        assertNotNull(file, "no spill was tried");
+        assertEquals(0, cache.spilledBytes());
         assertEquals(model.digest(), state.digest());
     }
 

@@ -142,21 +142,11 @@ final class BatchAdmissionTest {
     @Tag("full")
     void shouldKeepABatchAndLaterCommandsWaitingUntilASnapshotFreesMemory(@TempDir final Path dir) {
         final Memory memory = new Memory();
-        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 1, 1).hooks(memory).set("durability", "os").set("state.page.size", "32k")
-            .set("state.cache.size", "16m").set("state.memory.max", "1g").set("wal.record.max", "512k").set("wal.segment.size", "8m")
-            .set("ingress.ring.size", "8m").set("reply.ring.size", "8m").set("snapshot.trigger.idle", "0").set("snapshot.trigger.replay", "0")) {
-            final StorageEngine engine = cluster.launch(0);
-            cluster.leader();
-            cluster.driveFor(1_000);
+        try (HandDrivenCluster cluster = singleNode(dir, memory)) {
+            final StorageEngine engine = launchLoaded(cluster);
             final List<Integer> statuses = new ArrayList<>();
             final ReplyHandler handler = (id, status, index, body, offset, length) -> statuses.add(status);
             try (AsyncKeyValue client = engine.newClient(); AsyncKeyValue other = engine.newClient()) {
-                for (int first = 0; first < ROWS; first += 100) {
-                    client.write(puts(first, 1, 100, VALUE));
-                    cluster.driveUntil("a reply", () -> client.poll(handler, 1) > 0);
-                }
-                cluster.takeSnapshot(0);
-                statuses.clear();
                 memory.isSnapshotterBlocked = true;
 
                 // The first is not applied when the second arrives, and dirties too little to cause a snapshot.
@@ -173,5 +163,45 @@ final class BatchAdmissionTest {
                 assertEquals(List.of(ReplyStatus.OK, ReplyStatus.OK, ReplyStatus.OK), statuses);
             }
         }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldRefuseABatchThatFitsOnlyAloneIfNoSnapshotFreesMemoryInTime(@TempDir final Path dir) {
+        final Memory memory = new Memory();
+        try (HandDrivenCluster cluster = singleNode(dir, memory); AsyncKeyValue client = launchLoaded(cluster).newClient()) {
+            final List<Integer> statuses = new ArrayList<>();
+            final ReplyHandler handler = (id, status, index, body, offset, length) -> statuses.add(status);
+            memory.isSnapshotterBlocked = true;
+            client.write(puts(5_000, 7, 280));
+            client.write(puts(0, 7, 700));
+            cluster.driveFor(31_000);
+            client.poll(handler, 2);
+            memory.isSnapshotterBlocked = false;
+
+            assertEquals(List.of(ReplyStatus.OK, ApplyStatus.BATCH_TOO_LARGE), statuses);
+        }
+    }
+
+    private static HandDrivenCluster singleNode(final Path dir, final Memory memory) {
+        return new HandDrivenCluster(dir, 1, 1).hooks(memory).set("durability", "os").set("state.page.size", "32k")
+            .set("state.cache.size", "16m").set("state.memory.max", "1g").set("wal.record.max", "512k").set("wal.segment.size", "8m")
+            .set("ingress.ring.size", "8m").set("reply.ring.size", "8m").set("snapshot.trigger.idle", "0").set("snapshot.trigger.replay", "0");
+    }
+
+    /** Returns the node, with all rows in a snapshot. */
+    private static StorageEngine launchLoaded(final HandDrivenCluster cluster) {
+        final StorageEngine engine = cluster.launch(0);
+        cluster.leader();
+        cluster.driveFor(1_000);
+        final ReplyHandler handler = (id, status, index, body, offset, length) -> assertEquals(ReplyStatus.OK, status);
+        try (AsyncKeyValue client = engine.newClient()) {
+            for (int first = 0; first < ROWS; first += 100) {
+                client.write(puts(first, 1, 100, VALUE));
+                cluster.driveUntil("a reply", () -> client.poll(handler, 1) > 0);
+            }
+        }
+        cluster.takeSnapshot(0);
+        return engine;
     }
 }
