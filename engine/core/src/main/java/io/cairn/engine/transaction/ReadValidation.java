@@ -13,8 +13,9 @@ import java.util.function.Supplier;
  * Decides whether all reads of a transaction hold in one version, without committing it. The policy is the same for a body and an open transaction:
  * <ol>
  * <li>Reads that saw one version hold there.</li>
- * <li>Reads that ran on the caller's thread are read again there, which saves the hand-over to the Applier.</li>
- * <li>Otherwise, or if writes come between again, their conditions are sent as one query. That is linearizable like any other, and is sent after the
+ * <li>Reads that ran on the caller's thread are read again there, which saves the hand-over to the Applier. That does not pay for
+ * the scans of a body, which has no later read that would gain from it.</li>
+ * <li>Otherwise, or if that fails, their conditions are sent as one query. That is linearizable like any other, and is sent after the
  * last read, so the reads are serialized at the version that answers it. It changes nothing, so a crash or failover can only make it fail or run
  * again. Members of 0.2.1 refuse it.</li>
  * <li>If the reads are many, or no version is found in these ways, the caller pins one.</li>
@@ -35,7 +36,7 @@ final class ReadValidation {
 
     /** For an attempt that cannot. Sends the query at any size, logs the conditions if it is refused, and returns false if that is refused too. */
     static boolean holds(final OptimisticTransaction attempt) {
-        if (holdsCheaply(attempt)) {
+        if (attempt.source().span().isOneVersion() || readAgain(attempt, ReadSet.EMPTY) != null) {
             return true;
         }
         final BatchResult result = attempt.hasInconsistentReads() ? null : unlessRefused(() -> checkAll(attempt.store(), attempt));
@@ -47,30 +48,31 @@ final class ReadValidation {
      * is outdated, if they are many, or if the query is refused or would wait.
      */
     static LiveReads findVersion(final OptimisticTransaction attempt, final ReadSet newRead) {
-        return isSmall(attempt, newRead) ? unlessRefused(() -> findVersionOfSmall(attempt, newRead)) : null;
+        final LiveReads again = readAgain(attempt, newRead);
+        if (again != null || attempt.store().isBesideLongEntry() || !isSmall(attempt, newRead)) {
+            return again;
+        }
+        final BatchResult result = unlessRefused(() -> checkSmall(attempt, newRead));
+        return result != null && result.isApplied() ? new LiveReads(attempt.source().span().continuedAt(result.index())) : null;
     }
 
-    private static LiveReads findVersionOfSmall(final OptimisticTransaction attempt, final ReadSet newRead) {
-        if (attempt.source().span().isLocal()) {
-            final LiveReads again = new LiveReads();
-            final boolean holds = attempt.holdsIn(again) && newRead.holdsIn(again);
-            if (again.span().isOneVersion()) {
-                return holds ? again : null;
-            }
-        }
-        final BatchResult result = attempt.store().isBesideLongEntry() ? null : checkSmall(attempt, newRead);
-        if (result == null || !result.isApplied()) {
+    private static LiveReads readAgain(final OptimisticTransaction attempt, final ReadSet newRead) {
+        final boolean isBodyWithScans =
+            attempt.isRetried() && (!attempt.checks().isEmpty() || attempt.readSets().anyMatch(reads -> reads.scanCount() > 0));
+        if (!attempt.source().span().isLocal() || isBodyWithScans || !isFew(attempt, newRead)) {
             return null;
         }
-        final LiveReads checked = new LiveReads();
-        checked.span().add(result.index());
-        return checked;
+        final LiveReads again = new LiveReads();
+        return attempt.holdsIn(again) && newRead.holdsIn(again) && again.span().isOneVersion() ? again : null;
     }
 
     /** Reads that contradict each other have no conditions that could stand for them. */
+    private static boolean isFew(final OptimisticTransaction attempt, final ReadSet newRead) {
+        return !attempt.hasInconsistentReads() && attempt.conditionCount() + newRead.conditionCount() <= SMALL_CONDITIONS_MAX;
+    }
+
     private static boolean isSmall(final OptimisticTransaction attempt, final ReadSet newRead) {
-        return !attempt.hasInconsistentReads() && attempt.conditionCount() + newRead.conditionCount() <= SMALL_CONDITIONS_MAX &&
-            attempt.readSets().mapToLong(ReadSet::rowBytes).sum() + newRead.rowBytes() <= SMALL_BYTES_MAX;
+        return isFew(attempt, newRead) && attempt.readSets().mapToLong(ReadSet::rowBytes).sum() + newRead.rowBytes() <= SMALL_BYTES_MAX;
     }
 
     /** Returns null if an index lookup has missed a row, or has too many to check. */
@@ -100,7 +102,7 @@ final class ReadValidation {
     }
 
     /** Returns null if the request is refused. */
-    private static <T> T unlessRefused(final Supplier<T> request) {
+    private static BatchResult unlessRefused(final Supplier<BatchResult> request) {
         try {
             return request.get();
         } catch (final KeyValueException ex) {

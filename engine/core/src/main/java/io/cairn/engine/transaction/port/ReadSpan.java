@@ -20,9 +20,9 @@ public final class ReadSpan {
 
     /** Records a read on the caller's thread. The log time is compared too, because the writer may publish the next entry's time before its index. */
     public void add(final long index, final long timeMs) {
-        isLocal = timeMs != TIME_OF_ENTRY;
         if (isEmpty) {
             isEmpty = false;
+            isLocal = timeMs != TIME_OF_ENTRY;
             firstIndex = index;
             firstTimeMs = timeMs;
         } else if (index == UNKNOWN || index != firstIndex || timeMs != firstTimeMs) {
@@ -30,7 +30,15 @@ public final class ReadSpan {
         }
     }
 
-    /** Returns true if the last read ran on the caller's thread. */
+    /** Returns the span in which these reads go on, after a query at the given index has validated them. */
+    public ReadSpan continuedAt(final long index) {
+        final ReadSpan later = new ReadSpan();
+        later.add(index);
+        later.isLocal = isLocal;
+        return later;
+    }
+
+    /** Returns true if the first read ran on the caller's thread. */
     public boolean isLocal() {
         return isLocal;
     }
