@@ -414,6 +414,21 @@
     </pluginManagement>
     <plugins>
       <plugin>
+        <!-- Installed beside each jar, so that an IDE shows the javadoc. The launchers stop at the phase package, and do without. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.3.1</version>
+        <executions>
+          <execution>
+            <id>sources</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>jar-no-fork</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- Maven 3 would install the poms with the property revision unresolved, and no other project could use them. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
@@ -608,13 +623,10 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
             <executions>
               <execution>
                 <id>sources</id>
-                <goals>
-                  <goal>jar-no-fork</goal>
-                </goals>
+                <phase>package</phase>
               </execution>
             </executions>
           </plugin>
@@ -636,7 +648,34 @@
               <quiet>true</quiet>
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
-              <excludePackageNames>*.codec</excludePackageNames>
+              <!-- The packages of docs/api.md. Their internal types are marked @hidden. -->
+              <sourceFileIncludes>
+                <include>io/cairn/engine/*.java</include>
+                <include>io/cairn/engine/client/*.java</include>
+                <include>io/cairn/engine/lease/*.java</include>
+                <include>io/cairn/engine/embedded/*.java</include>
+                <include>io/cairn/engine/config/*.java</include>
+                <include>io/cairn/engine/status/*.java</include>
+                <include>io/cairn/engine/micrometer/*.java</include>
+                <include>io/cairn/engine/replay/*.java</include>
+                <include>io/cairn/engine/machine/*.java</include>
+                <include>io/cairn/engine/sim/*.java</include>
+                <include>io/cairn/engine/history/*.java</include>
+                <include>io/cairn/streams/*.java</include>
+                <include>io/cairn/fsm/*.java</include>
+                <include>io/cairn/fsm/page/*.java</include>
+                <include>io/cairn/snapshot/*.java</include>
+                <include>io/cairn/wal/*.java</include>
+                <include>io/cairn/wal/io/*.java</include>
+              </sourceFileIncludes>
+              <!-- They refer to the module's other packages, which the plugin leaves out once files are named. -->
+              <additionalDependencies>
+                <dependency>
+                  <groupId>${project.groupId}</groupId>
+                  <artifactId>${project.artifactId}</artifactId>
+                  <version>${project.version}</version>
+                </dependency>
+              </additionalDependencies>
             </configuration>
           </plugin>
         </plugins>
