@@ -238,6 +238,13 @@ final class ApiTest {
         }
     }
 
+    @Test
+    void shouldGenerateJavadocForExactlyTheListedPackages() throws IOException {
+        final Set<String> documented = Pattern.compile("<include>([a-z/]+)/\\*\\.java</include>").matcher(Files.readString(Path.of("../pom.xml")))
+            .results().map(found -> found.group(1).replace('/', '.')).collect(Collectors.toSet());
+        assertEquals(packages(), documented, "sourceFileIncludes in pom.xml must name the packages of docs/api.md");
+    }
+
     private static Set<String> listedTypes() throws IOException {
         return PACKAGE.matcher(Files.readString(Path.of("../docs/api.md"))).results()
             .flatMap(row -> Stream.of(row.group(2).split(", ")).map(type -> row.group(1) + "." + type)).collect(Collectors.toSet());
@@ -270,13 +277,38 @@ final class ApiTest {
         return visible;
     }
 
+    /** Returns what a release records of today's types. An internal type keeps what the last release had, and promises nothing more. */
+    private static Map<String, Set<String>> recorded(final Map<String, Set<String>> last) throws IOException, ReflectiveOperationException {
+        final Set<String> listed = listedTypes();
+        final Map<String, Set<String>> types = new TreeMap<>();
+        for (final String name : visibleTypes()) {
+            final Set<String> facts = facts(load(name), false);
+            if (listed.contains(name.split("\\$")[0])) {
+                types.put(name, facts);
+            } else if (last.containsKey(name)) {
+                facts.retainAll(last.get(name));
+                types.put(name, facts);
+            }
+        }
+        return types;
+    }
+
+    @Test
+    void shouldRecordNewMembersOnlyOfListedTypes() throws IOException, ReflectiveOperationException {
+        final String internal = internalTypes().get(0);
+        final Map<String, Set<String>> types = recorded(Map.of(internal, Set.of("visible class", "visible interface")));
+        assertEquals(1, types.get(internal).size(), types.get(internal)::toString);
+        assertFalse(types.containsKey(internalTypes().get(1)));
+        assertEquals(facts(load("io.cairn.engine.Cairn"), false), types.get("io.cairn.engine.Cairn"));
+    }
+
     @Test
     void shouldWriteDownWhatTheNextReleaseShows() throws IOException, ReflectiveOperationException {
         final List<String> lines = new ArrayList<>();
-        for (final String name : visibleTypes()) {
+        recorded(released(LAST_RELEASE)).forEach((name, facts) -> {
             lines.add(name);
-            facts(load(name), false).forEach(fact -> lines.add(FACT + fact));
-        }
+            facts.forEach(fact -> lines.add(FACT + fact));
+        });
         assertFalse(lines.isEmpty());
         Files.write(Path.of("target", "api.txt"), lines);
     }
