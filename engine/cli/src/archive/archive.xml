@@ -40,5 +40,17 @@
       <outputDirectory>service</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
+    <!-- The manual, which the service files and error messages cite. -->
+    <fileSet>
+      <directory>../..</directory>
+      <outputDirectory></outputDirectory>
+      <includes>
+        <include>README.md</include>
+        <include>docs/**</include>
+      </includes>
+      <excludes>
+        <exclude>**/target/**</exclude>
+      </excludes>
+    </fileSet>
   </fileSets>
 </assembly>

@@ -65,6 +65,9 @@ final class ArchiveTest {
         assertEquals("Turin\n", run(home, "bin/cairn", "kv", "get", "city", "--data-dir", "data", "--profile", "small"));
         assertTrue(run(home, "engine/bin/cairn", "doctor").contains(", flags present\n"));
         assertTrue(Files.exists(home.resolve("service/cairn.service")));
+        for (final String page : List.of("README.md", "docs/configuration.md", "docs/kubernetes.md", "docs/formats/wal.md", "docs/latency.svg")) {
+            assertTrue(Files.exists(home.resolve(page)), page);
+        }
     }
 
     @Test
