@@ -239,7 +239,7 @@ public final class ConfigKeys {
     /** The size of the page cache; 0 derives it from the available memory. */
     public static final ConfigKey STATE_CACHE_SIZE = register(ConfigKey.size("state.cache.size", "0").between("0", "8192g")
         .auto().doc("Size of the page cache; other pages are read from the snapshot files on demand. auto and 0 mean half of the machine's or "
-            + "container's memory that remains after the heap.")
+            + "container's memory that remains after the heap and 256 MiB.")
         .cost("A smaller cache reads from the disk more often, and takes snapshots more often to make room for changed pages."));
 
     /** Whether the page cache is filled before the node starts serving. */
