@@ -39,6 +39,7 @@ final class ApiTest {
     private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench");
     private static final String LAST_RELEASE = "api-0.3.0.txt";
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|[^|]*\\| ([^|]*) \\|");
+    private static final Pattern HIDDEN_METHOD = Pattern.compile("(?m)^ +\\* @hidden\\s+\\*/\\s+public [^(={]* (\\w+)\\(");
     private static final String FACT = "#";
     private static final String ABSTRACT = "abstract ";
     private static final String PROTECTED = "protected ";
@@ -230,12 +231,14 @@ final class ApiTest {
 
     @Test
     void shouldHideReleasedInternalsFromTheJavadoc() throws IOException, ReflectiveOperationException {
-        final List<String> modules = List.of("wal", "fsm", "snapshot", "engine/core", "engine/testkit", "engine/kafka-streams");
         for (final String type : internalTypes()) {
-            final Path source = modules.stream().map(module -> Path.of("..", module, "src/main/java", type.replace('.', '/') + ".java"))
-                .filter(Files::exists).findFirst().orElseThrow();
-            assertTrue(Files.readString(source).contains("\n * @hidden\n"), type + " is not listed in docs/api.md, so its javadoc needs @hidden");
+            assertTrue(source(type).contains("\n * @hidden\n"), type + " is not listed in docs/api.md, so its javadoc needs @hidden");
         }
+    }
+
+    private static String source(final String type) throws IOException {
+        return Files.readString(Stream.of("wal", "fsm", "snapshot", "engine/core", "engine/testkit", "engine/kafka-streams")
+            .map(module -> Path.of("..", module, "src/main/java", type.replace('.', '/') + ".java")).filter(Files::exists).findFirst().orElseThrow());
     }
 
     @Test
@@ -277,13 +280,16 @@ final class ApiTest {
         return visible;
     }
 
-    /** Returns what a release records of today's types. An internal type keeps what the last release had, and promises nothing more. */
+    /** Returns what a release records of today's types. Of hidden types and methods, it keeps only what the last release had. */
     private static Map<String, Set<String>> recorded(final Map<String, Set<String>> last) throws IOException, ReflectiveOperationException {
         final Set<String> listed = listedTypes();
         final Map<String, Set<String>> types = new TreeMap<>();
         for (final String name : visibleTypes()) {
             final Set<String> facts = facts(load(name), false);
-            if (listed.contains(name.split("\\$")[0])) {
+            final String outer = name.split("\\$")[0];
+            if (listed.contains(outer)) {
+                HIDDEN_METHOD.matcher(source(outer)).results().forEach(hidden -> facts.removeIf(fact ->
+                    fact.matches("(.* )?" + hidden.group(1) + "\\(.*") && !last.getOrDefault(name, Set.of()).contains(fact)));
                 types.put(name, facts);
             } else if (last.containsKey(name)) {
                 facts.retainAll(last.get(name));
@@ -294,12 +300,14 @@ final class ApiTest {
     }
 
     @Test
-    void shouldRecordNewMembersOnlyOfListedTypes() throws IOException, ReflectiveOperationException {
+    void shouldRecordNothingNewThatIsHidden() throws IOException, ReflectiveOperationException {
         final String internal = internalTypes().get(0);
         final Map<String, Set<String>> types = recorded(Map.of(internal, Set.of("visible class", "visible interface")));
         assertEquals(1, types.get(internal).size(), types.get(internal)::toString);
         assertFalse(types.containsKey(internalTypes().get(1)));
         assertEquals(facts(load("io.cairn.engine.Cairn"), false), types.get("io.cairn.engine.Cairn"));
+        assertTrue(facts(load("io.cairn.fsm.LogEntry"), false).contains("holdsTimers()boolean"));
+        assertFalse(types.get("io.cairn.fsm.LogEntry").contains("holdsTimers()boolean"));
     }
 
     @Test
