@@ -37,7 +37,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class ApiTest {
     private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench");
-    private static final String LAST_RELEASE = "api-0.3.0.txt";
+    private static final String LAST_RELEASE = "api-0.4.0.txt";
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|[^|]*\\| ([^|]*) \\|");
     private static final Pattern HIDDEN_METHOD = Pattern.compile("(?m)^ +\\* @hidden\\s+\\*/\\s+public [^(={]* (\\w+)\\(");
     private static final String FACT = "#";
@@ -149,8 +149,8 @@ final class ApiTest {
 
     @ParameterizedTest
     @ValueSource(strings = {
-        LAST_RELEASE, "api-0.2.1.txt", "api-791052f0.txt", "api-8997e29c.txt", "api-81781d08.txt", "api-b3c22e5c.txt", "api-a68ef3c3.txt",
-        "api-ac0424c9.txt", "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt", "older-api.txt"})
+        LAST_RELEASE, "api-0.3.0.txt", "api-0.2.1.txt", "api-791052f0.txt", "api-8997e29c.txt", "api-81781d08.txt", "api-b3c22e5c.txt",
+        "api-a68ef3c3.txt", "api-ac0424c9.txt", "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt", "older-api.txt"})
     void shouldKeepWhatAReleaseShowed(final String file) throws IOException, ReflectiveOperationException {
         final List<String> gone = new ArrayList<>();
         for (final Map.Entry<String, Set<String>> type : released(file).entrySet()) {
@@ -161,8 +161,8 @@ final class ApiTest {
 
     @ParameterizedTest
     @ValueSource(strings = {
-        LAST_RELEASE, "api-0.2.1.txt", "api-791052f0.txt", "api-8997e29c.txt", "api-81781d08.txt", "api-b3c22e5c.txt", "api-a68ef3c3.txt",
-        "api-ac0424c9.txt", "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt"})
+        LAST_RELEASE, "api-0.3.0.txt", "api-0.2.1.txt", "api-791052f0.txt", "api-8997e29c.txt", "api-81781d08.txt", "api-b3c22e5c.txt",
+        "api-a68ef3c3.txt", "api-ac0424c9.txt", "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt"})
     void shouldAddNoAbstractMethodToWhatUsersImplement(final String file) throws IOException, ReflectiveOperationException {
         final Set<String> implementedByCairn = Set.of("KeyValueStore", "KeyValueTable", "RowIterator", "AsyncKeyValue", "MachineClient");
         final List<String> added = new ArrayList<>();
