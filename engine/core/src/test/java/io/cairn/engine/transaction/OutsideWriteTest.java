@@ -102,6 +102,21 @@ final class OutsideWriteTest {
     }
 
     @Test
+    void shouldRunOnceIfItWritesAfterOpeningATable() {
+        try (Cairn cairn = Cairn.temporary()) {
+            assertThrows(IllegalStateException.class, () -> cairn.runTransaction(tx -> {
+                tx.put(B, bytes(number(tx.get(A))));
+                cairn.table("typed", KeyCodec.STRING, Codec.STRING);
+                if (cairn.increment(RUNS, 1) == 1) {
+                    asAnotherCaller(() -> cairn.put(A, bytes(7)));
+                }
+            }));
+            assertEquals(1, number(cairn.get(RUNS)));
+            assertNull(cairn.get(B));
+        }
+    }
+
+    @Test
     void shouldRetryAfterOpeningATableOrWritingToAnotherEngine() {
         try (Cairn cairn = Cairn.temporary(); Cairn other = Cairn.temporary()) {
             final AtomicInteger attempts = new AtomicInteger();
