@@ -13,7 +13,7 @@
     <maven.compiler.proc>none</maven.compiler.proc>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <janusgraph.version>1.1.0</janusgraph.version>
-    <!-- A short part of the suites, without tests that depend on time. -Dtest='*Test' runs all. -->
+    <!-- A short part of the suites, without tests that depend on time. README.md has the command for all. -->
     <test>CommitTest,KeyValueTest,MultiWriteTest,GraphTest#testBasic+testConsistencyEnforcement+testMediumCreateRetrieve</test>
     <!-- The arguments of Comparison. -->
     <vertices>10000</vertices>
