@@ -3,9 +3,9 @@ package io.cairn.snapshot;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.memory.AnonymousExtentSource;
+import io.cairn.memory.SpillSpace;
 import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.cache.FramePool;
-import io.cairn.snapshot.pace.SpillSpace;
 
 /**
  * A page cache with one memory limit, shared by any number of arenas whose pages are stored in snapshot files.

@@ -5,7 +5,7 @@ import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
-import io.cairn.snapshot.pace.SpillSpace;
+import io.cairn.memory.SpillSpace;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.SimulatedOperation;

@@ -2,7 +2,7 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.page.ExtentSource;
 import io.cairn.fsm.page.PageStateException;
-import io.cairn.snapshot.pace.SpillSpace;
+import io.cairn.memory.SpillSpace;
 import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;

@@ -1,6 +1,6 @@
 package io.cairn.snapshot.cache;
 
-import io.cairn.snapshot.pace.SpillSpace;
+import io.cairn.memory.SpillSpace;
 import io.cairn.wal.io.StorageException;
 
 import static io.cairn.snapshot.cache.PageEntry.ADDRESS;

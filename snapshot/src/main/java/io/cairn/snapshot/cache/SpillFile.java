@@ -1,7 +1,7 @@
 package io.cairn.snapshot.cache;
 
+import io.cairn.memory.SpillSpace;
 import io.cairn.snapshot.format.Checksums;
-import io.cairn.snapshot.pace.SpillSpace;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.CloseHelper;

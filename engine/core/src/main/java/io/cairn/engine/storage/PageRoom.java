@@ -1,8 +1,8 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.config.ProcessLimits;
+import io.cairn.memory.SpillSpace;
 import io.cairn.snapshot.PageCache;
-import io.cairn.snapshot.pace.SpillSpace;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;

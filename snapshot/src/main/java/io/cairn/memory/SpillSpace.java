@@ -1,4 +1,4 @@
-package io.cairn.snapshot.pace;
+package io.cairn.memory;
 
 import io.cairn.wal.io.StorageFile;
 
