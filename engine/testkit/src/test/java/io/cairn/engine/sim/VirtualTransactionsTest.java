@@ -19,6 +19,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Tag("full")
 final class VirtualTransactionsTest {
     private static final int SEEDS_MIN = 8;
+    /** Further seeds run until every event has happened, but no more than this many in all. */
+    private static final int COVERING_SEEDS_MAX = 64;
     private static final int SEEDS = Integer.getInteger("cairn.transaction.virtual.seeds", SEEDS_MIN);
     private static final int FIRST_SEED = Integer.getInteger("cairn.transaction.virtual.first", 1);
 
@@ -27,7 +29,8 @@ final class VirtualTransactionsTest {
         final Set<Event> missing = EnumSet.complementOf(EnumSet.of(Event.FAILOVER));
         long chainWaitCount = 0;
         long yieldCount = 0;
-        for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+        final int seedsMax = SEEDS < SEEDS_MIN ? SEEDS : Math.max(SEEDS, COVERING_SEEDS_MAX);
+        for (int seed = FIRST_SEED; seed < FIRST_SEED + (missing.isEmpty() ? SEEDS : seedsMax); seed++) {
             final VirtualTransactions run = new VirtualTransactions(seed);
             assertNull(assertDoesNotThrow(run::run, "seed " + seed), "seed " + seed);
             assertTrue(run.scheduler.keyWaitCount > 0, "nobody queued for a key in seed " + seed);
