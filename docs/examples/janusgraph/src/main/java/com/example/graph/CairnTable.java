@@ -18,6 +18,9 @@ import java.util.Map;
 
 /** One of JanusGraph's stores, such as that of the edges, as a table. Thread-safe. */
 final class CairnTable implements OrderedKeyValueStore {
+    /** JanusGraph expects a cell to be gone as soon as its seconds have passed. Cairn hides a key only once it has logged that they have. */
+    private static final Duration EXPIRY_LEAD = Duration.ofMillis(250);
+
     private final KeyValueTable table;
 
     CairnTable(final KeyValueTable table) {
@@ -57,7 +60,7 @@ final class CairnTable implements OrderedKeyValueStore {
     @Override
     public void insert(final StaticBuffer key, final StaticBuffer value, final StoreTransaction tx, final Integer ttlSeconds)
         throws BackendException {
-        final Duration timeToLive = ttlSeconds == null ? Duration.ZERO : Duration.ofSeconds(ttlSeconds);
+        final Duration timeToLive = ttlSeconds == null || ttlSeconds == 0 ? Duration.ZERO : Duration.ofSeconds(ttlSeconds).minus(EXPIRY_LEAD);
         ((CairnTransaction)tx).write(table, rows -> rows.put(bytes(key), bytes(value), timeToLive));
     }
 
