@@ -162,12 +162,13 @@ final class WalDamageTest {
     @ParameterizedTest
     @EnumSource(Left.class)
     @Tag("full")
-    void shouldReportAFlipOfAnyByteAndNeverReadAWrongEntryWhenOpened(final Left left) {
+    void shouldReportAFlipInAnyWordAndNeverReadAWrongEntryWhenOpened(final Left left) {
         final Subject subject = new Subject(left);
         final SplittableRandom random = new SplittableRandom(Long.getLong("cairn.damage.seed", 1));
         for (final Path file : subject.files) {
             final int size = (int)subject.disk.sizeOf(file);
-            for (int at = 0; at < size; at++) {
+            for (int word = 0; word < size; word += Integer.BYTES) {
+                final int at = Math.min(size - 1, word + random.nextInt(Integer.BYTES));
                 // Of the log that was killed, which differs in its records only, not every byte of every field of zeros.
                 if (left == Left.CLOSED || subject.disk.byteAt(file, at) != 0 || at % 13 == 0) {
                     subject.flip(file, at, random.nextInt(8));

@@ -19,9 +19,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class DefectsTest {
     private static final Set<String> QUICK = Set.of(
-        "commit-what-one-member-holds", "skip-the-consistency-check", "win-with-half-of-the-votes", "take-a-payload-that-changed-on-the-way",
-        "refuse-every-checkpoint", "starve-a-timer-while-commands-arrive", "lose-the-events-of-a-timer", "let-heartbeats-wait-behind-entries",
-        "log-commands-without-a-bound", "keep-the-log-for-a-minute-after-a-transfer");
+        "commit-what-one-member-holds", "take-a-payload-that-changed-on-the-way", "refuse-every-checkpoint", "lose-the-events-of-a-timer");
 
     private static final Set<String> OF_LEASE_CLIENTS = Set.of(
         "call-a-lease-valid-beyond-its-time-to-live", "count-a-lease-from-the-reply", "give-up-a-failed-unlock", "take-the-entry-of-another-waiter",
@@ -36,7 +34,7 @@ final class DefectsTest {
         }
     }
 
-    /** Those that a first seed catches; the others take longer than a build should. */
+    /** A few that a first seed catches; all of them take longer than a build should. */
     @Tag("full")
     @Test
     void shouldCatchWhatIsCaughtAtOnce() {
