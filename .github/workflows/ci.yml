@@ -4,19 +4,21 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '43 1 * * *'
   workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 90 }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -31,4 +33,4 @@ jobs:
             25
             17
       # Without root, the tests that mount file systems or create network namespaces would be skipped.
-      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "JAVA_HOME_25_X64=$JAVA_HOME_25_X64" .ci/run
+      - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "JAVA_HOME_25_X64=$JAVA_HOME_25_X64" .ci/run ${{ github.event_name == 'schedule' && 'soak' || '' }}

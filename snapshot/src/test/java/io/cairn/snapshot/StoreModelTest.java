@@ -59,7 +59,7 @@ final class StoreModelTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    @Tag("full")
+    @Tag("soak")
     void shouldKeepItsInvariantsThroughALongHistory(final long seed) {
         run(seed, seed % 2 == 0, 150);
     }

@@ -48,6 +48,7 @@ class DslComparisonTest {
         DslComparison.compare(directory, operator, SEED, Map.of());
     }
 
+    @Tag("soak")
     @ParameterizedTest
     @MethodSource("operators")
     void shouldEqualRocksDbWithTransactionalStores(final String operator) throws IOException {
@@ -55,6 +56,7 @@ class DslComparisonTest {
             StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2, StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, "true"));
     }
 
+    @Tag("soak")
     @ParameterizedTest
     @MethodSource("operators")
     void shouldEqualRocksDbWithHeaders(final String operator) throws IOException {

@@ -13,7 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 /**
  * The {@link Lifecycle} on a real broker, with both ways in which Kafka Streams keeps changelog offsets.
  */
-@Tag("full")
+@Tag("soak")
 class LifecycleTest {
     @TempDir
     private Path directory;
@@ -23,7 +23,6 @@ class LifecycleTest {
         run(JavaProcess.ownClassPath());
     }
 
-    @Tag("soak")
     @Test
     void shouldEqualRocksDbOnTheOldestKafka() throws IOException, InterruptedException {
         run(OldKafka.classPath());

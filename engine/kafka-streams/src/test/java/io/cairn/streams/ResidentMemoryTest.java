@@ -19,7 +19,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** {@code cairn.memory.max.bytes} as the kernel counts it, in a JVM whose heap is small and resident from the start. */
-@Tag("full")
+@Tag("soak")
 class ResidentMemoryTest {
     private static final int BOUND_MIB = 16;
     /** Buffers of the snapshots and merges in progress, and the classes and code that the JVM adds meanwhile. */

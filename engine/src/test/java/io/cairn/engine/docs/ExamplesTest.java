@@ -177,12 +177,14 @@ final class ExamplesTest {
         assertEquals(List.of(), Stream.of("<parent>", "junit", "${revision}").filter(bom::contains).toList());
     }
 
+    @Tag("soak")
     @Test
     void shouldRunJobsWithAnEmbeddedEngine() throws IOException, InterruptedException {
         assertPrints("job 1: resize photos\njob 2: send invoices\nwaiting: [rebuild index]", "embedded");
     }
 
     /** {@link OrderBookExampleTest} runs it. */
+    @Tag("soak")
     @Test
     void shouldBuildAndTestTheOrderBook() throws IOException, InterruptedException {
         assertPrints("", "order-book");
@@ -208,6 +210,7 @@ final class ExamplesTest {
         assertPrints("Ada: -12\nGrace: 12", "shaded");
     }
 
+    @Tag("soak")
     @Test
     void shouldKeepNotesBehindHttp() throws IOException, InterruptedException, ExecutionException {
         try (BufferedReader out = type("spring-boot")) {

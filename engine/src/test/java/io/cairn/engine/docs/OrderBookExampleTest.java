@@ -26,7 +26,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 /** Types the commands of the order book's page: three processes go through a rolling upgrade, events, a backup and a restore. */
-@Tag("full")
+@Tag("soak")
 final class OrderBookExampleTest {
     private static final String BOOK = "docs/examples/order-book";
     private static final String TIMEOUT_S = "500";

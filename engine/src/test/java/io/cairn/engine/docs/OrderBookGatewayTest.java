@@ -42,7 +42,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 /** Three member processes trade while the leader and the gateway are killed, as often as the property {@code cairn.gateway.kills} says. */
-@Tag("full")
+@Tag("soak")
 @Timeout(1_200)
 final class OrderBookGatewayTest {
     private static final int KILLS = Integer.getInteger("cairn.gateway.kills", 1);

@@ -67,6 +67,7 @@ final class PinningTest {
     }
 
     /** The node starts on one core, so it has these threads only if its profile counts the cores that the recipe names. */
+    @Tag("soak")
     @Test
     void shouldPinTheSpinningThreadsOfANode() throws IOException, InterruptedException {
         assumeTrue(Files.getFileStore(Path.of("/dev/shm")).getUsableSpace() > 1L << 30, "the network thread may be named after another directory");

@@ -190,6 +190,7 @@ final class TlsHistoryTest {
     }
 
     /** Each call opens a connection of its own, with a handshake. On a quiet machine, set the property to the default of 300. */
+    @Tag("soak")
     @Test
     void shouldHoldNoElectionWhileAHundredClientsReconnect() throws IOException {
         distribute(oldCa, oldCa);

@@ -58,6 +58,7 @@ final class TortureTest {
         return report;
     }
 
+    @Tag("soak")
     @Test
     @Timeout(600)
     void shouldLoseNothingWhenMembersAreKilledPausedAndRestarted() {

@@ -175,6 +175,7 @@ final class NetworkTest {
             """);
     }
 
+    @Tag("soak")
     @Test
     void shouldRunMembersBehindPublishedPorts() throws IOException, InterruptedException {
         assertPrints(List.of("loaded 2000", "nothing lost"), NAT, """
@@ -190,6 +191,7 @@ final class NetworkTest {
             """);
     }
 
+    @Tag("soak")
     @Test
     void shouldWorkByDefaultOnAPathThatDropsPacketsAbove1280Bytes() throws IOException, InterruptedException {
         assertPrints(List.of("loaded 1000", "nothing lost"), "host a 1; drop a 'ip length > 1280'", """
@@ -229,6 +231,7 @@ final class NetworkTest {
             """);
     }
 
+    @Tag("soak")
     @Test
     void shouldTakeABulkLoadAt40MillisecondsRoundTripWithoutAnElection() throws IOException, InterruptedException {
         assertPrints(List.of("delayed", "loaded 10000", "0 elections", "nothing lost"), "hash vde_switch wirefilter; host a 1; delay a 1", """

@@ -294,6 +294,7 @@ class NodeProcessTest {
     }
 
     /** Two of three copies of an entry that was acknowledged: the third is down, and without it nothing goes on, which everybody is told. */
+    @Tag("soak")
     @Test
     void shouldRefuseToGoOnWithoutAnEntryThatAMajorityHasLostAndSaySo() throws IOException, InterruptedException {
         choosePorts(3);

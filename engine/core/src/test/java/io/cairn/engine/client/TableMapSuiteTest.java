@@ -30,7 +30,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * <li>{@code SERIALIZABLE}: the map is a view of an open store.</li>
  * </ul>
  */
-@Tag("full")
+@Tag("soak")
 final class TableMapSuiteTest {
     /** A test of the suite holds no more maps than this at once. */
     private static final int TABLES = 4;

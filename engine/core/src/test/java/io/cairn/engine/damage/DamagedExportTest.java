@@ -186,6 +186,7 @@ final class DamagedExportTest {
         }
     }
 
+    @Tag("soak")
     @Test
     void shouldGiveTheRowsAndWarningsOfAWritableOpenOrRefuse() throws IOException {
         final SplittableRandom random = new SplittableRandom(SEED);

@@ -27,8 +27,15 @@ final class GoneMemoryTest {
     @TempDir
     Path dir;
 
+    @Tag("soak")
     @ParameterizedTest
-    @ValueSource(strings = {"invoker", "callers", "shared", "dedicated", "member"})
+    @ValueSource(strings = {"invoker", "shared", "dedicated"})
+    void shouldAnswerOrThrowInTheOtherThreadingModes(final String mode) throws Exception {
+        shouldAnswerOrThrowWhenItIsClosed(mode);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"callers", "member"})
     void shouldAnswerOrThrowWhenItIsClosed(final String mode) throws Exception {
         final List<String> command = new ArrayList<>();
         command.add(System.getProperty("java.home") + File.separator + "bin" + File.separator + "java");

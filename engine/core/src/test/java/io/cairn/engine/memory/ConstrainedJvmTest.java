@@ -24,6 +24,7 @@ final class ConstrainedJvmTest {
     @TempDir
     private Path dir;
 
+    @Tag("soak")
     @Test
     void shouldKeepTheCacheBoundedWhenAHundredThousandVirtualThreadsMiss() throws IOException, InterruptedException {
         final Path jdk = Jdks.withVirtualThreads();
@@ -35,6 +36,7 @@ final class ConstrainedJvmTest {
     }
 
     /** Cleaning up needs more stack than the step before it when only that step is compiled, which the options make certain. */
+    @Tag("soak")
     @Test
     void shouldLeakNoGuardOrFrameWhenTheStackOverflowsInARead() throws IOException, InterruptedException {
         final Properties results = run(Jdks.CURRENT, "stack-overflows", 60_000, "-Xmx256m", "-Dcairn.state.cache.size=16m", "-XX:TieredStopAtLevel=1",

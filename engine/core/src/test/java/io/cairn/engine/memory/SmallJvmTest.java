@@ -23,7 +23,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** What fits into a JVM with a small heap, one flag and no explicit garbage collection. */
-@Tag("full")
+@Tag("soak")
 final class SmallJvmTest {
     @TempDir
     private Path dir;

@@ -65,7 +65,7 @@ class LoadKillTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("soak")
     void shouldFindEveryAcknowledgedLineWhenKilledAtAnyMoment() throws IOException, InterruptedException {
         killAndCheck(KILLS);
     }
