@@ -90,6 +90,7 @@ final class CapacityCommandTest {
         assertEquals(hasDevice ? 24 : 22, figures.size(), text::toString);
     }
 
+    @Tag("soak")
     @Test
     void shouldMeasureTheFirstSecondsAfterAStartAndAfterALoad() {
         assertEquals(0, run("--rows start,after-load --only cairn --keys 2k --size 1m --no-cgroup --sustain 120ms --data-dir " + directory),
@@ -109,6 +110,7 @@ final class CapacityCommandTest {
             text::toString);
     }
 
+    @Tag("soak")
     @Test
     void shouldMeasureTheSortedLoadsBesideAReader() {
         assertEquals(0, run("--rows bulk --only cairn,rocksdb-sst --size 8m --no-cgroup --data-dir " + directory), text::toString);
@@ -117,6 +119,7 @@ final class CapacityCommandTest {
         }
     }
 
+    @Tag("soak")
     @Test
     void shouldCutOffTheLoadOfAPeerAndSaySo() {
         assertEquals(0, run("--rows memory --only lmdb --size 1m --no-cgroup --load-limit 1ns --data-dir " + directory), text::toString);

@@ -134,6 +134,7 @@ final class PeersCommandTest {
         return Document.fromJson(Json.read(Files.readString(json)));
     }
 
+    @Tag("soak")
     @Test
     void shouldMeasureEveryRowOfTheServiceWorkloadForEveryProduct() throws IOException {
         final Document document = measure("peers --threads 3 --distribution zipfian --threading shared --keys 1200 --duration 20ms --runs 1");
@@ -145,6 +146,7 @@ final class PeersCommandTest {
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +put, 3 threads without fsync +lmdb .* durability os .*")));
     }
 
+    @Tag("soak")
     @Test
     void shouldCompareReadsBesideBatchesForEveryProduct() throws IOException {
         final Document document = measure("peers --suite batches --durability os --keys 20k --duration 10ms --runs 1");
@@ -155,6 +157,7 @@ final class PeersCommandTest {
         }
     }
 
+    @Tag("soak")
     @Test
     void shouldSampleTheSnapshotPauseInEveryRun() throws IOException {
         final Document document = measure(

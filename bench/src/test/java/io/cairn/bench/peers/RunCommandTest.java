@@ -121,6 +121,7 @@ final class RunCommandTest {
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +snapshot.rate +32m +48m")), out.toString());
     }
 
+    @Tag("soak")
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "queue|[cairn, rocksdb, lmdb]|{}", "sessions|[cairn, rocksdb]|{lmdb=LMDB has no times to live}", "long-reads|[cairn, rocksdb, lmdb]|{}",
@@ -135,6 +136,7 @@ final class RunCommandTest {
         assertTrue(out.toString().contains("warning: a run had fewer than two snapshots or flushes of cairn, rocksdb"), out.toString());
     }
 
+    @Tag("soak")
     @Test
     void shouldRunTheClientOfYcsbOnRocksDbToo() throws IOException {
         final CommandLine commandLine = CommandLines.create().setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
@@ -176,6 +178,7 @@ final class RunCommandTest {
         assertTrue(out.toString().contains("calls with an error status"), out.toString());
     }
 
+    @Tag("soak")
     @Test
     @Timeout(240)
     void shouldMeasureTheMachineOfACluster() throws IOException {
@@ -186,6 +189,7 @@ final class RunCommandTest {
     }
 
     /** The user's tables hold the very keys that the workload writes. */
+    @Tag("soak")
     @Test
     @Timeout(240)
     void shouldLeaveTheDataOfAClusterAsItWas() throws IOException {

@@ -181,6 +181,7 @@ final class EmbeddedRunTest {
         assertTrue(((Number) document.configuration().get("snapshots")).intValue() >= 2);
     }
 
+    @Tag("soak")
     @Test
     void shouldOpenAgainWhenRecoveryRuns() throws IOException {
         final Document document = run("recovery --profile small --keys 200 --state-size 64k --commands 1000 --runs 2");
@@ -201,6 +202,7 @@ final class EmbeddedRunTest {
         document.results().forEach(result -> assertEquals(0L, ((Number) result.extraFields().get("failed")).longValue(), result.label()));
     }
 
+    @Tag("soak")
     @Test
     void shouldCompareWithTheDiskWhenTheLogAloneRuns() throws IOException {
         final Document document = run("wal --burst 1m --sustained 1m --runs 1");
@@ -210,6 +212,7 @@ final class EmbeddedRunTest {
         assertTrue(out.toString().contains("the disk's own sequential write"));
     }
 
+    @Tag("soak")
     @ParameterizedTest
     @CsvSource({"ipc,3,1", "udp,3,2", "ipc,1,1"})
     void shouldMeasureAClusterBesideAeron(final String transport, final int members, final int threads) throws IOException {
@@ -225,6 +228,7 @@ final class EmbeddedRunTest {
         assertEquals(members, ((Number) document.configuration().get("members")).intValue());
     }
 
+    @Tag("soak")
     @Test
     void shouldMeasureAClusterOfProcesses() throws IOException {
         final Document document = run("cluster --processes --profile small --keys 200 --rate 200 --in-flight 50 --duration 50ms --warm-up 20ms "

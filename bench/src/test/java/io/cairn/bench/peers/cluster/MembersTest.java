@@ -31,11 +31,13 @@ class MembersTest {
     @TempDir
     Path directory;
 
+    @Tag("soak")
     @Test
     void shouldAnswerAndWriteSnapshotsWithAeronCluster() {
         check(settings -> new AeronMembers(settings, false));
     }
 
+    @Tag("soak")
     @Test
     void shouldAnswerAndWriteSnapshotsWithJRaft() {
         check(JRaftMembers::new);

@@ -85,6 +85,7 @@ final class NetworkTest {
     }
 
     /** Every kind of media driver thread has to pass on what arrives at the client port. */
+    @Tag("soak")
     @Test
     void shouldServeAMasqueradedClientThatMayOnlySendToOnePort() throws IOException, InterruptedException {
         assertPrints(List.of("loaded 2000", "watched 2000", "backed up", "3 members answer", "doctor: 3 paths", "nothing lost"), NAT, """

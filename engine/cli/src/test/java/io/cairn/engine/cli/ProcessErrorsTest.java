@@ -192,6 +192,7 @@ class ProcessErrorsTest {
             .assertOneLine(1, "flags that off-heap access needs: add --add-exports ");
     }
 
+    @Tag("soak")
     @Test
     void shouldStopWithAnErrorWhenTheDiskIsFullAndGoOnOnceThereIsRoom() throws IOException, InterruptedException {
         lines(100_000);

@@ -210,6 +210,7 @@ final class MembersProofTest {
         }
     }
 
+    @Tag("soak")
     @Test
     void shouldExchangeItsSecretUnderLoadWithoutLosingAWrite() throws IOException, InterruptedException {
         final Path first = Files.writeString(dir.resolve("first"), FIRST + "\n");

@@ -149,7 +149,7 @@ final class SimulationTest {
         assertEquals(alone, together);
     }
 
-    @Tag("full")
+    @Tag("soak")
     @Test
     void shouldDoTheSameInTwoProcessesWithTheSameSeed() throws IOException, InterruptedException {
         final String own = System.getProperty("java.home");
