@@ -26,8 +26,6 @@ import static java.nio.file.StandardOpenOption.WRITE;
  * @hidden
  */
 public final class NativeMemory {
-    /** The cleaner's thread refers to no class loader, and ends when this class is unloaded. */
-    private static final Cleaner CLEANER = Cleaner.create();
     /** Shorter buffers come from the C heap, which is cheaper than the system calls for a mapping. */
     private static final int MAPPED_LENGTH_MIN = 64 << 10;
     /** On macOS, a buffer of this length takes longer to zero than to map. */
@@ -35,6 +33,9 @@ public final class NativeMemory {
     private static final int ALIGNMENT = 128;
     /** Buffers use huge pages only up to this page size, because larger ones would waste too much memory. */
     private static final int HUGE_PAGE_BYTES_MAX = 2 << 20;
+
+    /** Its thread refers to no class loader, and ends when this class is unloaded. A failure to start it must not fail the class for good. */
+    private static Cleaner cleaner;
 
     private NativeMemory() {
     }
@@ -46,10 +47,11 @@ public final class NativeMemory {
      */
     public static ByteBuffer allocate(final int length) {
         if (length >= MAPPED_LENGTH_MIN && PosixMemory.isAvailable()) {
+            final Cleaner started = cleaner();
             final long address = PosixMemory.mapAnonymous(length);
             if (address != 0) {
                 final ByteBuffer buffer = PosixMemory.wrap(address, length);
-                whenUnreachable(buffer, () -> PosixMemory.unmap(address, length));
+                started.register(buffer, () -> PosixMemory.unmap(address, length));
                 return buffer;
             }
             Fallbacks.report(
@@ -126,6 +128,13 @@ public final class NativeMemory {
 
     /** Runs an action, such as unmapping memory, after {@code owner} has become unreachable. The action must not refer to the owner. */
     public static void whenUnreachable(final Object owner, final Runnable action) {
-        CLEANER.register(owner, action);
+        cleaner().register(owner, action);
+    }
+
+    private static synchronized Cleaner cleaner() {
+        if (cleaner == null) {
+            cleaner = Cleaner.create();
+        }
+        return cleaner;
     }
 }
