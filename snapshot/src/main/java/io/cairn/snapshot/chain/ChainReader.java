@@ -81,7 +81,7 @@ public final class ChainReader {
         }
         try {
             for (final Thread other : others) {
-                other.start();
+                startOrRun(other);
             }
             readPart(element, 0, (int)((long)pageCount / threads));
         } finally {
@@ -90,6 +90,14 @@ public final class ChainReader {
         }
         if (failure.get() != null) {
             LangUtil.rethrowUnchecked(failure.get());
+        }
+    }
+
+    private static void startOrRun(final Thread reader) {
+        try {
+            reader.start();
+        } catch (final OutOfMemoryError noThread) {
+            reader.run();
         }
     }
 
