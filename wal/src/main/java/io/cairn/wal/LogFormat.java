@@ -116,6 +116,12 @@ public final class LogFormat {
         return log.metadata().serialAtClose();
     }
 
+    /** Returns the last index of a log that was closed cleanly, or -1 for any other. Throws if it cannot be read. */
+    public static long lastIndexAtClose(final StorageIo storageIo, final Path dir) {
+        final LogMetadata metadata = LogMetadata.read(storageIo, dir);
+        return metadata.isClean() ? metadata.durableIndex() : -1;
+    }
+
     /** Returns true if the log in {@code dir} has a term, a vote or entries that came after a copy of it was made. Throws if one is unreadable. */
     public static boolean isAhead(final StorageIo storageIo, final Path dir, final Path copy) {
         return Arrays.compare(progress(storageIo, dir), progress(storageIo, copy)) > 0;
