@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.LogFormat;
 import io.cairn.wal.LogReader;
@@ -80,7 +81,7 @@ public final class StoreDirectories {
         if (hasOlderSerial) {
             evidence.add(dir.resolve(LogSerial.NAME).toString());
         }
-        if (isBehind(original)) {
+        if (isBehind(original) && (hasOlderSerial || !wasPutBackWhole(recorded, original))) {
             evidence.add(original.toString());
         }
         if (!evidence.isEmpty()) {
@@ -92,6 +93,22 @@ public final class StoreDirectories {
 
     private boolean isLogOf(final LogSerial recorded) {
         return recorded != null && fingerprint(wal).equals(OptionalLong.of(recorded.fingerprint()));
+    }
+
+    /**
+     * Returns true if the data directory and the snapshots are as old as a log whose serial number is not outdated. A closed log gets ahead only by a
+     * start, which the data directory would have recorded. A former log inside that directory shows that it was not replaced.
+     */
+    private boolean wasPutBackWhole(final LogSerial recorded, final Path former) {
+        if (!isLogOf(recorded) || io.realPath(former).startsWith(io.realPath(dir))) {
+            return false;
+        }
+        final long lastIndex = LogFormat.lastIndexAtClose(io, wal);
+        return lastIndex >= 0 && (!io.exists(snapshots) || listSnapshots(snapshots).stream().allMatch(manifest -> manifest.index() <= lastIndex));
+    }
+
+    private List<SnapshotManifest> listSnapshots(final Path place) {
+        return new SnapshotArchive(new SnapshotContext().dir(place).storageIo(io).conclude()).list();
     }
 
     /** The serial number misses the writes before a kill, and those of an earlier release. The former log shows them, if it can still be read. */
@@ -205,8 +222,7 @@ public final class StoreDirectories {
         if (place.equals(wal)) {
             return !WriteAheadLog.isFormatted(io, home) || fingerprint(home).equals(fingerprint(place));
         }
-        return new SnapshotArchive(new SnapshotContext().dir(place).storageIo(io).conclude()).list().stream()
-            .anyMatch(manifest -> History.of(manifest) == History.ofDirectory(io, dir, manifest));
+        return listSnapshots(place).stream().anyMatch(manifest -> History.of(manifest) == History.ofDirectory(io, dir, manifest));
     }
 
     private boolean hasData(final Path place) {

@@ -14,12 +14,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 import static io.cairn.engine.node.backup.BackupRig.DATA;
 import static io.cairn.engine.node.backup.BackupRig.assertRefused;
@@ -190,6 +193,50 @@ final class OutdatedLogTest {
             }
             assertEquals(-1, store.rowsWith(FAST));
             assertEquals(2, store.rowsWith(HOME));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldOpenAWholeCopyBesideTheNewerLogUnlessTheSnapshotsAreCurrent(final boolean keepsSnapshots) {
+        final Path saved = Path.of("/saved");
+        final Path savedLog = Path.of("/saved-log");
+        try (Store store = newStore("switch run stop")) {
+            BackupRig.copyTree(store.io, DATA, store.io, saved);
+            BackupRig.copyTree(store.io, FAST, store.io, savedLog);
+            store.play("run");
+            store.running.await(store.running.engine().takeSnapshot());
+            store.play("stop");
+            assertEquals(-1, store.rowsWith(savedLog), "the log alone");
+
+            final Predicate<Path> isPutBack = file -> !keepsSnapshots || !file.toString().contains("snapshot");
+            store.io.files().stream().filter(file -> file.startsWith(DATA)).filter(isPutBack).forEach(store.io::delete);
+            store.io.files().stream().filter(file -> file.startsWith(saved)).filter(isPutBack.negate()).forEach(store.io::delete);
+            BackupRig.copyTree(store.io, saved, store.io, DATA);
+
+            assertEquals(keepsSnapshots ? -1 : 1, store.rowsWith(savedLog));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldOpenAWholeCopyThatHoldsTheFilesOfALinkedLog(@TempDir final Path dir) throws IOException {
+        final Path data = Files.createDirectory(dir.resolve("data"));
+        Files.createSymbolicLink(data.resolve("wal"), Files.createDirectory(dir.resolve("fast")));
+        Cairn.open(data).close();
+        try (Stream<Path> files = Files.walk(data, FileVisitOption.FOLLOW_LINKS)) {
+            for (final Path file : files.toList()) {
+                Files.copy(file, dir.resolve("saved").resolve(data.relativize(file)));
+            }
+        }
+        try (Cairn store = Cairn.open(data)) {
+            store.put(new byte[1], new byte[1]);
+        }
+        Files.move(data, dir.resolve("newer"));
+        Files.move(dir.resolve("saved"), data);
+
+        try (Cairn store = Cairn.open(data)) {
+            assertEquals(0, store.count());
         }
     }
 
