@@ -13,7 +13,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * <ul>
  * <li>Before the cluster is known: the initial member list without a cluster id. This marks the directory as that of an empty member.</li>
  * <li>After a bootstrap: the cluster's first configuration, which all initial members compute alike. It applies until the log has a configuration
- * entry. Its feature level is the one that all founders advertised; the configuration itself is at the base level.</li>
+ * entry. Its feature level is the highest that all founders advertised and the cluster will use; the configuration itself is at the base
+ * level.</li>
  * <li>After the member was added to a cluster, or the cluster was recovered: a configuration without incarnations. Only its cluster id is used, and
  * overrides the ids of earlier clusters in the log.</li>
  * </ul>

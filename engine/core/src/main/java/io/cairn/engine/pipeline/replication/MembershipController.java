@@ -265,7 +265,8 @@ final class MembershipController {
         firstConfiguration = bootstrapped;
         foundersLevel = peerTable.commonLevel(bootstrapped.membership().members() & ~(1L << selfId), nowNs, Long.MAX_VALUE);
         // A release below level 4 would take a stored level for that of the first entry. It refuses a level that it does not know.
-        final ClusterConfiguration stored = foundersLevel >= FeatureLevel.LEASES ? bootstrapped.withFeatureLevel(foundersLevel) : bootstrapped;
+        final int storedLevel = Math.min(foundersLevel, wantedLevel);
+        final ClusterConfiguration stored = storedLevel >= FeatureLevel.LEASES ? bootstrapped.withFeatureLevel(storedLevel) : bootstrapped;
         syncerRequests.requestBootstrap(ConfigurationCodec.encode(bootstrapped), ConfigurationCodec.encode(stored));
         return 1;
     }
