@@ -258,7 +258,7 @@ final class EngineCloseTest {
 
                 @Override
                 public void writeTo(final SnapshotSink sink) {
-                    throw new LinkageError("no such snapshot");
+                    throw new InternalError("no such snapshot");
                 }
 
                 @Override

@@ -24,11 +24,11 @@ final class RequestedDigests {
         this.storage = storage;
     }
 
-    /** Records whether the state machine keeps all its state in tables, and returns the argument. */
+    /** Records whether the state machine keeps all its state in tables, and returns the snapshot for the engine to use. */
     MachineSnapshot observe(final MachineSnapshot snapshot) {
         hasSeenSnapshot = true;
         isInTables = snapshot.inTables();
-        return snapshot;
+        return snapshot == MachineSnapshot.IN_TABLES ? snapshot : new GuardedSnapshot(snapshot, isInTables);
     }
 
     /** Returns true if the state machine's last snapshot had state outside the tables. */
