@@ -34,7 +34,7 @@ final class PinnedStores implements AutoCloseable {
             release(readers);
             readers.checkOpen();
         }
-        final Cleaner.Cleanable cleanable = VersionRows.CLEANER.register(shared, () -> {
+        final Cleaner.Cleanable cleanable = LeakCleaner.SHARED.register(shared, () -> {
             if (!readers.isClosed()) {
                 release(readers);
                 ApiEvents.onPinLeaked(opener, index);

@@ -30,7 +30,6 @@ import java.util.function.Function;
  * has been called. If the iterator is abandoned without being closed, a cleaner releases the version and logs a warning.
  */
 final class VersionRows implements RowIterator {
-    static final Cleaner CLEANER = Cleaner.create();
 
     /** The size of the first page after a seek, which is often followed by few reads. Each later page is four times as large. */
     private static final int SEEK_ROWS = 8;
@@ -76,7 +75,7 @@ final class VersionRows implements RowIterator {
         position = version.position();
         pages = part -> query(version, tableId, part);
         final Release action = new Release(version);
-        final Cleaner.Cleanable cleanable = CLEANER.register(this, action);
+        final Cleaner.Cleanable cleanable = LeakCleaner.SHARED.register(this, action);
         release = () -> {
             action.isLeaked = false;
             cleanable.clean();
@@ -134,7 +133,12 @@ final class VersionRows implements RowIterator {
 
     /** Encodes a scan query at offset 0 and returns its length. */
     static int encodeScan(final ExpandableArrayBuffer query, final int tableId, final KeyRange part) {
-        final ScanRange scan = new ScanRange().reverse(part.isReversed()).rowsMax(part.limit());
+        return encodeScan(query, tableId, part, 0);
+    }
+
+    /** @param bytesMax the longest reply that the reader can take; 0 for any. */
+    static int encodeScan(final ExpandableArrayBuffer query, final int tableId, final KeyRange part, final int bytesMax) {
+        final ScanRange scan = new ScanRange().reverse(part.isReversed()).rowsMax(part.limit()).bytesMax(bytesMax);
         wrap(scan.prefix(), part.prefix());
         wrap(scan.from(), part.from());
         wrap(scan.to(), part.to());

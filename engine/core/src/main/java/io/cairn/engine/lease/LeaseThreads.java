@@ -65,12 +65,18 @@ final class LeaseThreads implements Scheduler, AutoCloseable {
 
     @Override
     public Future<?> send(final Runnable task, final long delayNs) {
-        return sender.schedule(task, delayNs, TimeUnit.NANOSECONDS);
+        return schedule(sender, task, delayNs);
     }
 
     @Override
     public Future<?> report(final Runnable task, final long delayNs) {
-        return reporter.schedule(task, delayNs, TimeUnit.NANOSECONDS);
+        return schedule(reporter, task, delayNs);
+    }
+
+    /** The thread starts first. Otherwise a task whose caller was told that no thread can start would stay queued, and run later. */
+    private static Future<?> schedule(final ScheduledThreadPoolExecutor executor, final Runnable task, final long delayNs) {
+        executor.prestartCoreThread();
+        return executor.schedule(task, delayNs, TimeUnit.NANOSECONDS);
     }
 
     @Override

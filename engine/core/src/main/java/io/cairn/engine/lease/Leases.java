@@ -86,7 +86,12 @@ public final class Leases implements AutoCloseable {
         }
         final Lease lease = new Lease(this, id, ttlMs, sentNs);
         open.add(lease);
-        lease.start();
+        try {
+            lease.start();
+        } catch (final OutOfMemoryError noThread) {
+            open.remove(lease);
+            throw noThread;
+        }
         return lease;
     }
 

@@ -57,7 +57,7 @@ public final class PrefixCache implements AutoCloseable {
         try {
             follower.start();
             return this;
-        } catch (final RuntimeException ex) {
+        } catch (final RuntimeException | OutOfMemoryError ex) {
             close();
             throw ex;
         }

@@ -31,8 +31,9 @@ final class StateListeners {
 
     void add(final Consumer<Lease.State> listener) {
         Objects.requireNonNull(listener, "listener");
-        hasListeners = true;
         scheduler.report(() -> {
+            // Set here, so that nothing else needs the thread unless it has started. The report below covers all earlier changes.
+            hasListeners = true;
             report();
             listeners.add(listener);
             if (reported != Lease.State.VALID) {

@@ -18,7 +18,12 @@ final class TimedPin implements AutoCloseable {
     TimedPin(final Pin pinned, final Scheduler scheduler, final long lifetimeNs) {
         this.pinned = pinned;
         end.thenRun(this::releaseIfEnded);
-        scheduler.completeAfter(end, lifetimeNs);
+        try {
+            scheduler.completeAfter(end, lifetimeNs);
+        } catch (final OutOfMemoryError noTimerThread) {
+            close();
+            throw noTimerThread;
+        }
     }
 
     void onEnd(final Runnable task) {

@@ -57,10 +57,15 @@ public final class DigestMailbox {
         }
         queued.add(new QueuedDigest(view, digest));
         if (!isRunning) {
-            final Thread thread = Threads.daemon(this::compute, "cairn-digest");
-            thread.setPriority(Thread.MIN_PRIORITY);
-            thread.start();
-            isRunning = true;
+            try {
+                final Thread thread = Threads.daemon(this::compute, "cairn-digest");
+                thread.setPriority(Thread.MIN_PRIORITY);
+                thread.start();
+                isRunning = true;
+            } catch (final OutOfMemoryError noThread) {
+                queued.removeLast().view().close();
+                refuse(view.index(), "this member cannot start a thread; try again");
+            }
         }
     }
 

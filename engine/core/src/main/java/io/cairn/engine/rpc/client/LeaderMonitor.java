@@ -7,8 +7,8 @@ import org.agrona.ErrorHandler;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -25,10 +25,12 @@ final class LeaderMonitor implements ClientTask, MemberConnection.Listener {
     private final LeaderListener listener;
     private final ErrorHandler errorHandler;
     /** Null in invoker mode. */
-    private final ExecutorService thread;
+    private final ThreadPoolExecutor thread;
     private final List<Subchannel> connections = new ArrayList<>();
     private long triedNs;
     private boolean isLost;
+    /** When a report that found no thread is tried again. */
+    private long reportDueNs;
 
     LeaderMonitor(final RemoteAgent agent, final RemoteSettings settings, final LeaderListener listener, final boolean isInvoker,
         final ErrorHandler errorHandler, final long nowNs) {
@@ -36,8 +38,24 @@ final class LeaderMonitor implements ClientTask, MemberConnection.Listener {
         this.listener = listener;
         this.errorHandler = errorHandler;
         absence = new LeaderAbsence(settings.idleHeartbeatNs(), settings.livenessNs(), nowNs);
-        thread = isInvoker ? null : Executors.newSingleThreadExecutor(task -> Threads.daemon(task, "cairn-leader-listener"));
+        thread = isInvoker ? null :
+            new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Threads.daemon(task, "cairn-leader-listener"));
         triedNs = nowNs - RETRY_NS;
+        // An outage is when an application's threads pile up, so the thread starts now.
+        hasThread(nowNs);
+    }
+
+    private boolean hasThread(final long nowNs) {
+        reportDueNs = nowNs;
+        try {
+            if (thread != null) {
+                thread.prestartCoreThread();
+            }
+            return true;
+        } catch (final OutOfMemoryError noThread) {
+            reportDueNs = nowNs + SEARCH_NS;
+            return false;
+        }
     }
 
     @Override
@@ -55,7 +73,7 @@ final class LeaderMonitor implements ClientTask, MemberConnection.Listener {
             triedNs = nowNs;
             connectMissing(nowNs);
         }
-        if (isLost != absence.isLost()) {
+        if (isLost != absence.isLost() && nowNs - reportDueNs >= 0 && hasThread(nowNs)) {
             isLost = !isLost;
             report(isLost ? listener::onLeaderLost : listener::onLeaderRegained);
         }

@@ -35,6 +35,7 @@ public final class ChangeService implements AutoCloseable {
     /** Why a store with the key-value machine refuses a subscription to events. */
     public static final String NO_EVENTS = "the key-value machine emits no events: subscribe to its changes instead";
 
+    private static final String NO_THREAD = "member cannot start a thread";
     private static final int REQUESTS_MAX = 1_024;
     private static final int ENTRIES_LIMIT = 1 << 16;
     /** Limit on entries times filters that one request may evaluate before the next request gets a turn. */
@@ -124,16 +125,13 @@ public final class ChangeService implements AutoCloseable {
         final PositionRead position = request.has(ChangesRequest.POSITION) ? new PositionRead(positions, control.beginRead()) : null;
         final String reason;
         synchronized (this) {
-            if (!isClosed && requestCount < REQUESTS_MAX) {
+            if (!isClosed && requestCount < REQUESTS_MAX && tryStart()) {
                 requestCount++;
                 newRequests.add(new PendingRequest(request, status.leader() >= 0, lagReason, position, answer));
-                if (thread == null) {
-                    start();
-                }
                 LockSupport.unpark(thread);
                 return;
             }
-            reason = isClosed ? "member is shutting down" : "too many watch requests (limit " + REQUESTS_MAX + ")";
+            reason = isClosed ? "member is shutting down" : thread == null ? NO_THREAD : "too many watch requests (limit " + REQUESTS_MAX + ")";
         }
         answer.accept(ChangesReply.empty(ChangesReply.ELSEWHERE, request.fromIndex(), reason).encode());
     }
@@ -205,23 +203,32 @@ public final class ChangeService implements AutoCloseable {
             thread = null;
             notifyAll();
         }
-        if (!newRequests.isEmpty()) {
-            start();
+        if (!newRequests.isEmpty() && !tryStart()) {
+            newRequests.forEach(pending -> pending.answer.accept(
+                ChangesReply.empty(ChangesReply.ELSEWHERE, pending.request.fromIndex(), NO_THREAD).encode()));
+            newRequests.clear();
+            requestCount = 0;
         }
     }
 
     /** Starts the thread now, and keeps it until the service is closed. */
     synchronized void keepThread() {
         keepsThread = true;
-        if (thread == null) {
-            start();
-        }
+        tryStart();
     }
 
-    private void start() {
-        final Thread started = Threads.daemon(this::run, "cairn-changes");
-        started.start();
-        thread = started;
+    /** Returns true if the thread runs. The caller holds the monitor. */
+    private boolean tryStart() {
+        try {
+            if (thread == null) {
+                final Thread started = Threads.daemon(this::run, "cairn-changes");
+                started.start();
+                thread = started;
+            }
+            return true;
+        } catch (final OutOfMemoryError noThread) {
+            return false;
+        }
     }
 
     /** Replies to the request if possible. Returns false if it must keep waiting. */

@@ -17,6 +17,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -104,8 +105,13 @@ public final class VersionService implements AutoCloseable {
 
     /** A request for an entry that is not applied yet is rescheduled with backoff, so that it does not delay other requests. */
     private void schedule(final VersionRequest request, final String client, final Consumer<byte[]> answer, final long delayNs) {
+        // The executor queues a task before it starts a thread, so a request that is refused for lack of one may still come up later.
+        final AtomicBoolean isTaken = new AtomicBoolean();
         try {
             executor.schedule(() -> {
+                if (isTaken.getAndSet(true)) {
+                    return;
+                }
                 if (request.versionId() == 0 && appliedIndex.getAsLong() < request.indexMin() && 2 * delayNs < CATCH_UP_NS) {
                     schedule(request, client, answer, Math.max(PAUSE_NS, 2 * delayNs));
                 } else {
@@ -115,6 +121,11 @@ public final class VersionService implements AutoCloseable {
             }, delayNs, TimeUnit.NANOSECONDS);
         } catch (final RejectedExecutionException ex) {
             answer.accept(VersionReply.empty(VersionReply.ELSEWHERE, "member is shutting down").encode());
+        } catch (final OutOfMemoryError noThread) {
+            if (!isTaken.getAndSet(true)) {
+                openCount.decrementAndGet();
+                answer.accept(VersionReply.empty(VersionReply.ELSEWHERE, "member cannot start a thread").encode());
+            }
         }
     }
 
@@ -192,8 +203,8 @@ public final class VersionService implements AutoCloseable {
             }).get(CLOSING_S, TimeUnit.SECONDS);
         } catch (final InterruptedException ex) {
             isInterrupted = true;
-        } catch (final ExecutionException | TimeoutException ex) {
-            // Any remaining views stay pinned until the process exits.
+        } catch (final ExecutionException | TimeoutException | OutOfMemoryError ex) {
+            // Any remaining views stay pinned until the process exits. If no thread could start, there are none.
         }
         executor.shutdownNow();
         Threads.keepInterrupt(isInterrupted);
