@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.HistoryChangedException;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -17,6 +18,7 @@ import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.ScanRange;
+import io.cairn.fsm.page.DamagedPageException;
 import org.agrona.ExpandableArrayBuffer;
 
 import java.nio.charset.StandardCharsets;
@@ -28,6 +30,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /** One table of a store: encodes its requests and decodes their replies. Thread-safe. */
 sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStore {
@@ -36,6 +39,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     private static final int EXPECTED = 2;
     private static final int AFTER = 3;
     private static final byte[] ANY_KEY = {0};
+    private static final byte[] ANY_NAME = {'x'};
     /** An iterator copies a range of up to this many bytes instead of pinning the state. */
     private static final int COPIED_RANGE_BYTES_MAX = 4 << 10;
 
@@ -322,12 +326,31 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     @Override
     public CompletableFuture<Long> countAsync() {
-        final LocalReads reads = isPending() ? null : calls.localReads();
-        // On a member, the read index would cost as much as the query.
+        final boolean followsWrites = isPending();
+        final LocalReads reads = followsWrites ? null : calls.localReads();
         final Long count = reads == null || reads.needsReadIndex() ? null : reads.count(id);
         if (count != null) {
             return calls.result(isBlocking, count);
         }
+        if (!calls.canReadBeside(isBlocking)) {
+            return queryCount();
+        }
+        final LiveState state = followsWrites ? null : stateOfSingleNode();
+        // Any query gives a read index. This one needs no rows, which may be lost.
+        final CompletableFuture<Long> readIndex = state != null ? CompletableFuture.completedFuture(state.index()) :
+            calls.query(isBlocking, followsWrites, out -> out.client().tableByName(out.wrap(KEY, ANY_NAME)), (status, index, answer) -> index);
+        return calls.readBeside(isBlocking, readIndex, blockingView::countFrom);
+    }
+
+    /** Counts without the Applier, which would have to look up every expired key that is not evicted yet, while all writes wait. */
+    private long countFrom(final long readIndex) {
+        final LocalReads reads = calls.localReads();
+        final Long live = reads == null ? null : reads.count(id);
+        final Long count = live != null ? live : readPinned(() -> readIndex, pinned -> pinned.count(id));
+        return count != null ? count : await(queryCount());
+    }
+
+    private CompletableFuture<Long> queryCount() {
         final Call.Decoder<Long> decoder = (status, index, answer) -> answer.number();
         return query(out -> out.client().count(id), decoder.unsupportedAs(ApplyStatus.MALFORMED));
     }
@@ -350,8 +373,12 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
             return local.page();
         }
+        final Page pinned = local == null ? pageBesideEviction(version -> version.pageKeys(id, range)) : null;
+        if (pinned != null) {
+            return pinned;
+        }
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
-        final int length = RangeQueries.encodeScanKeys(query, id, range);
+        final int length = RangeQueries.encodeScanKeys(query, id, range, calls.channel().bodyBytesMax());
         try {
             return await(blockingView.query(out -> out.client().query(query, 0, length), (status, index, answer) -> page(answer)));
         } catch (final KeyValueException ex) {
@@ -373,10 +400,38 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
             return calls.result(isBlocking, local.page());
         }
+        final Page pinned = local != null ? null : pageBesideEviction(version -> {
+            final Page page = version.page(id, range);
+            span.add(version.version().index());
+            return page;
+        });
+        if (pinned != null) {
+            return calls.result(isBlocking, pinned);
+        }
         return query(out -> out.client().scan(id, toScanRange(out, range)), (status, index, answer) -> {
             span.add(index);
             return page(answer);
         });
+    }
+
+    /** A scan of expired rows keeps conflicting with their eviction, and the Applier would have to pass them all. Returns null for any other. */
+    private Page pageBesideEviction(final Function<PinnedReads, Page> read) {
+        final LocalReads reads = isBlocking ? calls.localReads() : null;
+        return reads != null && reads.mayHaveExpiredKeys() ? readPinned(this::indexToPin, read) : null;
+    }
+
+    /** Returns null if the caller should send a query instead, which gives the status of a failure, awaits a rebuild, and follows a restore. */
+    private <T> T readPinned(final LongSupplier readIndex, final Function<PinnedReads, T> read) {
+        try (PinnedReads pinned = PinnedReads.timed(calls.versionTimeoutNs(), () -> group.tryPin(readIndex))) {
+            return pinned == null ? null : read.apply(pinned);
+        } catch (final KeyValueException ex) {
+            if (ex.status() == ReplyStatus.UNKNOWN) {
+                throw ex;
+            }
+            return null;
+        } catch (final DamagedPageException | HistoryChangedException ex) {
+            return null;
+        }
     }
 
     /** Reads a row, blocking, and records its version in the span. The caller must not modify the key afterwards. */
@@ -415,9 +470,14 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     /** Returns the index that a pinned version must include. A single node needs no query for that, which would wait for a long entry. */
     private long indexToPin() {
         final boolean followsWrites = calls.pending.mayChangeAnything();
-        final LiveState state = followsWrites ? null : stateOfSingleNode();
+        final LiveState state = followsWrites || needsTimedQueryToPin() ? null : stateOfSingleNode();
         final long index = state == null ? -1 : state.index();
         return index < 0 ? awaitReadIndex(followsWrites) : index;
+    }
+
+    /** Opening a view waits for the Applier without a limit, so a call with a timeout first makes sure that it answers. */
+    private boolean needsTimedQueryToPin() {
+        return calls.hasTimeout() && !isBesideLongEntry();
     }
 
     /** Returns true if a query would now wait for a long entry, whereas a version can be pinned at once. */
@@ -464,8 +524,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (local != null && !local.page().hasMore()) {
             return new VersionRows(local.index(), group.positionOf(local.index()), local.page().rows(), range);
         }
-        return CallDeadline.within(
-            calls.versionTimeoutNs(), () -> new VersionRows(calls.version(local == null ? awaitReadIndex(isPending()) : local.index()), id, range));
+        return CallDeadline.within(calls.versionTimeoutNs(), () -> new VersionRows(
+            calls.version(local == null || needsTimedQueryToPin() ? awaitReadIndex(isPending()) : local.index()), id, range));
     }
 
     private static ScanRange toScanRange(final CallWindow out, final KeyRange range) {

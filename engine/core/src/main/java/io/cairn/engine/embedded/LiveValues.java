@@ -6,6 +6,9 @@ import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageMemory;
 import org.agrona.collections.IntArrayList;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.util.Arrays;
 
 /** Copies stored values out of a live tree, on any thread. */
 final class LiveValues {
@@ -39,6 +42,24 @@ final class LiveValues {
                 }
                 throw overflow;
             }
+        }
+    }
+
+    /** Looks up a key without reading from disk. Declines unless its pages are in memory and its value fits in one of them. */
+    static byte[] findIfCached(final OptimisticTree tree, final long version, final byte[] key, final long timeMs) {
+        final UnsafeBuffer stored = new UnsafeBuffer(new byte[tree.arena().pageSize()]);
+        final int guard = tree.memory().enter();
+        try {
+            final int length = tree.copyIfCached(version, key, stored.byteArray());
+            if (length == OptimisticTree.CONFLICT) {
+                return DECLINED;
+            }
+            return length == OptimisticTree.ABSENT || StoredValue.isExpired(stored, 0, timeMs) ? null :
+                Arrays.copyOfRange(stored.byteArray(), StoredValue.headerLength(stored, 0), length);
+        } catch (final DamagedPageException damaged) {
+            return DECLINED;
+        } finally {
+            tree.memory().exit(guard);
         }
     }
 

@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.transaction.KeyBounds;
+import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.jit.StackProbe;
@@ -44,6 +45,8 @@ public final class LocalReads {
     private final boolean needsReadIndex;
     private final int pageBytesMax;
     private final LongAdder readCount;
+    /** True to decline what might wait for the disk. */
+    private final boolean avoidsDisk;
 
     /** A page of rows, and the index of the last entry that it reflects. */
     record IndexedPage(long index, Page page) {
@@ -62,6 +65,24 @@ public final class LocalReads {
         this.needsReadIndex = needsReadIndex;
         this.pageBytesMax = pageBytesMax;
         this.readCount = readCount;
+        avoidsDisk = false;
+    }
+
+    private LocalReads(final LocalReads plain) {
+        states = plain.states;
+        needsReadIndex = plain.needsReadIndex;
+        pageBytesMax = plain.pageBytesMax;
+        readCount = plain.readCount;
+        avoidsDisk = true;
+    }
+
+    /** Returns a reader for calls with a timeout, which could not leave a read from disk. Returns null if every read needs the pipeline anyway. */
+    LocalReads withoutDisk() {
+        return needsReadIndex ? null : new LocalReads(this);
+    }
+
+    private boolean mustAvoidMisses(final OptimisticTree tree) {
+        return avoidsDisk && tree.memory().mayMiss();
     }
 
     boolean isAvailable() {
@@ -95,6 +116,9 @@ public final class LocalReads {
                 break;
             }
             final byte[] buffered = state.bufferedValue(version, tableId, key);
+            if (buffered == null && mustAvoidMisses(tree)) {
+                return getIfCached(tree, version, key, timeMs);
+            }
             final byte[] value = buffered != null ? buffered : LiveValues.find(tree, version, key, timeMs, null, null);
             if (value != DECLINED) {
                 readCount.increment();
@@ -103,6 +127,16 @@ public final class LocalReads {
             version = awaitNewer(state, version);
         }
         return DECLINED;
+    }
+
+    /** Tries once, because a missing page and a conflict look alike. */
+    private byte[] getIfCached(final OptimisticTree tree, final long version, final byte[] key, final long timeMs) {
+        requireStack();
+        final byte[] value = LiveValues.findIfCached(tree, version, key, timeMs);
+        if (value != DECLINED) {
+            readCount.increment();
+        }
+        return value;
     }
 
     /**
@@ -114,7 +148,7 @@ public final class LocalReads {
     void preload(final int tableId, final byte[] key, final byte[] plainValue) {
         final LiveState state = states.get();
         final OptimisticTree tree = state == null ? null : state.tree(tableId);
-        if (tree != null && tree.memory().mayMiss() && isValid(key)) {
+        if (tree != null && tree.memory().mayMiss() && !avoidsDisk && isValid(key)) {
             requireStack();
             tree.memory().awaitFrames();
             final long version = state.version();
@@ -156,6 +190,25 @@ public final class LocalReads {
         }
     }
 
+    /** Returns true if expired keys wait to be evicted, or if the writer is changing the first keys that will expire. */
+    boolean mayHaveExpiredKeys() {
+        final LiveState state = states.get();
+        final OptimisticTree tree = state == null || avoidsDisk ? null : state.tree(KeyValueCommands.DEFAULT_TABLE);
+        final long version = tree == null ? -1 : state.version();
+        if (version < 0) {
+            return false;
+        }
+        requireStack();
+        final int guard = tree.memory().enter();
+        try {
+            return state.firstExpiryMs(version) <= state.logTimeMs();
+        } catch (final DamagedPageException damaged) {
+            return false;
+        } finally {
+            tree.memory().exit(guard);
+        }
+    }
+
     /** Returns the number of rows of a table, or null if the read is declined. */
     Long count(final int tableId) {
         requireStack();
@@ -175,7 +228,7 @@ public final class LocalReads {
         for (int i = 0; i < ROWS_ATTEMPTS && version >= 0; i++) {
             final long timeMs = state.logTimeMs();
             final OptimisticTree tree = state.tree(tableId);
-            if (tree == null) {
+            if (tree == null || mustAvoidMisses(tree)) {
                 break;
             }
             final NavigableMap<byte[], byte[]> buffered = state.bufferedRows(version, tableId, isWanted);

@@ -148,7 +148,7 @@ final class PinnedReads implements AutoCloseable {
     }
 
     Page pageKeys(final int tableId, final KeyRange range) {
-        return EmbeddedTable.page(decodeReply(executeQuery(RangeQueries.encodeScanKeys(query, tableId, range))));
+        return EmbeddedTable.page(decodeReply(executeQuery(RangeQueries.encodeScanKeys(query, tableId, range, 0))));
     }
 
     SizeEstimate estimateSize(final int tableId, final KeyRange range) {

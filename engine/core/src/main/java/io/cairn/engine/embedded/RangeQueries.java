@@ -15,8 +15,8 @@ final class RangeQueries {
     }
 
     /** The query has the fields of a scan, under another template id. */
-    static int encodeScanKeys(final ExpandableArrayBuffer query, final int tableId, final KeyRange range) {
-        final int length = VersionRows.encodeScan(query, tableId, range);
+    static int encodeScanKeys(final ExpandableArrayBuffer query, final int tableId, final KeyRange range, final int bytesMax) {
+        final int length = VersionRows.encodeScan(query, tableId, range, bytesMax);
         new MessageHeaderEncoder().wrap(query, 0).templateId(ScanKeysEncoder.TEMPLATE_ID);
         return length;
     }

@@ -18,8 +18,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 
 /**
  * Routes the calls of one store to a connection or, for commands, to the local writer, and turns them into futures. Thread-safe.
@@ -74,7 +76,7 @@ final class StoreCalls {
         isClosed = new AtomicBoolean();
     }
 
-    /** Creates a view of a store's calls with a timeout. All use the connection, since a caller that reads or writes the disk could not leave. */
+    /** Creates a view of a store's calls with a timeout. Those that may need the disk use the connection, since their caller could not leave. */
     StoreCalls(final StoreCalls store, final long timeoutNs) {
         this(store, timeoutNs, store.atLimit);
     }
@@ -84,7 +86,7 @@ final class StoreCalls {
         this.atLimit = atLimit;
         localCommands = null;
         localQueries = null;
-        localReads = null;
+        localReads = store.localReads == null ? null : store.localReads.withoutDisk();
         group = store.group;
         commands = store.commands;
         isInvoker = store.isInvoker;
@@ -129,6 +131,39 @@ final class StoreCalls {
     /** Returns the limit for pinning or reading a version, or 0. There is none in the engine's process, where the caller reads the disk itself. */
     long versionTimeoutNs() {
         return commands.isRemote() ? timeoutNs : 0;
+    }
+
+    boolean hasTimeout() {
+        return timeoutNs != 0;
+    }
+
+    /**
+     * Returns true if a long read can run on a pinned version. That takes the key-value machine. In invoker mode it would hold up the thread that
+     * runs the engine, or that must not wait in an asynchronous call.
+     */
+    boolean canReadBeside(final boolean isBlocking) {
+        return commands.isRemote() ? isBlocking || !isInvoker : group.hasLiveState();
+    }
+
+    /**
+     * Runs a read that may take long, once the index that it must include is known. It runs on this thread if the caller blocks and needs no
+     * timeout for the disk, and otherwise on the group's thread for such reads.
+     */
+    <T> CompletableFuture<T> readBeside(final boolean isBlocking, final CompletableFuture<Long> readIndex, final LongFunction<T> read) {
+        if (isBlocking && (timeoutNs == 0 || commands.isRemote())) {
+            return CompletableFuture.completedFuture(read.apply(await(readIndex)));
+        }
+        if (readIndex.isCompletedExceptionally()) {
+            return readIndex.thenApply(read::apply);
+        }
+        final ReadResult<T> result = new ReadResult<>();
+        if (timeoutNs != 0) {
+            CallDeadline.after(timeoutNs).limit(result.future, group.callbacks());
+        }
+        commands.reserve();
+        openCalls.increment();
+        readIndex.thenApplyAsync(index -> result.future.isDone() ? null : read.apply(index), group.longReads).whenComplete(result);
+        return result.future;
     }
 
     /** Returns what ends a wait behind other callers, given its length, once the cluster has answered nobody for a timeout. Null if embedded. */
@@ -384,6 +419,29 @@ final class StoreCalls {
         @Override
         void complete() {
             future.complete(value);
+        }
+    }
+
+    private final class ReadResult<T> extends Result<T> implements BiConsumer<T, Throwable> {
+        private T value;
+        private Throwable failure;
+
+        @Override
+        public void accept(final T read, final Throwable thrown) {
+            value = read;
+            failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+            dispatch(this);
+            commands.release();
+            openCalls.decrement();
+        }
+
+        @Override
+        void complete() {
+            if (failure == null) {
+                future.complete(value);
+            } else {
+                future.completeExceptionally(failure);
+            }
         }
     }
 

@@ -173,7 +173,7 @@ final class LocalGroupCommitTest {
         assertArrayEquals(key(2), batched.join().get(1));
         assertEquals(3, page.join().rows().size());
         assertEquals(3, count.join());
-        assertEquals(before + 7, localReads.sum());
+        assertEquals(before + 8, localReads.sum(), "only the count leaves the pipeline again, once it has followed the writes");
     }
 
     @ParameterizedTest

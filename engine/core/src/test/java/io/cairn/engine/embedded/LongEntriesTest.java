@@ -7,7 +7,10 @@ import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.Index;
 import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
@@ -23,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -37,6 +41,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Holds the apply of an entry in the middle. A read that waited for that entry would never return. */
@@ -140,6 +145,41 @@ final class LongEntriesTest {
             assertRows(store, 2 * ROWS, NEW);
             assertRows(pinned, ROWS + 1, OLD);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"callers", "shared"})
+    void shouldAnswerReadsWithATimeoutDuringALargeBatch(final String mode) {
+        open("threading.mode", mode);
+        final KeyValueStore limited = store.withTimeout(Duration.ofSeconds(10));
+
+        hold("default", ROWS + 500, () -> store.write(puts(2 * ROWS, NEW)));
+
+        assertRows(limited, ROWS, OLD);
+        assertArrayEquals(OLD, limited.getAsync(key(1)).join());
+        try (KeyValueStore pinned = limited.pin()) {
+            assertRows(pinned, ROWS, OLD);
+        }
+    }
+
+    @Test
+    void shouldKeepATimeoutByReadingOnlyCachedPagesOfALargerState() {
+        open("state.cache.size", "1m");
+        for (int from = ROWS; from < 50 * ROWS; from += ROWS) {
+            store.putAll(IntStream.range(from, from + ROWS).mapToObj(number -> new KeyValueTable.Row(key(number), OLD)).toList());
+        }
+        store.put(key(2), NEW, Duration.ofDays(1));
+        store.await(engine.takeSnapshot());
+        final KeyValueStore limited = store.withTimeout(Duration.ofMillis(50));
+
+        hold("default", 100, () -> store.write(puts(5 * ROWS, new byte[1])));
+        assertArrayEquals(OLD, store.get(key(1)));
+        assertNull(store.get(key(-1)));
+
+        assertArrayEquals(OLD, limited.get(key(1)));
+        assertArrayEquals(NEW, limited.get(key(2)));
+        assertNull(limited.get(key(-1)));
+        assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> limited.scan(KeyRange.all())).status());
     }
 
     @Test
