@@ -110,7 +110,7 @@ final class KvCommands implements ReplyHandler {
         console.printLine(format.isJson() ? new Json().object().put("index", index).endObject().toString() : "OK index=" + index);
     }
 
-    void get(final String keyText) {
+    void get(final String keyText, final String tableName) {
         final UnsafeBuffer key = key(keyText);
         if (node == null) {
             query(encoder.encodeGet(scratch, 0, tableId, key, 0, key.capacity()));
@@ -118,7 +118,8 @@ final class KvCommands implements ReplyHandler {
             call(client -> client.get(tableId, key, 0, key.capacity()));
         }
         if (status == ApplyStatus.NOT_FOUND) {
-            throw new CliFailure("no such key: " + Escapes.toEscapedString(key.byteArray()));
+            throw new CliFailure("no such key: " + Escapes.toEscapedString(key.byteArray()) +
+                KeyHint.of(source, tableName, tableId, key.byteArray(), format.isEscaped()));
         }
         final byte[] value = replies.wrap(new UnsafeBuffer(body), 0, body.length).value(bytes).toArray();
         if (format.isJson()) {

@@ -93,7 +93,7 @@ public final class KvGroup extends Subcommand {
     @Command(name = "get", description = "Prints the value of a key and a newline; exit code 1 if the key does not exist.")
     void get(@Parameters(paramLabel = "KEY") final String key) {
         try (KvSource node = store.openSource(command(), root.console())) {
-            commands(node, false).get(key);
+            commands(node, false).get(key, table == null ? KeyValueStore.DEFAULT_TABLE : table);
         }
     }
 

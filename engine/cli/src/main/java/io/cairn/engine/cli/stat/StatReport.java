@@ -48,6 +48,7 @@ final class StatReport {
         final StringBuilder text = new StringBuilder(4096);
         text.append(String.format(Locale.ROOT, "node %d  pid %d (%s)  %s  since %s  at %s%n", view.nodeId(), view.process().pid(),
             view.process().isAlive() ? "alive" : "not running", state(view, samples), Instant.ofEpochMilli(view.nodeStartMs()), Instant.now()));
+        new NodeSummary(samples, view.process().isAlive()).appendTo(text);
         for (final CounterSample sample : samples) {
             text.append(String.format(Locale.ROOT, "%-28s %20s", sample.label(), formatValue(sample)));
             final Long before = previous.put(sample.label(), sample.value());

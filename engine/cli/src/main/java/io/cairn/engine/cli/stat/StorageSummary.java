@@ -137,7 +137,7 @@ record StorageSummary(List<CounterSample> samples) {
         return bytes(value(counter));
     }
 
-    private static String bytes(final long bytes) {
+    static String bytes(final long bytes) {
         double amount = Math.max(0, bytes) / 1024.0;
         int unit = 0;
         while (amount >= 1024) {
