@@ -1,6 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.client.KeyValueChange;
+import io.cairn.engine.client.TypedTable;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandChanges;
 import org.agrona.DirectBuffer;
@@ -8,7 +9,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Decodes the commands of a {@link ChangeStream} into key-value changes:
@@ -49,6 +52,42 @@ public final class KeyValueChanges implements ChangeStream.Handler {
         this.tableId = tableId;
         this.consumer = consumer;
         prefix.wrap(new UnsafeBuffer(keyPrefix.clone()), 0, keyPrefix.length);
+    }
+
+    /** Returns a handler that passes all changes of a typed table to a listener, including the keys that expire. */
+    public static <K, V> KeyValueChanges of(final TypedTable<K, V> table, final TypedTable.Listener<K, V> listener) {
+        return new KeyValueChanges(table.raw().id(), new byte[0], table.watch(listener)).withAllEvents();
+    }
+
+    /**
+     * Like {@link #of(TypedTable, TypedTable.Listener)}, with a function for each kind of change. An increment throws, because the log does not hold
+     * the sum; use a listener for a table that has them.
+     *
+     * <pre>{@code
+     * stream.poll(KeyValueChanges.of(users, cache::put, cache::remove, cache.keySet()::removeIf), 1_000);
+     * }</pre>
+     *
+     * @param onDelete gets each key that is deleted or has expired.
+     * @param onDeleteRange gets a test for the keys that a range delete, or the drop of the table, has removed.
+     */
+    public static <K, V> KeyValueChanges of(
+        final TypedTable<K, V> table, final BiConsumer<K, V> onPut, final Consumer<K> onDelete, final Consumer<Predicate<K>> onDeleteRange) {
+        return of(table, new TypedTable.Listener<>() {
+            @Override
+            public void onPut(final K key, final V value, final KeyValueChange change) {
+                onPut.accept(key, value);
+            }
+
+            @Override
+            public void onDelete(final K key, final KeyValueChange change) {
+                onDelete.accept(key);
+            }
+
+            @Override
+            public void onDeleteRange(final Predicate<K> isDeleted, final KeyValueChange change) {
+                onDeleteRange.accept(isDeleted);
+            }
+        });
     }
 
     /**

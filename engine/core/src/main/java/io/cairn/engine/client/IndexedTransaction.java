@@ -72,6 +72,11 @@ final class IndexedTransaction<V> implements Transaction {
     }
 
     @Override
+    public long increment(final byte[] key, final long delta) {
+        return Increments.apply(rows, this, key, delta);
+    }
+
+    @Override
     public void delete(final byte[] key) {
         write(key, null, () -> rows.delete(key));
     }

@@ -2,7 +2,6 @@ package io.cairn.engine.client;
 
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
-import io.cairn.fsm.ApplyStatus;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,15 +9,11 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
-import java.util.regex.Pattern;
-
-import static java.nio.charset.StandardCharsets.US_ASCII;
 
 /** Writes to a table with indexes. Each write is a transaction. */
 record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
     private static final int PUT_ROWS_MAX = 256;
     private static final int DELETE_ROWS_MAX = 1_000;
-    private static final Pattern NUMBER = Pattern.compile("-?\\d{1,19}");
 
     @Override
     public IndexedTransaction<V> in(final Transaction transaction) {
@@ -71,26 +66,7 @@ record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
 
     @Override
     public long increment(final byte[] key, final long delta) {
-        return run(rows -> {
-            final long sum = add(rows.get(key), delta);
-            rows.putKeepingExpiry(key, Codec.DECIMAL.encode(sum));
-            return sum;
-        });
-    }
-
-    /** Fails with the statuses of the state machine's own increment. */
-    private static long add(final byte[] stored, final long delta) {
-        final String text = stored == null ? "0" : new String(stored, US_ASCII);
-        try {
-            if (NUMBER.matcher(text).matches()) {
-                return Math.addExact(Long.parseLong(text), delta);
-            }
-        } catch (final ArithmeticException ex) {
-            throw new KeyValueException(ApplyStatus.OVERFLOW);
-        } catch (final NumberFormatException ex) {
-            // Nineteen digits can exceed a long.
-        }
-        throw new KeyValueException(ApplyStatus.NOT_A_NUMBER);
+        return run(rows -> rows.increment(key, delta));
     }
 
     /** Deletes one batch after another in ascending order. A page that is read first, outside the transaction, tells how many rows fit. */

@@ -1,5 +1,7 @@
 package io.cairn.engine.client;
 
+import io.cairn.fsm.key.RangeBounds;
+
 import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -34,6 +36,9 @@ public final class KeyCodec<K> implements Codec<K> {
      * Outside a tuple, a key is plain UTF-8 and must not be empty.
      */
     public static final KeyCodec<String> STRING = BYTES.map(Utf8::encode, Utf8::decode).named("string");
+    /** False before true. */
+    public static final KeyCodec<Boolean> BOOLEAN =
+        new KeyCodec<>("boolean", (value, out) -> out.write(value ? 1 : 0), KeyParts::readBoolean, null, List.of("boolean"));
     /** Integers in numeric order. */
     public static final KeyCodec<Integer> INT = new KeyCodec<>("int",
         (value, out) -> KeyParts.writeNumber(value ^ Integer.MIN_VALUE, Integer.BYTES, out), in -> in.getInt() ^ Integer.MIN_VALUE, null,
@@ -182,6 +187,21 @@ public final class KeyCodec<K> implements Codec<K> {
     /** Returns the range from the start of the table to a key, exclusive. */
     public KeyRange lessThan(final K to) {
         return bounded(new byte[0], encode(to));
+    }
+
+    /**
+     * Returns the range from {@code from} to {@code to}, both inclusive. From the codec of a tuple's leading parts, it includes all tuples that start
+     * with {@code to}. Tuples refuse the range of a single string or array, whose end depends on the parts that follow.
+     */
+    public KeyRange betweenInclusive(final K from, final K to) {
+        return through(to).from(encode(from));
+    }
+
+    /** Returns the range from the start of the table to a key, inclusive, as {@link #betweenInclusive} does. */
+    public KeyRange through(final K to) {
+        // Except for a plain string or array, no key is the prefix of another, so all longer keys with these bytes are tuples that start with it.
+        final byte[] end = isUnescaped() ? RangeBounds.successor(encode(to)) : RangeBounds.prefixEnd(encode(to));
+        return KeyRange.all().to(RangeBounds.shortened(end)).encodedAs(encodingOf(end));
     }
 
     private KeyRange bounded(final byte[] from, final byte[] to) {

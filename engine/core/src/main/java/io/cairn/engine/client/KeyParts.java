@@ -34,6 +34,14 @@ final class KeyParts {
         out.write(END);
     }
 
+    static boolean readBoolean(final ByteBuffer in) {
+        final byte stored = in.get();
+        if (stored != 0 && stored != 1) {
+            throw codecMismatch(in);
+        }
+        return stored == 1;
+    }
+
     static boolean hasZero(final byte[] bytes) {
         for (final byte each : bytes) {
             if (each == 0) {

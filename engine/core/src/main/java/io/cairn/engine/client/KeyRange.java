@@ -74,6 +74,11 @@ public final class KeyRange {
         return new KeyRange(prefix, from, key.clone(), after, reversed, limit, encoding);
     }
 
+    /** Returns a copy with the given inclusive upper bound, in place of that of {@link #to}; empty for none. */
+    public KeyRange through(final byte[] key) {
+        return to(key.length == 0 ? OPEN : RangeBounds.shortened(RangeBounds.successor(key)));
+    }
+
     /** Returns a copy that starts after the given key in the direction of the scan. Pass the last key of the previous page. */
     public KeyRange after(final byte[] key) {
         return new KeyRange(prefix, from, to, key.clone(), reversed, limit, encoding);
@@ -164,6 +169,13 @@ public final class KeyRange {
         }
         final byte[] bound = RangeBounds.shortened(isInclusive ? RangeBounds.successor(key) : key);
         return bound.length > 0 && (to.length == 0 || Arrays.compareUnsigned(bound, to) < 0) ? to(bound) : this;
+    }
+
+    KeyRange requireDeletable() {
+        if (reversed && limit() != UNLIMITED) {
+            throw new IllegalArgumentException("a range delete with a limit begins at the lowest key; scan and delete in a transaction instead");
+        }
+        return this;
     }
 
     /** Returns true if a key is within all bounds. */

@@ -213,6 +213,15 @@ public interface KeyValueTable {
     }
 
     /**
+     * Deletes the keys of a range atomically, and returns their number. A limit selects the lowest keys.
+     *
+     * @throws IllegalArgumentException if the range is reversed and has a limit, or is from an {@link Index}.
+     */
+    default long deleteRange(final KeyRange range) {
+        return new PlainWrites(this).deleteRange(RangeEncoding.requireNotOfIndex(range, name()).requireDeletable());
+    }
+
+    /**
      * Deletes a limited number of keys in a range, in ascending order.
      *
      * @param from the inclusive lower bound; empty for none.

@@ -23,11 +23,15 @@ record RangeEncoding(List<String> parts, Keys keys, String indexName) {
 
     /** Like {@link #requireMatch}, but also refuses the range of an index, whose keys may be encoded like those of the table. */
     static KeyRange requireOfTable(final KeyRange range, final KeyCodec<?> codec, final String name) {
+        return requireMatch(requireNotOfIndex(range, name), codec, "table", name);
+    }
+
+    static KeyRange requireNotOfIndex(final KeyRange range, final String name) {
         if (range.encoding() != null && range.encoding().indexName() != null) {
             throw new IllegalArgumentException("table '" + name + "' was given a range of the index '" + range.encoding().indexName() +
                 "', which would select other rows; pass it to the same method of by(index)");
         }
-        return requireMatch(range, codec, "table", name);
+        return range;
     }
 
     /**

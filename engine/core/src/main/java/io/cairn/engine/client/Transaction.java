@@ -93,6 +93,16 @@ public interface Transaction {
     }
 
     /**
+     * Adds to a 64-bit integer stored as decimal text, keeps its expiry, and returns the sum. An absent key counts as 0. This counts as a read of the
+     * key, like {@link #getRow}.
+     *
+     * @throws KeyValueException with {@code NOT_A_NUMBER} or {@code OVERFLOW}; the key is then unchanged.
+     */
+    default long increment(final byte[] key, final long delta) {
+        return Increments.apply(this, this, key, delta);
+    }
+
+    /**
      * Sets a key that expires together with a key of any table, as this transaction sees that key now. This counts as a read of that key, like
      * {@link #getRow}. If it is absent, the new key gets no expiry.
      *

@@ -57,7 +57,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         /** A key was set. */
         void onPut(K key, V value, KeyValueChange change);
 
-        /** A key was deleted, or it expired and {@code withAllEvents} was requested. */
+        /** A key was deleted, or it expired and the handler is from {@code KeyValueChanges.of} or {@code withAllEvents}. */
         void onDelete(K key, KeyValueChange change);
 
         /** All keys that match the predicate were deleted, by a range delete or because the table was dropped. */
@@ -164,11 +164,15 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
      * @throws UnsupportedOperationException unless the values are {@link Codec#DECIMAL}.
      */
     public long increment(final K key, final long delta) {
+        requireNumbers();
+        return writes().increment(keys.encode(key), delta);
+    }
+
+    private void requireNumbers() {
         if (!Codec.DECIMAL.name().equals(values.name())) {
             throw new UnsupportedOperationException(
-                "table '" + raw.name() + "' cannot increment, because its values are not Codec.DECIMAL; use a transaction");
+                "table '" + raw.name() + "' cannot increment, because its values are not Codec.DECIMAL; use a transaction with get and put");
         }
-        return writes().increment(keys.encode(key), delta);
     }
 
     /** Returns the value of a key, or null if the key is absent. */
@@ -233,10 +237,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
      * @throws IllegalArgumentException if the range is reversed and has a limit.
      */
     public long deleteRange(final KeyRange range) {
-        if (requireMatchingKeys(range).isReversed() && range.limit() != KeyRange.UNLIMITED) {
-            throw new IllegalArgumentException("a range delete with a limit begins at the lowest key; scan and delete in a transaction instead");
-        }
-        return writes().deleteRange(range);
+        return writes().deleteRange(requireMatchingKeys(range).requireDeletable());
     }
 
     /**
@@ -537,6 +538,12 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         /** Sets the value of a key and keeps its expiry. An absent key gets none. */
         public void putKeepingExpiry(final K key, final V value) {
             raw.putKeepingExpiry(table.keys.encode(key), table.encode(value));
+        }
+
+        /** Adds to a number like {@link TypedTable#increment}, and returns the sum. See {@link Transaction#increment}. */
+        public long increment(final K key, final long delta) {
+            table.requireNumbers();
+            return raw.increment(table.keys.encode(key), delta);
         }
 
         /** Deletes a key, which may be absent. */

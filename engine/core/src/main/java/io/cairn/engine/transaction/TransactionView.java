@@ -59,6 +59,11 @@ interface TransactionView extends Transaction {
     }
 
     @Override
+    default long increment(final byte[] key, final long delta) {
+        return checked().increment(key, delta);
+    }
+
+    @Override
     default void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
         checked().putWithExpiryOf(key, value, source, sourceKey);
     }
