@@ -9,15 +9,19 @@ import org.agrona.concurrent.NanoClock;
  * as from a bulk load to single puts. Owner: the Applier.
  */
 final class ApplyTimer {
-    /** A longer sample may include a process pause, so it is not extrapolated: the next batch is timed as well. */
-    private static final long SAMPLE_MAX_NS = 10_000_000;
+    /**
+     * A longer sample may include a pause of the thread. Extrapolating it would make the estimate jump, and snapshots with it. So every batch is
+     * timed until this many in a row have been short, which also counts a machine's rare slow commands exactly.
+     */
+    private static final long SAMPLE_MAX_NS = 250_000;
+    private static final int TIMED_BATCHES = 16_384;
 
     private final NanoClock clock;
     private final PipelineCounts counts;
     /** True if the current batch is timed, from {@link #startNs} on. */
     private boolean isTimed;
     private long startNs;
-    /** Counts small batches, to choose those that are timed. Resetting it to 0 has the next one timed. */
+    /** Counts small batches, to choose those that are timed. While it is negative, all are. */
     private long batchCount;
     /** The time per entry in the last small batch that was timed. */
     private long sampleNsPerEntry;
@@ -30,7 +34,7 @@ final class ApplyTimer {
     }
 
     void beginBatch(final long entriesMax) {
-        isTimed = entriesMax >= PipelineCounts.APPLY_SAMPLE || batchCount++ % PipelineCounts.APPLY_SAMPLE == 0;
+        isTimed = entriesMax >= PipelineCounts.APPLY_SAMPLE || batchCount++ % PipelineCounts.APPLY_SAMPLE == 0 || batchCount < 1;
         startNs = isTimed ? clock.nanoTime() : 0;
     }
 
@@ -46,7 +50,7 @@ final class ApplyTimer {
             counts.applyTimes.record(measuredNs, smallBatchesSinceSample);
             smallBatchesSinceSample = 0;
             sampleNsPerEntry = measuredNs / entries;
-            batchCount = measuredNs > SAMPLE_MAX_NS ? 0 : batchCount;
+            batchCount = measuredNs > SAMPLE_MAX_NS ? -TIMED_BATCHES : batchCount;
         }
         addToTotal(isTimed ? measuredNs : sampleNsPerEntry * entries);
     }

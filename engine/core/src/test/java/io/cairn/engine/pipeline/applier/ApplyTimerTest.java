@@ -2,54 +2,59 @@ package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class ApplyTimerTest {
+    private static final long PUT_NS = 5_000;
+    private static final long PAUSE_NS = 4_000_000;
+
     private final PipelineCounts counts = new PipelineCounts();
     private long nowNs;
-    private final ApplyTimer timer = new ApplyTimer(() -> nowNs, counts);
-
-    @ParameterizedTest
-    @CsvSource({"5000000, 2000", "2000, 5000000", "2000, 50000000"})
-    void shouldFollowAChangeOfTheWorkload(final long beforeNs, final long afterNs) {
-        apply(30_000, beforeNs);
-        apply(PipelineCounts.APPLY_SAMPLE, afterNs);
-
-        assertEquals(1_000 * afterNs, apply(1_000, afterNs));
-    }
+    private long clockReads;
+    private final ApplyTimer timer = new ApplyTimer(this::readClock, counts);
 
     @Test
-    void shouldCountAPauseOnce() {
-        apply(1, 3_000_000_000L);
-        apply(1_000, 2_000);
+    void shouldCountAPauseInASampleOnce() {
+        apply(PipelineCounts.APPLY_SAMPLE, PUT_NS);
+        apply(1, PAUSE_NS);
+        apply(1_000, PUT_NS);
 
         assertEquals(nowNs, counts.applyTimeNs.get());
     }
 
     @Test
-    void shouldWeighASampleByTheBatchesThatItStandsFor() {
-        apply(1 + 2 * PipelineCounts.APPLY_SAMPLE, 1_000);
-        timer.beginBatch(200);
-        nowNs += 1_200;
-        timer.endBatch(200);
-        timer.add(1_500);
+    void shouldCountRareSlowCommandsExactlyOnceOneWasSeen() {
+        for (int round = 0; round < 100; round++) {
+            apply(1, PAUSE_NS);
+            apply(999, PUT_NS);
+        }
 
-        assertEquals(1 + 2 * PipelineCounts.APPLY_SAMPLE, counts.applyTimes.count(0));
-        assertEquals(1, counts.applyTimes.count(1));
-        assertEquals(1, counts.applyTimes.count(2));
+        assertEquals(nowNs, counts.applyTimeNs.get());
     }
 
-    /** @return the time that was counted for these batches of one entry. */
-    private long apply(final int batches, final long eachNs) {
-        final long beforeNs = counts.applyTimeNs.get();
+    @Test
+    void shouldSampleAgainAfterAPause() {
+        apply(1, PAUSE_NS);
+        apply(20_000, PUT_NS);
+        clockReads = 0;
+        apply(6_400, PUT_NS);
+
+        assertTrue(clockReads <= 200, clockReads + " reads of the clock");
+        assertEquals(nowNs, counts.applyTimeNs.get());
+    }
+
+    private long readClock() {
+        clockReads++;
+        return nowNs;
+    }
+
+    private void apply(final int batches, final long durationNs) {
         for (int i = 0; i < batches; i++) {
             timer.beginBatch(1);
-            nowNs += eachNs;
+            nowNs += durationNs;
             timer.endBatch(1);
         }
-        return counts.applyTimeNs.get() - beforeNs;
     }
 }
