@@ -30,7 +30,8 @@ public final class PageArena implements AutoCloseable {
     static final LongToIntFunction CHAIN_SUCCESSOR = OverflowPages::successor;
 
     private static final int RECLAIM_STEPS = 4;
-    private static final int IDLE_DROP_STEPS = 16;
+    /** Retiring a dropped page reads all its entries, and so counts as this many steps of {@link #reclaim(int, boolean)}. */
+    private static final int STEPS_PER_DROP = 16;
     private static final int IDLE_RECLAIM_STEPS = 256;
     /** At most this many pages, and this share of the arena, wait in {@link DroppedOverflowChains}. */
     private static final int CHAIN_PAGES_MAX = 1 << 16;
@@ -555,17 +556,22 @@ public final class PageArena implements AutoCloseable {
      * @return the amount of work done, or 0 if there was nothing to do.
      */
     public int reclaim() {
+        return reclaim(IDLE_RECLAIM_STEPS, true);
+    }
+
+    /** Like {@link #reclaim()}, in a slice of this length. A step frees one retired page. If {@code mayRead}, one dropped page may be read. */
+    public int reclaim(final int stepsMax, final boolean mayRead) {
         if (droppedHead == NULL_PAGE && reclaimer.count() == 0 && chainCount() == 0) {
             return 0;
         }
         int work = 0;
         isBetweenChanges = true;
         try {
-            while (work < IDLE_DROP_STEPS && dropStep()) {
+            while (work * STEPS_PER_DROP < stepsMax && (mayRead && work == 0 ? dropStep() : dropStepIfCached())) {
                 work++;
             }
-            work += retireChains(IDLE_RECLAIM_STEPS / 4, false);
-            for (; work < IDLE_RECLAIM_STEPS && reclaimer.hasCandidate(reclaimableEpoch()); work++) {
+            work += retireChains((stepsMax + 3) / 4, false);
+            for (; work < stepsMax && reclaimer.hasCandidate(reclaimableEpoch()); work++) {
                 final int pageId = reclaimer.take(reclaimableEpoch(), 1);
                 if (pageId != NULL_PAGE) {
                     free(pageId);

@@ -69,14 +69,20 @@ final class RetiredPagesTest {
                 store.write(all);
                 assertTrue(rows.hasNext());
             }
-            assertTrue(arena.retiredPages() > 10);
+            final int retired = arena.retiredPages();
+            assertTrue(retired > 10);
 
-            final long index = engine.committedIndex();
             final WriteBatch delete = new WriteBatch().delete(bytes("key-0"));
-            assertTrue(client.command(delete.buffer(), 0, delete.lengthBytes()) >= 0);
-            engine.doWork();
-            assertTrue(engine.committedIndex() > index, "the Applier had a batch in this cycle");
-            assertEquals(0, arena.retiredPages());
+            for (int deletes = 1; arena.retiredPages() > 0; deletes++) {
+                final long index = engine.committedIndex();
+                final int before = arena.retiredPages();
+                assertTrue(client.command(delete.buffer(), 0, delete.lengthBytes()) >= 0);
+                engine.doWork();
+                assertTrue(engine.committedIndex() > index, "the Applier had a batch in this cycle");
+                assertTrue(before - arena.retiredPages() <= 8, "one caller pays for only a few pages");
+                assertTrue(deletes < retired, "each entry frees some");
+                client.poll((id, status, at, body, offset, length) -> assertTrue(status >= 0), 1);
+            }
         }
     }
 }

@@ -66,14 +66,16 @@ public final class ApplierAgent implements Agent {
     private static final long TIMER_NEAR_MS = 1_000;
     /** Prefetching pays off only if at least this many entries are waiting. */
     private static final int LOOK_AHEAD_MIN = 3;
-    private static final Outlined<ApplierAgent> FREE_WHEN_IDLE = (applier, unused) ->
-        applier.flush() + applier.freePages() + applier.captures.releaseDroppedPages();
     /**
-     * Frees retired pages, and thus their files, even if the load allocates no pages. Dropped pages are left for idle time, because freeing them may
-     * need disk reads.
+     * Pages are freed in steps. Each applied entry pays for a few. An idle cycle takes as many, and one more for each idle cycle before it, up to the
+     * maximum. So the slices that a caller may have to wait for are long only while calls are rare.
      */
-    private static final Outlined<ApplierAgent> RECLAIM =
-        (applier, unused) -> applier.state.tables.arena().hasDroppedPages() ? 0 : applier.freePages();
+    private static final int FREEING_STEPS_PER_ENTRY = 4;
+    private static final int FREEING_STEPS_MAX = 256;
+    private static final Outlined<ApplierAgent> FREE_WHEN_IDLE = (applier, steps) ->
+        applier.flush() + applier.freePages(steps, true) + applier.captures.releaseDroppedPages();
+    /** Frees pages, and thus their files, even if the load allocates none and leaves no idle time. Disk reads are left for idle time. */
+    private static final Outlined<ApplierAgent> RECLAIM = (applier, entries) -> applier.freePages(entries * FREEING_STEPS_PER_ENTRY, false);
 
     private final NodeStorage storage;
     private final AppliedState state = new AppliedState();
@@ -116,6 +118,7 @@ public final class ApplierAgent implements Agent {
     private final long localTicksMs;
     private long localTicksEndMs;
     private long appliedCount;
+    private int idleSteps;
 
     /**
      * Creates the Applier, which takes ownership of the storage's state.
@@ -200,7 +203,8 @@ public final class ApplierAgent implements Agent {
                 flush();
             }
             throttle.endBatch(state.logBytes);
-            Outlined.call(RECLAIM, this, 0);
+            idleSteps = FREEING_STEPS_PER_ENTRY;
+            Outlined.call(RECLAIM, this, work);
             return work;
         } catch (final RuntimeException ex) {
             rethrowUnlessDamaged(ex);
@@ -242,6 +246,7 @@ public final class ApplierAgent implements Agent {
         if (used.isDamaged() || state.isCatchingUp()) {
             return false;
         }
+        idleSteps = FREEING_STEPS_PER_ENTRY;
         used.beginBatch();
         try {
             flush();
@@ -281,7 +286,8 @@ public final class ApplierAgent implements Agent {
         int work = state.hasLostPages ? 0 : space.takeCensusIfWanted();
         if (isIdle && (!state.views.hasBufferedPuts() || !throttle.hasMissedLately())) {
             cursor.releaseIfDone();
-            work += (int)Outlined.call(FREE_WHEN_IDLE, this, 0);
+            idleSteps = Math.min(FREEING_STEPS_MAX, idleSteps + 1);
+            work += (int)Outlined.call(FREE_WHEN_IDLE, this, idleSteps);
         }
         if (state.isCatchingUp()) {
             return work + serveWhileCatchingUp();
@@ -289,6 +295,7 @@ public final class ApplierAgent implements Agent {
         if (queries.hasQueries()) {
             // Flush buffered puts first: queries must not modify the state, because a failed query is assumed to have changed nothing.
             work += flush();
+            idleSteps = FREEING_STEPS_PER_ENTRY;
             work += queries.serve(state.index, state.timestampMs);
         }
         final FootprintRequest batch = space.dueRequest(state.index);
@@ -315,9 +322,9 @@ public final class ApplierAgent implements Agent {
         return 1;
     }
 
-    private int freePages() {
+    private int freePages(final int stepsMax, final boolean mayRead) {
         // Freeing a dropped subtree reads it.
-        final int work = state.hasLostPages ? 0 : state.tables.arena().reclaim();
+        final int work = state.hasLostPages ? 0 : state.tables.arena().reclaim(stepsMax, mayRead);
         if (work > 0) {
             counts.livePages.set(state.tables.arena().livePages());
         }
