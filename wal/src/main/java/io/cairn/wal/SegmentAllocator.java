@@ -114,7 +114,7 @@ public final class SegmentAllocator implements Agent {
         this.cursors = cursors;
         storageIo = context.storageIo();
         dir = context.dir();
-        removal = new GradualRemoval(storageIo, dir);
+        removal = new GradualRemoval(storageIo, dir).shareRateOf(budget);
         sizing = new SegmentSizing(context);
         preTouch = new PreTouch(context, cursors);
         throttle = new PreparationThrottle(context.isPreparationThrottled(), budget, preTouch, ready, this::hasSpaceToFree, this::freeDeleted);
@@ -340,7 +340,7 @@ public final class SegmentAllocator implements Agent {
     }
 
     private boolean hasSpaceToFree() {
-        return isFreeingSpace() || !retired.isEmpty() || removal.isFreeing();
+        return isFreeingSpace() || !retired.isEmpty() || removal.isChunkDue(System.nanoTime());
     }
 
     /** Deletes one spare file that will not be recycled. */

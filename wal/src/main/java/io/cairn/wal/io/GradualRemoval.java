@@ -13,6 +13,7 @@ import java.util.function.LongSupplier;
 /**
  * Deletes large files gradually, so that log fsyncs on the same device do not stall. On a file system that discards freed blocks, deleting a gibibyte
  * blocks every fsync for a few hundred milliseconds. This class unlinks the file at once, keeps it open, and frees its blocks a mebibyte at a time.
+ * Several instances can {@linkplain #shareRateOf share one rate}, and {@linkplain #spreadOver take their time}.
  *
  * <p>No reader ever sees a file shrink. A file with another hard link is not truncated, and one that is open elsewhere is truncated only after it has
  * been closed. If disk space is low, all blocks are freed at once.
@@ -24,10 +25,12 @@ import java.util.function.LongSupplier;
  * @hidden
  */
 public final class GradualRemoval implements AutoCloseable {
-    private static final long CHUNK_BYTES = 1 << 20;
+    static final long CHUNK_BYTES = 1 << 20;
+    /** The shortest and the longest time between two chunks. The longest also separates two looks at files that are open elsewhere. */
+    static final long CHUNK_INTERVAL_NS = 3_000_000L;
+    static final long POLL_INTERVAL_NS = 100_000_000L;
+
     private static final long UNTHROTTLED_CHUNK_BYTES = 16 << 20;
-    private static final long CHUNK_INTERVAL_NS = 3_000_000L;
-    private static final long POLL_INTERVAL_NS = 100_000_000L;
     private static final int FILES_MAX = 128;
     /** Freeing is deferred only while the disk has this many bytes free, plus {@link #FREE_SPACE_FACTOR} times the deferred bytes. */
     private static final long FREE_BYTES_MIN = 1L << 30;
@@ -40,6 +43,7 @@ public final class GradualRemoval implements AutoCloseable {
     private final File dir;
     private final Deque<UnlinkedFile> files = new ArrayDeque<>();
     private LongSupplier quotaRoomBytes = () -> Long.MAX_VALUE;
+    private RemovalRate rate = new RemovalRate();
     private long heldBytes;
     private long lastWorkNs;
     private long pauseNs;
@@ -65,9 +69,30 @@ public final class GradualRemoval implements AutoCloseable {
         if (file != null) {
             // If the delete below fails, the file still has a link, so it is later closed without being truncated.
             files.add(file);
-            heldBytes += file.lengthBytes();
+            addHeld(file.lengthBytes());
         }
         io.delete(path);
+    }
+
+    /** Makes this instance share one rate with all others that are given this budget. They may run on other threads, but need the same clock. */
+    public GradualRemoval shareRateOf(final IoBudget budget) {
+        rate.addBytes(-heldBytes);
+        rate = budget.removalRate;
+        rate.addBytes(heldBytes);
+        return this;
+    }
+
+    /**
+     * Slows the freeing so that the files of all instances that share the rate are gone within this time. The default is 0, which is a chunk every
+     * three milliseconds.
+     */
+    public void spreadOver(final long durationNs) {
+        rate.spreadOver(durationNs);
+    }
+
+    private void addHeld(final long bytes) {
+        heldBytes += bytes;
+        rate.addBytes(bytes);
     }
 
     /** Treats the disk as having no more free space than the supplier says is left of a quota. Call it before any deletion. */
@@ -104,6 +129,10 @@ public final class GradualRemoval implements AutoCloseable {
             close();
             return 1;
         }
+        return isUnthrottled || rate.allows(nowNs) ? freeNext(nowNs) : 0;
+    }
+
+    private int freeNext(final long nowNs) {
         final long pieceBytes = isUnthrottled ? UNTHROTTLED_CHUNK_BYTES : CHUNK_BYTES;
         isUnthrottled = false;
         lastWorkNs = nowNs;
@@ -114,6 +143,7 @@ public final class GradualRemoval implements AutoCloseable {
             final UnlinkedFile.Sharing sharing = file.sharing();
             if (sharing != UnlinkedFile.Sharing.READERS) {
                 pauseNs = CHUNK_INTERVAL_NS;
+                rate.onChunk(nowNs);
                 freeChunk(file, sharing, pieceBytes);
                 return 1;
             }
@@ -123,11 +153,12 @@ public final class GradualRemoval implements AutoCloseable {
     }
 
     private void freeChunk(final UnlinkedFile file, final UnlinkedFile.Sharing sharing, final long pieceBytes) {
-        heldBytes -= file.lengthBytes();
+        final long lengthBefore = file.lengthBytes();
         if (sharing == UnlinkedFile.Sharing.NOBODY && file.truncateChunk(pieceBytes)) {
-            heldBytes += file.lengthBytes();
+            addHeld(file.lengthBytes() - lengthBefore);
             files.addFirst(file);
         } else {
+            addHeld(-lengthBefore);
             file.close();
         }
     }
@@ -167,8 +198,10 @@ public final class GradualRemoval implements AutoCloseable {
     public void finish() {
         int skipped = 0;
         while (skipped < files.size() && !Thread.currentThread().isInterrupted()) {
-            pauseNs = 0;
-            skipped = doWork(0) == 0 ? skipped + 1 : 0;
+            if (!hasFreeSpace(heldBytes)) {
+                break;
+            }
+            skipped = freeNext(System.nanoTime()) == 0 ? skipped + 1 : 0;
             LockSupport.parkNanos(CHUNK_INTERVAL_NS);
         }
         close();
@@ -184,12 +217,17 @@ public final class GradualRemoval implements AutoCloseable {
         return !files.isEmpty() && pauseNs != POLL_INTERVAL_NS;
     }
 
+    /** Returns true if {@link #isFreeing()}, and the rate allows the next chunk now. */
+    public boolean isChunkDue(final long nowNs) {
+        return isFreeing() && rate.allows(nowNs);
+    }
+
     /** Frees all remaining blocks at once. The instance can still be used afterwards. */
     @Override
     public void close() {
         while (!files.isEmpty()) {
             files.poll().close();
         }
-        heldBytes = 0;
+        addHeld(-heldBytes);
     }
 }

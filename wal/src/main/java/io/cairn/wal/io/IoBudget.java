@@ -29,6 +29,8 @@ public final class IoBudget {
     private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long LOG_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    final RemovalRate removalRate = new RemovalRate();
+
     private final int pauseFactor;
     private final long pauseMaxNs;
     private final long idleNs;

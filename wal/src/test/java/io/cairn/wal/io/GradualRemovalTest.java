@@ -83,6 +83,43 @@ final class GradualRemovalTest {
     }
 
     @Test
+    void shouldSpreadTheFilesOfTwoRemovalsOverOneTime() throws IOException {
+        try (GradualRemoval other = new GradualRemoval(new MappedStorageIo(), dir)) {
+            other.delete(Files.write(dir.resolve("other"), content));
+            final IoBudget budget = new IoBudget();
+            other.shareRateOf(budget);
+            removal.shareRateOf(budget).spreadOver(SECOND_NS / 2);
+            removal.delete(file);
+
+            for (; nowNs < SECOND_NS / 4; nowNs += SECOND_NS / 1000) {
+                removal.doWork(nowNs);
+                other.doWork(nowNs);
+            }
+            assertEquals(5 * MIB, removal.heldBytes() + other.heldBytes());
+
+            removal.spreadOver(0);
+            for (final long endNs = nowNs + SECOND_NS / 50; nowNs < endNs; nowNs += SECOND_NS / 1000) {
+                removal.doWork(nowNs);
+                other.doWork(nowNs);
+            }
+            assertEquals(0, removal.heldBytes() + other.heldBytes());
+        }
+    }
+
+    @Test
+    void shouldIgnoreTheTimeWhenUnthrottled() {
+        removal.spreadOver(60 * SECOND_NS);
+        removal.delete(file);
+        assertEquals(1, removal.doWork(0));
+        assertEquals(0, removal.doWork(SECOND_NS / 20));
+
+        removal.unthrottle();
+
+        assertEquals(1, removal.doWork(SECOND_NS / 20));
+        assertEquals(0, removal.heldBytes());
+    }
+
+    @Test
     @Tag("full")
     void shouldWaitWhileSomebodyReadsTheFile() throws IOException {
         try (InputStream reader = Files.newInputStream(file)) {
