@@ -141,6 +141,11 @@ public final class PageCache {
         return dirtyBytes() > capacityBytes() / 8 * 3;
     }
 
+    /** Returns 0 where unevictable pages fill three eighths of the cache, 1 where they fill half and writers are slowed, and so on linearly. */
+    public double dirtyShare() {
+        return 3 - dirtyRoomBytes() / (capacityBytes() / 8.0);
+    }
+
     /** Returns the capacity from which this many bytes of dirty pages do not {@linkplain #needsSnapshot() need a snapshot}. */
     public static long capacityForDirtyBytes(final long dirtyBytes) {
         return (dirtyBytes / 3 + 1) * 8;

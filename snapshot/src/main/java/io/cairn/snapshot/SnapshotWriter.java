@@ -74,10 +74,12 @@ public final class SnapshotWriter {
     private Cleaning cleaning;
     private boolean isFull;
     private boolean isCleaning;
+    private boolean isInTables;
     private int storedPages;
     private int changedPagesLeft;
     private long copiedBytesLeft;
     private long fullBytesMax;
+    private double progressMax = 1;
     /** Null if the arena has no page cache, and after all pages have been written. */
     private RetiredPageRelease retiredPages;
     private UnwrittenPages unwrittenPages;
@@ -110,7 +112,7 @@ public final class SnapshotWriter {
      * Performs one slice of work. I/O failures are not thrown; they move the writer to {@link State#FAILED}.
      *
      * @param nowNs the monotonic time, for the rate limit.
-     * @return the bytes written, or 1 for other work. 0 if the writer is done, or waits for the rate limit, the machine or the log's fsync.
+     * @return the bytes written, or 1 for other work. 0 if the writer is done, or waits for one of its limits, the machine or the log's fsync.
      */
     public int doWork(final long nowNs) {
         if (isDone()) {
@@ -126,7 +128,7 @@ public final class SnapshotWriter {
         if (context.isUnthrottled()) {
             rate.reset();
         }
-        if (!awaitsMachine && !rate.allows(nowNs)) {
+        if (isAhead() || !awaitsMachine && !rate.allows(nowNs)) {
             return 0;
         }
         try {
@@ -158,7 +160,26 @@ public final class SnapshotWriter {
     }
 
     boolean waitsForRate(final long nowNs) {
-        return !context.isUnthrottled() && !rate.allows(nowNs);
+        return isAhead() || !context.isUnthrottled() && !rate.allows(nowNs);
+    }
+
+    /** Returns the fraction of the pages that has been written, from 0 to 1. */
+    public double progress() {
+        return Math.min(1, (double)bytesWritten / Math.max(1, bytesExpected));
+    }
+
+    /**
+     * Makes the writer wait while its {@link #progress()} exceeds this limit, which is 1 at first. It has no effect if the state machine has files of
+     * its own: they follow the pages, and nobody knows how long they take.
+     */
+    public void limitProgress(final double value) {
+        progressMax = value;
+    }
+
+    /** Returns true while the writer waits for a higher {@linkplain #limitProgress limit}. */
+    public boolean isAhead() {
+        final double progress = progress();
+        return state == State.PAGES && progress > progressMax && progress < 1 && isInTables;
     }
 
     /** Returns true while the request's executor has the state machine's snapshot. */
@@ -357,6 +378,7 @@ public final class SnapshotWriter {
             fullBytesMax = (long)stored.cardinality() * arena.pageSize() + unchangedBytes;
             stored.copyFrom(live);
         }
+        isInTables = request.machineSnapshot.inTables();
         unwrittenPages = new UnwrittenPages(stored);
         changedPagesLeft = stored.cardinality();
         if (!isFull && manifest.formatVersion < SnapshotLayout.RECORDS_VERSION) {

@@ -18,7 +18,7 @@ public final class Measurements {
     public long dirtyBytes;
     /** The size of the newest snapshot's chain. */
     long chainBytes;
-    /** How long the last snapshot took to write. */
+    /** How long the last snapshot took to write, without the time for which it was held back. */
     public long durationNs;
 
     boolean isRequested;
@@ -41,16 +41,25 @@ public final class Measurements {
     public boolean isCompacting;
     public boolean isCompactionBlocked;
 
-    /** True if a snapshot is in progress. The fields from here to {@link #hasTooManyCopies} describe that snapshot. */
+    /** True if something waits for the snapshot in progress to end, or for deleted files to be freed. */
+    public boolean isAwaited;
+    /** True if a snapshot may exceed its rate limit to free old page versions. */
+    public boolean exceedsRateForMemory;
+
+    /** True if a snapshot is in progress. The remaining fields describe that snapshot. */
     public boolean isWriting;
     /** The fraction of the snapshot that has been written, from 0 to 1. */
     public double progress;
+    /** The time since it began, and the part of that in which it was not held back by {@link Plan#progressMax}. */
+    public long elapsedNs;
     public long writingNs;
     /** True while the state machine's own code writes its files. */
     public boolean awaitsMachine;
-    /** The bytes of log applied since the snapshot in progress was captured, and their estimated replay time. */
+    /** The bytes of log applied since the snapshot in progress was captured. */
     public long nextLogBytes;
-    public long nextReplayNs;
-    /** True if the old page versions that copy-on-write keeps for the snapshot use too much memory. */
-    public boolean hasTooManyCopies;
+    /** The memory of the old page versions that copy-on-write keeps for the snapshot. */
+    public long oldVersionBytes;
+    /** The used share of the cache between making a snapshot due and slowing writers, and of the pages that old versions may take. */
+    public double cacheShare;
+    public double pagesShare;
 }

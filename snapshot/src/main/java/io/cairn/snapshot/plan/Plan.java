@@ -20,6 +20,10 @@ public final class Plan {
     public boolean isFullSnapshot;
     /** True if the running snapshot or compaction should ignore {@code snapshot.rate}. */
     public boolean isUnthrottled;
+    /** The running snapshot waits once it has written more than this fraction of its pages. */
+    public double progressMax;
+    /** The time over which the blocks of deleted files may be freed, or 0 if that is urgent. */
+    public long freeWithinNs;
     /** True if a compaction that the planner started should continue. */
     public boolean continuesCompaction;
 

@@ -1,8 +1,8 @@
 package io.cairn.snapshot.plan;
 
 /**
- * Decides what the Snapshotter does next, why and how fast, and how fast writers may write. What concerns disk space it leaves to its
- * {@link DiskBudget}. It does no I/O and allocates nothing. Owned by the Snapshotter.
+ * Decides what the Snapshotter does next and why, and how fast writers may write. It leaves disk space to its {@link DiskBudget}, and speed to its
+ * {@link SnapshotPace}. It does no I/O and allocates nothing. Owned by the Snapshotter.
  */
 public final class Planner {
     private static final long UNLIMITED_BYTES = 1L << 61;
@@ -17,9 +17,6 @@ public final class Planner {
     /** Writers are throttled between these fractions of the replay limit. The remainder allows for the minimum write rate. */
     private static final double REPLAY_THROTTLE = 0.85;
     private static final double REPLAY_STOP = 0.95;
-    /** A snapshot ignores its rate limit if the used fraction of the next snapshot's trigger exceeds HEAD_START + COMPLETION_TARGET * progress. */
-    private static final double COMPLETION_TARGET = 0.7;
-    private static final double HEAD_START = 0.1;
     private static final int IDLE_WASTE_UNITS = 4;
     /** Beside a fallback, a snapshot starts once the new log is this many times as large as a copy of the state, else a little later. */
     private static final double NEW_LOG_PER_COPY_MAX = 1.35;
@@ -39,6 +36,7 @@ public final class Planner {
     private final DiskUse use;
     private final SpaceTerms space;
     private final SpaceTriggers triggers;
+    private final SnapshotPace pace;
     /** True while a snapshot waits for a user's code, and until the replay is within its limit again. Writers are not slowed for that. */
     private boolean isDelayedByMachine;
 
@@ -49,6 +47,7 @@ public final class Planner {
         use = budget.use;
         space = budget.terms;
         triggers = new SpaceTriggers(space, use, input);
+        pace = new SnapshotPace(limits, input, budget, plan);
         history = new SnapshotHistory(limits, input);
     }
 
@@ -75,9 +74,8 @@ public final class Planner {
         budget.decide(plan.action != Plan.Action.NONE);
         plan.continuesCompaction = input.isIdle || triggers.needsCompactionFinished();
         plan.isFullSnapshot = prefersFullSnapshot();
-        final boolean isThrottling = limitReplay();
-        final boolean areWritersWaiting = isThrottling || input.isCacheDirty || input.hasTooManyCopies || isLate();
-        plan.isUnthrottled = input.isClosing || space.isShort || (input.isWriting && areWritersWaiting);
+        final double replayUsed = limits.replayNs() == 0 ? 0 : (double)input.replayNs / limits.replayNs();
+        pace.decide((replayUsed - REPLAY_DUE) / (REPLAY_THROTTLE - REPLAY_DUE), limitReplay());
     }
 
     private Plan.Action action(final Reason snapshot, final Reason compaction) {
@@ -197,7 +195,7 @@ public final class Planner {
      * stays within three limits.
      */
     private boolean limitReplay() {
-        final boolean isWellUnderWay = input.isWriting && input.progress > HEAD_START;
+        final boolean isWellUnderWay = input.isWriting && input.progress > SnapshotPace.LATE_SHARE;
         final double leftNs = isWellUnderWay ? input.writingNs * (1 - input.progress) / input.progress : input.durationNs;
         writeLimit.horizonNs = HORIZON_MIN_NS + (long)leftNs;
         // Only a leader enforces the limit: throttling a follower would leave it more to replay. Throttling is also useless while snapshots fail, and
@@ -215,15 +213,5 @@ public final class Planner {
         writeLimit.untilBytes = input.logPosition + (long)Math.min(UNLIMITED_BYTES, Math.max(0, untilBytes));
         writeLimit.fromBytes = input.logPosition + (long)Math.min(UNLIMITED_BYTES, Math.max(0, afterBytes));
         return afterBytes < 1;
-    }
-
-    /** Returns true if the log approaches the next snapshot's trigger faster than the current snapshot is being written. */
-    private boolean isLate() {
-        // The part of the replay limit that was still unused when this snapshot started.
-        final double roomNs = REPLAY_THROTTLE * limits.replayNs() - Math.max(0, input.replayNs - input.nextReplayNs);
-        final double used = Math.max(
-            limits.replayNs() == 0 ? 0 : input.nextReplayNs / Math.max(1, roomNs),
-            limits.logBytes() == 0 ? 0 : (double)input.nextLogBytes / limits.logBytes());
-        return input.nextLogBytes >= limits.unitBytes() && used > HEAD_START + COMPLETION_TARGET * input.progress;
     }
 }

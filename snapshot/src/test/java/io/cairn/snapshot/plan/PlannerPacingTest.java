@@ -5,10 +5,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** How a leader with plenty of space paces its writers and snapshots, to keep the replay within four seconds. */
+/** How a leader with plenty of space paces its writers, to keep the replay within four seconds. */
 final class PlannerPacingTest {
     private static final long MIB = 1 << 20;
     private static final long SECOND = 1_000_000_000L;
@@ -60,22 +59,6 @@ final class PlannerPacingTest {
         input.progress = 0.75;
         input.writingNs = 3 * SECOND;
         assertEquals(SECOND, plannedLimit().horizonNs, SECOND / 10.0);
-    }
-
-    @Test
-    void shouldLiftTheRateOfASnapshotThatIsLate() {
-        input.isWriting = true;
-        input.progress = 0.5;
-        input.nextLogBytes = 2 * MIB;
-        input.nextReplayNs = SECOND / 4;
-        input.replayNs = 2 * SECOND + input.nextReplayNs;
-        assertFalse(plan().plan.isUnthrottled);
-        input.nextReplayNs = SECOND;
-        input.replayNs = 2 * SECOND + input.nextReplayNs;
-        assertTrue(plan().plan.isUnthrottled);
-        input.nextReplayNs = 0;
-        input.hasTooManyCopies = true;
-        assertTrue(plan().plan.isUnthrottled);
     }
 
     private Planner plan() {

@@ -76,6 +76,11 @@ final class Compaction {
         return state == State.REQUESTED || state == State.FREEING_LOG;
     }
 
+    /** Returns true if a compaction is running, or waits to begin. */
+    boolean isPending() {
+        return isRunning() || isDue || isDueForDamage || requests.hasQueued();
+    }
+
     boolean isFreeingLog() {
         return state == State.FREEING_LOG;
     }

@@ -30,6 +30,10 @@ final class DeletionWatch {
         checkedNs = nowNs;
     }
 
+    boolean isPending() {
+        return isPending;
+    }
+
     /** Any thread may call this. */
     boolean isAnythingMissing() {
         return isAnythingMissing(unknown -> { });

@@ -11,12 +11,14 @@ import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.fsm.StateAdmission;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotRequest;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.SnapshotWriter;
 import io.cairn.snapshot.pace.Pacer;
+import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.Reason;
 import io.cairn.snapshot.plan.SnapshotHistory;
@@ -41,9 +43,6 @@ final class LocalSnapshots {
         IDLE, CAPTURING, FORCING, WRITING
     }
 
-    /** A snapshot ignores its rate limit once the old page versions that it holds in memory exceed both this size and a fifth of the state. */
-    private static final long RETIRED_BYTES_MIN = 64L << 20;
-
     final PendingRequests<SnapshotManifest> requests = new PendingRequests<>();
     final MachineSnapshotThread machineThread;
 
@@ -61,6 +60,7 @@ final class LocalSnapshots {
     private final OutcomeWriter outcomes;
     private final Compaction compaction;
     private final LongConsumer onPublished;
+    private final long unadmittedPages;
     private final Span span = new Span(Operation.SNAPSHOT);
 
     /** It is IDLE exactly while {@link #handover} has no request. */
@@ -74,8 +74,13 @@ final class LocalSnapshots {
     private SnapshotWriter writer;
     /** The memory held by old page versions before the capture. Those are kept for read views, and do not count against this snapshot. */
     private long retiredBytesBefore;
-    /** Once set, it stays set until the next snapshot begins. */
-    private boolean hadTooManyCopies;
+    private long sparePagesBefore;
+    /** True if the snapshot in progress was requested, or has been found to be in somebody's way. */
+    private boolean isAwaited;
+    /** For how long the snapshot has waited because it was ahead, up to {@link #measuredNs}, and whether it was ahead then. */
+    private long heldNs;
+    private long measuredNs;
+    private boolean wasAhead;
     private SnapshotException newFailure;
 
     /** @param onPublished is called with the current time after each publication, before the waiting callers are answered. */
@@ -103,6 +108,8 @@ final class LocalSnapshots {
         handover = applier.snapshot();
         history = schedule.planner.history;
         replay = schedule.replay;
+        final int admittedPages = storage.admittedPages();
+        unadmittedPages = storage.state().tables().arena().pagesMax() - admittedPages + StateAdmission.headroomFor(admittedPages);
         rewrites = new RewriteWatch(statistics);
         machineThread = new MachineSnapshotThread(settings, statistics::onError);
     }
@@ -133,17 +140,46 @@ final class LocalSnapshots {
         }
     }
 
-    long begunNs() {
-        return begunNs;
+    /** Makes the snapshot in progress, if any, run without being paced until it ends. */
+    void onAwaited() {
+        isAwaited = isActive();
     }
 
-    /**
-     * Returns true if copy-on-write during this snapshot has used too much memory. It then stays true, because throttling again would only cause more
-     * copies. Call it only while there is a {@link #writer()}.
-     */
-    boolean hasTooManyCopies() {
-        hadTooManyCopies |= retiredBytes() - retiredBytesBefore > Math.max(RETIRED_BYTES_MIN, store.liveBytes() / 5);
-        return hadTooManyCopies;
+    /** Returns true if something waits for the snapshot in progress. A new request does too, because the next snapshot answers it. */
+    boolean isAwaited() {
+        return isAwaited || requests.isWaiting() || requests.hasQueued();
+    }
+
+    /** Returns true while the snapshot in progress is ahead of its schedule, and waits. */
+    boolean isAhead() {
+        return writer != null && writer.isAhead();
+    }
+
+    /** Fills in the planner's measurements of the snapshot in progress. */
+    void measure(final Measurements input, final long nowNs) {
+        heldNs += wasAhead ? nowNs - measuredNs : 0;
+        measuredNs = nowNs;
+        input.awaitsMachine = awaitsMachine();
+        input.elapsedNs = nowNs - begunNs;
+        input.writingNs = input.elapsedNs - heldNs;
+        input.progress = writer == null ? 0 : writer.progress();
+        input.nextLogBytes = writer == null ? 0 : replay.nextLogBytes();
+        input.oldVersionBytes = writer == null ? 0 : retiredBytes() - retiredBytesBefore;
+        // The other half is left for the pages that commands reserve.
+        input.pagesShare = writer == null ? 0 : 2 * (1 - (double)sparePages() / Math.max(1, sparePagesBefore));
+    }
+
+    /** Passes the plan's limit on the progress to the snapshot in progress. */
+    void limitProgress(final double progressMax) {
+        if (writer != null) {
+            writer.limitProgress(progressMax);
+        }
+        wasAhead = isAhead();
+    }
+
+    /** Returns how many pages may be allocated before commands are refused. An old version keeps its page until the snapshot ends. */
+    private long sparePages() {
+        return storage.state().tables().arena().availablePages() - unadmittedPages;
     }
 
     private long retiredBytes() {
@@ -153,7 +189,9 @@ final class LocalSnapshots {
     void begin(final Plan plan, final long nowNs) {
         history.onStarted();
         retiredBytesBefore = retiredBytes();
-        hadTooManyCopies = false;
+        sparePagesBefore = sparePages();
+        isAwaited = plan.reason == Reason.ON_DEMAND;
+        heldNs = 0;
         begunNs = nowNs;
         reason = plan.reason;
         isIncremental = !plan.isFullSnapshot && settings.configuration().bool(ConfigKeys.SNAPSHOT_INCREMENTAL);
@@ -245,7 +283,7 @@ final class LocalSnapshots {
         history.onPublished(manifest.index(), frozen.logBytes(), store.chainBytes(manifest), nowNs);
         statistics.onSnapshot(nowNs - begunNs, manifest, store.allBytes());
         replay.onPublished();
-        positions.snapshotDurationNs.set(nowNs - begunNs);
+        positions.snapshotDurationNs.set(nowNs - begunNs - heldNs);
         positions.snapshotsFailing.set(0);
         finish();
         onPublished.accept(nowNs);
@@ -280,6 +318,7 @@ final class LocalSnapshots {
                 manifest.index() + ", " + writer.bytesWritten() + " bytes,") + " because " + reason.text());
         }
         writer = null;
+        isAwaited = false;
         handover.finish();
         state = State.IDLE;
     }

@@ -131,6 +131,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
             return 0;
         }
         if (!mayPublish()) {
+            owner.localSnapshots().onAwaited();
             return -1;
         }
         if (positions.stateIndex() == store.newestIndex() || baseTransferId == request.transferId) {

@@ -126,20 +126,13 @@ final class ReplayEstimate {
         return replayNs(publishedProgress, dirtyBytes());
     }
 
-    /**
-     * Like {@link #logBytes()}, but as if the snapshot in progress were already published. The two methods below do the same for dirty bytes and
-     * replay time.
-     */
+    /** Like {@link #logBytes()}, but as if the snapshot in progress were already published. The next method does the same for dirty bytes. */
     long nextLogBytes() {
         return Math.max(0, positions.appliedBytes.get() - capturedProgress.logBytes);
     }
 
     long nextDirtyBytes() {
         return Math.max(0, Math.min(dirtyBytes(), changedBytes() - capturedProgress.changedBytes));
-    }
-
-    long nextReplayNs() {
-        return replayNs(capturedProgress, nextDirtyBytes());
     }
 
     /** Records the log position at which the state was captured for a snapshot. */

@@ -49,7 +49,7 @@ public final class SnapshotterAgent implements Agent {
     /** A received snapshot is verified and restored at this multiple of the transfer rate, which leaves CPU for the log and other members. */
     private static final int INSTALL_RATE_FACTOR = 4;
     private static final long PARK_BUSY_NS = TimeUnit.MILLISECONDS.toNanos(1);
-    /** The park time while the log is growing but nothing is due. Each wake-up takes a core away from the agents on the write path. */
+    /** The park time while the log is growing or work is paced, but nothing is due. Each wake-up takes a core away from the write path. */
     private static final long PARK_LOADED_NS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long PARK_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(125);
 
@@ -286,9 +286,10 @@ public final class SnapshotterAgent implements Agent {
         if (hasLostPages()) {
             return PARK_IDLE_NS;
         }
-        final boolean isBusy = !isIdle() || isExchangingSnapshots() || isReclaimingSpace() || store.damage().isScrubbing();
+        final boolean isWorking = !isIdle() && !localSnapshots.isAhead();
+        final boolean isBusy = isWorking || isExchangingSnapshots() || isReclaimingSpace() || store.damage().isScrubbing();
         hasTransferred = false;
-        final long parkNs = park.nextNs(isBusy);
+        final long parkNs = park.nextNs(isBusy || !isIdle() || storage.snapshotRemoval().isFreeing());
         final long pauseNs = backgroundPacer.delayNs(nanoClock.nanoTime());
         return Math.min(isBusy ? PARK_BUSY_NS : parkNs, pauseNs > 0 ? pauseNs : Long.MAX_VALUE);
     }
@@ -300,7 +301,8 @@ public final class SnapshotterAgent implements Agent {
 
     private boolean isReclaimingSpace() {
         final boolean isNearlyFull = planner.budget.state().isShort() && !planner.budget.state().refusesGrowth();
-        return storage.snapshotRemoval().isFreeing() || store.upkeep().isRewriting() || isNearlyFull || compaction.isRequested();
+        final boolean isFreeingFast = plan.freeWithinNs == 0 && storage.snapshotRemoval().isFreeing();
+        return isFreeingFast || store.upkeep().isRewriting() || isNearlyFull || compaction.isRequested();
     }
 
     @Override
@@ -354,7 +356,7 @@ public final class SnapshotterAgent implements Agent {
         final boolean mayRelease = (isReceiving() || received.isActive()) && backgroundPacer.allows(nowNs);
         final int released = mayRelease ? backgroundPacer.chargeBudget(nowNs, store.releaseRemovedFiles(nowNs)) : 0;
         return work + checked + released + readAhead.doWork() + readDroppedChains() + outcomes.doWork(log.firstIndex()) +
-            storage.snapshotRemoval().doWork(nowNs, log.ioBudget()) + step(nowNs);
+            storage.snapshotRemoval().doWork(System.nanoTime(), log.ioBudget()) + step(nowNs);
     }
 
     /** Does the disk reads that freeing a deleted value needs, so that the Applier does not wait for them. */
@@ -400,6 +402,8 @@ public final class SnapshotterAgent implements Agent {
             if (positions.snapshotsFailing.get() != 0 && positions.applied.get() <= store.newestIndex()) {
                 positions.snapshotsFailing.set(0);
             }
+        } else if (hasLogGap || deletions.isPending() || transfers != null && transfers.awaitsSnapshot()) {
+            localSnapshots.onAwaited();
         }
         final boolean isFollowing = transfers != null && !transferMailbox.isLeading() && transferMailbox.leaderId() >= 0;
         schedule.replan(nowNs, rebuild.snapshotIndex(), localSnapshots, isClosing, isFollowing, isReceiving());

@@ -406,6 +406,11 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         return receiver;
     }
 
+    /** Returns true if a peer waits for a new snapshot, or for the check of an old one. Neither begins before the snapshot in progress has ended. */
+    boolean awaitsSnapshot() {
+        return isSnapshotWanted || suspectSnapshot != null;
+    }
+
     /** Returns true if, since the last call, a peer needed a snapshot and none was suitable. */
     boolean takeSnapshotWanted() {
         final boolean taken = isSnapshotWanted;

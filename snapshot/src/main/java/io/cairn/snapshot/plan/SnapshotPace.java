@@ -1,0 +1,104 @@
+package io.cairn.snapshot.plan;
+
+/**
+ * Spreads a snapshot, and the freeing of the files that it replaces, over the time that they have. The snapshot's progress follows the largest share
+ * that is used of any room. A share is 0 or less while nothing of its room is used, and 1 when the room is used up.
+ *
+ * <p>Only the rooms whose end slows writers, or makes the next snapshot overdue, can make a snapshot late, which lifts {@code snapshot.rate}. The
+ * others speed it up as far as that rate. It does no I/O and allocates nothing. Owned by the Snapshotter.
+ */
+final class SnapshotPace {
+    /** A snapshot aims to end when this share of a room is used. */
+    static final double COMPLETION_TARGET = 0.8;
+    /** It is late once it is behind by the rest of the room at its start, or by half of that at its end. */
+    static final double LATE_SHARE = 1 - COMPLETION_TARGET;
+
+    /** The room of time is as long as the pause before the snapshot, up to this limit. */
+    private static final long TIME_ROOM_MAX_NS = 60_000_000_000L;
+    /** The room for new log is one part in this many of the disk in use, and that for old page versions of the state. */
+    private static final int SIZE_PER_ROOM = 5;
+
+    private final PlanLimits limits;
+    private final Measurements input;
+    private final DiskUse use;
+    private final SpaceTerms space;
+    private final Plan plan;
+    /** That of the running snapshot, or else of the last one. */
+    private long timeRoomNs;
+    /** The age of the running snapshot at the last plan, and whether that plan limited its progress. */
+    private long plannedNs;
+    private boolean wasPaced;
+    /** Holds until a snapshot has caught up, so the successor of one that ended late starts at full speed. */
+    private boolean isLate;
+    /** True from when a snapshot that is not paced runs short of memory, until it ends. */
+    private boolean lacksMemory;
+
+    SnapshotPace(final PlanLimits limits, final Measurements input, final DiskBudget budget, final Plan plan) {
+        this.limits = limits;
+        this.input = input;
+        this.plan = plan;
+        use = budget.use;
+        space = budget.terms;
+    }
+
+    /**
+     * Sets the plan's progress, throttling and time for freeing.
+     *
+     * @param replayShare the used share of the replay time between the start of a snapshot and the slowing of writers.
+     * @param slowsWriters true if writers are slowed for the replay time.
+     */
+    void decide(final double replayShare, final boolean slowsWriters) {
+        final double diskShare = 2 - (double)space.writableHeadroom / (SpaceTerms.SHORT_MARGINS * Math.max(1, space.tighterMargin));
+        final boolean isPaced = !input.isAwaited && !input.isRequested && !input.isIdle && !input.isClosing && !space.isShort;
+        if (input.isWriting) {
+            timeRoomNs = Math.max(0, Math.min(TIME_ROOM_MAX_NS, input.ageNs - input.elapsedNs));
+            final double copiesShare = (double)input.oldVersionBytes / roomBytes(use.liveBytes) - 1;
+            final double memoryShare = Math.max(input.cacheShare, input.exceedsRateForMemory ? copiesShare : 0);
+            final double urgentShare = Math.max(memoryShare, slowsWriters ? 1 : urgentLogShare(replayShare));
+            isLate = urgentShare - COMPLETION_TARGET * input.progress > (isLate ? 0 : LATE_SHARE * (1 - input.progress / 2));
+            lacksMemory |= !isPaced && memoryShare > 0;
+            final double spaceShare = Math.max(Math.max(copiesShare, input.pagesShare), Math.max(diskShare, newLogShare()));
+            final double timeShare = Math.max(replayShare, (double)input.elapsedNs / Math.max(1, timeRoomNs));
+            advance(Math.max(urgentShare, Math.max(spaceShare, timeShare)), isPaced && !isLate);
+        } else {
+            lacksMemory = false;
+            plannedNs = 0;
+            plan.progressMax = 0;
+        }
+        plan.isUnthrottled = input.isClosing || space.isShort || (input.isWriting && (isLate || lacksMemory));
+        plan.freeWithinNs = isPaced && !plan.isUnthrottled ? (long)(COMPLETION_TARGET * timeRoomNs * clamp(1 - diskShare)) : 0;
+    }
+
+    /** A snapshot does not become late while the log hardly grows, because then nothing runs out. */
+    private double urgentLogShare(final double replayShare) {
+        final double triggerShare = limits.logBytes() == 0 ? 0 : (double)input.nextLogBytes / limits.logBytes();
+        return isLate || input.nextLogBytes >= limits.unitBytes() ? Math.max(replayShare, triggerShare) : 0;
+    }
+
+    /** Whatever has triggered this snapshot, the next one may be due after as much log again. */
+    private double newLogShare() {
+        return (double)input.nextLogBytes / Math.max(1, Math.min(input.logBytes - input.nextLogBytes, roomBytes(use.usedBytes)));
+    }
+
+    private long roomBytes(final long sizeBytes) {
+        return Math.max(limits.ratioBytesMin(), sizeBytes / SIZE_PER_ROOM);
+    }
+
+    /**
+     * Moves the limit on the progress towards what is due. The measurements jump, and following them directly would cause bursts. So the limit moves
+     * at the average speed so far, multiplied by the ratio of the room that should be left to the room that is left.
+     */
+    private void advance(final double share, final boolean isPaced) {
+        final double due = share / COMPLETION_TARGET;
+        final double allowed = wasPaced ? plan.progressMax : input.progress;
+        final double atAverageSpeed = due * (input.elapsedNs - plannedNs) / Math.max(1, input.elapsedNs);
+        final double step = atAverageSpeed * (1 - COMPLETION_TARGET * allowed) / (1 - share);
+        wasPaced = isPaced && share < 1;
+        plan.progressMax = wasPaced ? clamp(Math.max(allowed, Math.min(due, allowed + step))) : 1;
+        plannedNs = input.elapsedNs;
+    }
+
+    private static double clamp(final double share) {
+        return Math.max(0, Math.min(1, share));
+    }
+}
