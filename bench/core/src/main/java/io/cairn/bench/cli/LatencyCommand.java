@@ -7,6 +7,7 @@ import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.Series;
 import io.cairn.bench.load.WarmUp;
 import io.cairn.bench.report.Baseline;
+import io.cairn.bench.report.Differences;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Latency;
@@ -24,6 +25,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** {@code cairn-bench latency}: measures put and get latency of an embedded engine in open and closed loops, along with the machine's baselines. */
 @Command(
@@ -32,17 +35,22 @@ import java.util.concurrent.TimeUnit;
         "The main benchmark: latency percentiles of put and get on an embedded engine in a real directory, at a fixed rate (open loop, timed from "
             + "the intended send time) and one after the other (closed loop), beside this machine's baselines from the same run.",
         "The report lists the worst spikes with their causes; --html plots latency over time above the engine's events, GC and host pauses.",
-        "By default: a million keys of 16 bytes with values of 100 bytes, 10,000 operations per second, 3 runs; about two minutes."
+        "The last row repeats the puts at a fixed rate through snapshots that the engine starts and paces by itself.",
+        "By default: a million keys of 16 bytes with values of 100 bytes, 10,000 operations per second, 3 runs; about three minutes."
     })
 final class LatencyCommand extends LoadCommand {
     private static final long WARM_UP_OPERATIONS_MAX = 1_500_000;
+    private static final String THROUGH_SNAPSHOT = "through a snapshot";
+    /** The interval between snapshots is this multiple of {@code --duration}, in whole seconds. Three runs then take about a minute by default. */
+    private static final double INTERVAL_PER_DURATION = 2.7;
 
     /** The phases of a run, in execution order. */
     private enum Row {
         PUT_OPEN(LoadOperation.PUT, true),
         PUT_CLOSED(LoadOperation.PUT, false),
         GET_OPEN(LoadOperation.GET, true),
-        GET_CLOSED(LoadOperation.GET, false);
+        GET_CLOSED(LoadOperation.GET, false),
+        PUT_SNAPSHOT(LoadOperation.PUT, true);
 
         final int operation;
         final boolean isOpen;
@@ -77,19 +85,22 @@ final class LatencyCommand extends LoadCommand {
         description = "Operations in flight in the closed loop (default: ${DEFAULT-VALUE}).")
     private long inFlight;
 
-    @Option(names = "--rows", paramLabel = "NAME", split = ",", defaultValue = "put-open,put-closed,get-open,get-closed",
-        description = "Measure only these phases (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--rows", paramLabel = "NAME", split = ",", defaultValue = "put-open,put-closed,get-open,get-closed,put-snapshot",
+        description = "Measure only these phases; put-snapshot brings put-open with it (default: ${DEFAULT-VALUE}).")
     private List<Row> rows;
 
     @Option(names = "--no-timeline", description = "Record no timeline and list no spikes: run without JFR and the pause detector.")
     private boolean isWithoutTimeline;
+
+    private boolean hasSnapshotRow;
 
     @Override
     public Integer call() {
         requireAtMost("--rate", rate, 100_000_000);
         requireAtMost("--runs", runs, 1_000);
         require(!rows.isEmpty(), "--rows is empty");
-        rows = rows.stream().distinct().sorted().toList();
+        hasSnapshotRow = rows.contains(Row.PUT_SNAPSHOT);
+        rows = rows.stream().map(row -> row == Row.PUT_SNAPSHOT ? Row.PUT_OPEN : row).distinct().sorted().toList();
         hasTimelines = !isWithoutTimeline;
         // No write arrives during the gets and the baselines. An idle engine's snapshot would slow the baselines, which must be the machine's own.
         engineOptions.setDefault(ConfigKeys.SNAPSHOT_TRIGGER_IDLE, "0");
@@ -120,8 +131,47 @@ final class LatencyCommand extends LoadCommand {
             findings.addAll(findings(setup.engine(), setup.directory(), series(phases), baselines));
             final Map<String, Object> configuration = Json.object("rate", rate, "durationMs", TimeUnit.NANOSECONDS.toMillis(durationNs),
                 "runs", runs, "inFlight", inFlight, "operationsMax", closed.operationsMax);
-            return new Measured(phases, byRun, configuration, baselines, findings);
+            final Measured measured = new Measured(phases, byRun, configuration, baselines, findings);
+            return hasSnapshotRow ? withSnapshotRow(setup, measured) : measured;
         }
+    }
+
+    /** Opens the store again with a lower trigger, which would have disturbed the other rows, and adds the row to their results. */
+    private Measured withSnapshotRow(final Setup setup, final Measured others) {
+        final long intervalSeconds = Math.max(1, Math.round(INTERVAL_PER_DURATION * durationNs / 1e9));
+        final String interval = ConfigKeys.SNAPSHOT_TRIGGER_INTERVAL.name();
+        progress.show("opening the engine again");
+        setup.bench().close();
+        setup.engine().close();
+        engineOptions.overrides.put(interval, intervalSeconds + "s");
+        try (EmbeddedEngine engine = EmbeddedEngine.open(setup.directory().path(), engineOptions.settings());
+            Bench bench = new Bench(engine, data, progress, 1)) {
+            final SnapshotCycles cycles = new SnapshotCycles(engine, bench.session(), rate, TimeUnit.SECONDS.toNanos(intervalSeconds));
+            final Series series = new Series("put", LoadOperation.PUT, rate, Map.of(Result.VARIANT, THROUGH_SNAPSHOT));
+            final Phase phase = new Phase(series.name(), List.of(series), cycles::runCycle);
+            snapshotLoadedKeys(engine);
+            progress.show("warming up: " + phase.name());
+            cycles.warmUp(data.chooser());
+            final List<Result> through = repeat(bench, List.of(phase), () -> { }).stream().map(results -> results.get(0)).toList();
+            Bench.exitCode(List.of(series), bench.target());
+
+            final List<String> findings = new ArrayList<>(others.findings());
+            findings.add(phase.name() + ": " + interval + " was set to " + intervalSeconds + "s for this row, to get a snapshot in each run");
+            findings.addAll(compareWithoutSnapshot(through, others.byRun().stream().map(results -> results.get(0)).toList()));
+            findings.addAll(series.result().rateWarnings());
+            final List<List<Result>> byRun =
+                IntStream.range(0, through.size()).mapToObj(run -> append(others.byRun().get(run), through.get(run))).toList();
+            return new Measured(append(others.phases(), phase), byRun, others.configuration(), others.baselines(), findings);
+        }
+    }
+
+    private static List<String> compareWithoutSnapshot(final List<Result> through, final List<Result> without) {
+        return Stream.of("p50", "p99", "p99.9").map(key -> through.get(0).label() + ": " + key + " is "
+            + MetricComparison.of(key, through, without, List.of(), Differences.TOLERANCE_PERCENT).describeAgainst("without")).toList();
+    }
+
+    private static <T> List<T> append(final List<T> list, final T last) {
+        return Stream.concat(list.stream(), Stream.of(last)).toList();
     }
 
     private Phase phase(final Bench bench, final Row row) {

@@ -69,7 +69,8 @@ final class EmbeddedRunTest {
     @Test
     void shouldGivePutAndGetBesideTheFloorsWhenLatencyRuns() throws IOException {
         final Document document = run("latency --profile small --keys 500 --rate 2000 --duration 50ms --warm-up 20ms --runs 2",
-            "--html", directory.resolve("out.html").toString(), "--hgrm", directory.resolve("out.hgrm").toString());
+            "--rows", "put-open,put-closed,get-open,get-closed", "--html", directory.resolve("out.html").toString(),
+            "--hgrm", directory.resolve("out.hgrm").toString());
 
         assertEquals("small", document.profile());
         assertEquals("group", document.durability());
@@ -88,6 +89,19 @@ final class EmbeddedRunTest {
         assertTrue(out.toString().contains("survives power loss"));
         assertEquals(200, ((Number) baseline(document, Baseline.GROUP_COMMIT).extraFields().get("count")).intValue());
         assertTrue(out.toString().matches("(?s).*p90 is [^\n]* that of a plain group commit.*"), out.toString());
+    }
+
+    @Test
+    void shouldMeasurePutsThroughASnapshotThatTheEngineTakesByItself() throws IOException {
+        final Document document = run("latency --profile small --keys 500 --rate 2000 --duration 50ms --warm-up 20ms --runs 1 --rows put-snapshot",
+            "--html", directory.resolve("out.html").toString());
+
+        assertEquals(List.of("put, open 2,000/s", "put, open 2,000/s, through a snapshot"), document.results().stream().map(Result::label).toList());
+        document.results().forEach(EmbeddedRunTest::assertSound);
+        assertTrue(document.results().get(1).count() >= 1_800, "the run lasts until just before the next snapshot");
+        assertEquals(2, document.runs().get(0).size());
+        assertTrue(out.toString().contains("snapshot.trigger.interval was set to 1s"), out.toString());
+        assertTrue(Files.readString(directory.resolve("out.html")).contains("through a snapshot, run 1"));
     }
 
     @Test
@@ -152,7 +166,8 @@ final class EmbeddedRunTest {
         final Path data = directory.resolve("data");
         final Document document = run(
             "latency --profile small --threading invoker --durability os --keys 200 --rate 2000 --duration 30ms --warm-up 10ms",
-            "--runs", "1", "--data-dir", data.toString(), "--no-timeline", "--set", "snapshot.trigger.idle=5s");
+            "--runs", "1", "--data-dir", data.toString(), "--no-timeline", "--set", "snapshot.trigger.idle=5s",
+            "--rows", "put-open,put-closed,get-open,get-closed");
 
         assertEquals("5s", document.configuration().get("snapshot.trigger.idle"));
         assertEquals(List.of(), Timeline.readAll(document));
