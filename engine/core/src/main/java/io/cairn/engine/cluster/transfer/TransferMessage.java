@@ -27,7 +27,7 @@ public final class TransferMessage {
     public static final int DONE = 4;
     /** Either side ends the transfer early, for the given {@link #reason}. */
     public static final int ABORT = 5;
-    /** Asks a member to send a snapshot that includes at least the entries up to {@link #index}. */
+    /** Asks a member to send a snapshot that includes at least the entries up to {@link #index}, and takes at most {@link #limit} unless 0. */
     public static final int REQUEST = 6;
     /** The sender asks which of the receiver's snapshots an incremental snapshot can be based on. */
     public static final int BASE_REQUEST = 7;

@@ -185,6 +185,8 @@ final class DiskSpace {
         ledger.applyLimit = chargedBytes + withoutParity(plan.applyBytes);
         ledger.deleteLimit = chargedBytes + withoutParity(plan.deleteBytes);
         ledger.growthLimit = chargedBytes + withoutParity(plan.growthBytes);
+        final boolean waitsInVain = input.isFollowing && use.entryBytes > plan.applyBytes && !isReclaiming && plan.action == Plan.Action.NONE;
+        ledger.wantedSnapshotBytesMax = waitsInVain ? plan.freeBytes : 0;
         ledger.answerCount += use.commandBytes > 0 ? 1 : 0;
         if (plan.refusesCommand) {
             ledger.refusedRequest = request;

@@ -164,8 +164,9 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         if (suspectSnapshot != null && host.mayPublish()) {
             work += verifySuspect();
         }
-        if (needsSnapshot && !receiver.isProgressing(monotonicNs) && nowNs - requestedNs >= REQUEST_INTERVAL_NS) {
-            work += requestSnapshot();
+        final long roomBytes = positions.space.wantedSnapshotBytesMax;
+        if ((needsSnapshot || roomBytes > 0) && !receiver.isProgressing(monotonicNs) && nowNs - requestedNs >= REQUEST_INTERVAL_NS) {
+            work += requestSnapshot(needsSnapshot ? 0 : roomBytes);
         }
         releaseConnections();
         followReplication();
@@ -322,8 +323,10 @@ final class Transfers implements TransferOutlet, AutoCloseable {
     /**
      * Requests a snapshot from the leader, even if the leader is not in this member's configuration. Without a known leader, it asks the peers in
      * turn.
+     *
+     * @param bytesMax 0 for a snapshot of any size.
      */
-    private int requestSnapshot() {
+    private int requestSnapshot(final long bytesMax) {
         requestedNs = nowNs;
         final long others = mailbox.otherMembers();
         int peer = mailbox.leaderId();
@@ -338,6 +341,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         }
         outgoing.begin(TransferMessage.REQUEST, settings.selfId(), peer, mailbox.term(), 0);
         outgoing.index = Math.max(storage.log().firstIndex() - 1, positions.stateIndex() + 1);
+        outgoing.limit = bytesMax;
         return send(outgoing, noData, 0, 0) ? 1 : 0;
     }
 
@@ -349,7 +353,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         lastMessageNs[message.from] = nowNs;
         switch (message.type) {
             case TransferMessage.OFFER, TransferMessage.CHUNK -> receive(buffer);
-            case TransferMessage.REQUEST -> send(message.from, message.index, true);
+            case TransferMessage.REQUEST -> onRequest();
             case TransferMessage.BASE_REQUEST -> answerBase();
             case TransferMessage.BASE -> incrementals.onBase(message, nowNs);
             case TransferMessage.ABORT -> {
@@ -357,6 +361,15 @@ final class Transfers implements TransferOutlet, AutoCloseable {
                 receive(buffer);
             }
             default -> forwardToSender();
+        }
+    }
+
+    /** A member that lacks only space gets no snapshot that cannot fit, and none is taken for it: this node's disk may be as full. */
+    private void onRequest() {
+        final SnapshotManifest newest = store.newest().orElse(null);
+        final boolean isSuitable = newest != null && newest.index() >= message.index && store.chainBytes(newest) <= message.limit;
+        if (message.limit == 0 || isSuitable) {
+            send(message.from, message.index, true);
         }
     }
 
