@@ -220,6 +220,11 @@ public final class EngineAccess {
         return upkeep.unwrittenBytes() + Math.min(cache.dirtyBytes(), changedBytes - engine.pipeline().positions().space.capturedChangedBytes);
     }
 
+    /** Returns the room for a snapshot from the leader while nothing else can end this follower's wait for space, and otherwise 0. */
+    public static long wantedSnapshotBytesMax(final StorageEngine engine) {
+        return engine.positions().space.wantedSnapshotBytesMax;
+    }
+
     /** Returns true while this leader withholds ticks for lack of room. */
     public static boolean withholdsTicks(final StorageEngine engine) {
         return engine.positions().space.timersWaitedMs > 0;

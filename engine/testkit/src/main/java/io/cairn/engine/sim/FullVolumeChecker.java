@@ -2,6 +2,7 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
+import io.cairn.snapshot.SnapshotStore;
 
 import java.util.HashMap;
 import java.util.List;
@@ -108,12 +109,24 @@ final class FullVolumeChecker {
             final boolean isFollower = engine != null && !engine.isLeader();
             final boolean needsSnapshot = isFollower && applied[id] > 0 && applied[id] < firstIndex - 1;
             final boolean isStuck = needsSnapshot && (applied[id] == seenApplied[id] || isLogFullBefore(engine, firstIndex - 1));
-            if (isHeldByFallback || isStuck || mayBeTooSmall) {
+            final boolean isOutgrown = isFollower && applied[id] == seenApplied[id] && isTooSmallForLeader(members.get(id));
+            if (isHeldByFallback || isStuck || isOutgrown || mayBeTooSmall) {
                 members.get(id).storage().enlargeVolume();
             }
         }
         seenProgress = filler.progressCount();
         seenApplied = applied;
+    }
+
+    /** Returns true if a leader with a larger volume has more data than this follower can take, by the log or by a snapshot. */
+    private boolean isTooSmallForLeader(final SimulatedMember follower) {
+        final SimulatedMember leader = members.get(cluster.leader());
+        final long roomBytes = EngineAccess.wantedSnapshotBytesMax(follower.engine());
+        if (roomBytes == 0 || !leader.isUp() || leader.storage().capacityBytes() <= follower.storage().capacityBytes()) {
+            return false;
+        }
+        final SnapshotStore snapshots = EngineAccess.snapshots(leader.engine());
+        return snapshots.newest().map(snapshots::chainBytes).orElse(0L) > roomBytes;
     }
 
     private static boolean isLogFullBefore(final StorageEngine engine, final long index) {

@@ -277,6 +277,10 @@ final class MemberStorage {
         disk.capacityBytes(capacityBytes);
     }
 
+    long capacityBytes() {
+        return capacityBytes;
+    }
+
     /** Records whether the filler has filled the cluster's volumes and not yet emptied them. Used only for coverage counts. */
     void onVolumeFull(final boolean value) {
         isVolumeFull = value;
