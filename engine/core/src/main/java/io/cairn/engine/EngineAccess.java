@@ -204,9 +204,10 @@ public final class EngineAccess {
 
     public static String describeSpace(final StorageEngine engine) {
         final SpaceLedger ledger = engine.pipeline().positions().space;
-        return ledger.freeBytes + " bytes free, " + ledger.reservedBytes + " reserved, " + snapshots(engine).allBytes() + " in snapshots of which " +
-            snapshots(engine).liveStoredBytes() + " live, " + log(engine).diskBytes() + " in the log, " + engine.storage().cache().dirtyBytes() +
-            " dirty, " + ledger.openRequest().bytes() + " and " + ledger.awaitedEntryBytes + " awaited";
+        return ledger.grants.freeBytes + " bytes free, " + ledger.grants.reservedBytes + " reserved, " + snapshots(engine).allBytes() +
+            " in snapshots of which " + snapshots(engine).liveStoredBytes() + " live, " + log(engine).diskBytes() + " in the log, " +
+            engine.storage().cache().dirtyBytes() + " dirty, " +
+            ledger.openRequest().bytes() + " and " + ledger.charges.awaitedEntryBytes + " awaited";
     }
 
     /** Returns the most bytes that the snapshot in progress and the next one have yet to write. Call between duty cycles. */
@@ -217,22 +218,22 @@ public final class EngineAccess {
             return upkeep.unwrittenBytes() + cache.dirtyBytes();
         }
         final long changedBytes = cache.changedBytes(engine.storage().state().tables().arena());
-        return upkeep.unwrittenBytes() + Math.min(cache.dirtyBytes(), changedBytes - engine.pipeline().positions().space.capturedChangedBytes);
+        return upkeep.unwrittenBytes() + Math.min(cache.dirtyBytes(), changedBytes - engine.positions().space.charges.capturedChangedBytes);
     }
 
     /** Returns the room for a snapshot from the leader while nothing else can end this follower's wait for space, and otherwise 0. */
     public static long wantedSnapshotBytesMax(final StorageEngine engine) {
-        return engine.positions().space.wantedSnapshotBytesMax;
+        return engine.positions().space.grants.wantedSnapshotBytesMax;
     }
 
     /** Returns true while this leader withholds ticks for lack of room. */
     public static boolean withholdsTicks(final StorageEngine engine) {
-        return engine.positions().space.timersWaitedMs > 0;
+        return engine.positions().space.demands.timersWaitedMs > 0;
     }
 
     /** Returns how much of the waiting batch the Applier can still reach. */
     public static int waitingBatchBytes(final StorageEngine engine) {
-        return engine.positions().space.footprintRequest.command.capacity();
+        return engine.positions().space.demands.footprintRequest.command.capacity();
     }
 
     /** Returns the number of pages evicted from the 2Q probation queue, which holds pages read only once. Requires a page cache. */

@@ -166,7 +166,7 @@ final class LocalWriterTest {
         // Without a census the cost is overestimated, and even the first write would wait.
         final SpaceLedger ledger = EngineInternals.positions(engine).space;
         ledger.requestCensus();
-        rig.driveUntil("the pages are counted", () -> ledger.isCensusCurrent);
+        rig.driveUntil("the pages are counted", () -> ledger.charges.isCensusCurrent);
         final long lastIndex = engine.appendedIndex();
 
         final CompletableFuture<Long> first = writeAsync(batch);

@@ -159,7 +159,7 @@ final class DiskLimitTest {
             }
         });
         rig.load(KEYS_PER_LIMIT / 4);
-        for (int round = 0; EngineInternals.positions(rig.members[0]).space.quotaBytes == 0; round++) {
+        for (int round = 0; EngineInternals.positions(rig.members[0]).space.grants.quotaBytes == 0; round++) {
             assertTrue(round < 2_000, rig::describe);
             rig.write(10, () -> rig.random.nextInt(KEYS_PER_LIMIT / 4), false);
         }

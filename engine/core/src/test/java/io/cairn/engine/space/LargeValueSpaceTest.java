@@ -53,8 +53,8 @@ final class LargeValueSpaceTest {
         final SpaceLedger ledger = EngineInternals.positions(rig.members[0]).space;
         rig.await(rig.members[0].takeSnapshot());
         ledger.requestCensus();
-        rig.driveUntil("the pages are counted", () -> ledger.isCensusCurrent);
-        assertTrue(ledger.census.overflowPages() < 10, ledger.census::toString);
+        rig.driveUntil("the pages are counted", () -> ledger.charges.isCensusCurrent);
+        assertTrue(ledger.charges.census.overflowPages() < 10, ledger.charges.census::toString);
     }
 
     @Test

@@ -128,7 +128,7 @@ final class SpaceReservationTest {
         rig.disks[0].capacityBytes(64 * VOLUME_BYTES);
         rig.driveFor(500);
         rig.isSnapshotterBlocked = () -> true;
-        EngineInternals.positions(rig.members[0]).space.growthLimit = Long.MAX_VALUE / 4;
+        EngineInternals.positions(rig.members[0]).space.grants.growthLimit = Long.MAX_VALUE / 4;
         EngineInternals.positions(rig.members[0]).writeLimit.isDisabled = true;
         for (int round = 0; round < 15; round++) {
             assertEquals(ReplyStatus.OK, updateSmallRows(100), rig::describe);

@@ -279,7 +279,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 // Another program must fill the volume for a while. Any restart, delete or expiry afterwards hides the bug.
                 staysUp.and(mix -> mix.fullMeanNs() > 0 && mix.clients() <= 2 && mix.variant().isPermanentKeys())).startingAt(658_403),
             new Defect("let-commands-pass-without-a-reservation", PIPELINE + "snapshotter/DiskSpace.java",
-                "chargedBytes = ledger.chargedBytes.get();", "chargedBytes = Long.MAX_VALUE / 2;", 60, hasVolume).startingAt(10),
+                "chargedBytes = ledger.charges.totalBytes.get();", "chargedBytes = Long.MAX_VALUE / 2;", 60, hasVolume).startingAt(10),
             new Defect("count-dead-pages-against-the-capacity", SNAPSHOT + "plan/FileByFileCleaning.java", "use.usedBytes - use.machineBytes",
                 "use.liveStoredBytes - use.machineBytes", 60, hasVolume).startingAt(395))
             .map(Defect::withVariants).toList();

@@ -179,7 +179,7 @@ public final class MemberHealth {
         final boolean areSyncsStalled = syncStall.update(isSyncDue, durable, nowNs);
         final boolean areRequestsStalled = requestStall.update(syncer.isAnyPending(), syncer.completedCount(), nowNs);
         final boolean areReadsStalled = readStall.update(isCommitWaitingForReads(nowNs), core.commitIndex(), nowNs);
-        final boolean areGrantsStalled = grants.update(positions.space.openRequest().bytes() > 0, positions.space.answerCount, nowNs);
+        final boolean areGrantsStalled = grants.update(positions.space.openRequest().bytes() > 0, positions.space.grants.answerCount, nowNs);
         return segmentStall.update(isSegmentDue, appended, nowNs) || areSyncsStalled || areRequestsStalled || areReadsStalled || areGrantsStalled;
     }
 

@@ -67,7 +67,7 @@ final class SpaceAdmission {
         }
         // The applied index is read first, so that an entry may be counted both as reserved and as charged, but is never missed.
         final long outstandingBytes = outstandingBytes(lastIndex);
-        if (ledger.chargedBytes.get() + outstandingBytes + costBytes <= (isGrowth ? ledger.growthLimit : ledger.deleteLimit)) {
+        if (ledger.charges.totalBytes.get() + outstandingBytes + costBytes <= (isGrowth ? ledger.grants.growthLimit : ledger.grants.deleteLimit)) {
             return Verdict.FITS;
         }
         if (isOverestimate) {
@@ -81,18 +81,18 @@ final class SpaceAdmission {
     }
 
     private boolean isAnotherWaiting(final int crc) {
-        return ledger.request != Request.NONE && crc != ledger.request.crc() && clock.nanoTime() - lastOfferedNs < ABANDONED_NS;
+        return ledger.demands.request != Request.NONE && crc != ledger.demands.request.crc() && clock.nanoTime() - lastOfferedNs < ABANDONED_NS;
     }
 
     /** Returns true if a tick that may add data fits now. Unlike {@link #admit}, it asks for no room, and so delays no command. */
     boolean fitsTick(final long costBytes, final long lastIndex) {
-        return !isAnotherWaiting(TICK_CRC) && outstandingBytes(lastIndex) + ledger.chargedBytes.get() + costBytes <= ledger.growthLimit;
+        return !isAnotherWaiting(TICK_CRC) && outstandingBytes(lastIndex) + ledger.charges.totalBytes.get() + costBytes <= ledger.grants.growthLimit;
     }
 
     void onTickLogged(final long costBytes) {
         loggedCostBytes += costBytes;
-        if (ledger.request.crc() == TICK_CRC) {
-            ledger.request = Request.NONE;
+        if (ledger.demands.request.crc() == TICK_CRC) {
+            ledger.demands.request = Request.NONE;
         }
     }
 
@@ -112,15 +112,15 @@ final class SpaceAdmission {
      */
     Verdict awaitSpace(final long costBytes, final boolean isGrowth, final int crc) {
         final long nowNs = clock.nanoTime();
-        final boolean isContinued = ledger.request != Request.NONE && nowNs - lastOfferedNs < WAIT_MAX_NS;
+        final boolean isContinued = ledger.demands.request != Request.NONE && nowNs - lastOfferedNs < WAIT_MAX_NS;
         ledger.waitedNs += isContinued ? Math.min(nowNs - lastOfferedNs, ABANDONED_NS) : 0;
         waitingSinceNs = isContinued ? waitingSinceNs : nowNs;
         lastOfferedNs = nowNs;
-        if (!isContinued || crc != ledger.request.crc() || costBytes != ledger.request.bytes()) {
-            ledger.request = new Request(costBytes, isGrowth, crc);
+        if (!isContinued || crc != ledger.demands.request.crc() || costBytes != ledger.demands.request.bytes()) {
+            ledger.demands.request = new Request(costBytes, isGrowth, crc);
             ledger.snapshotterWakeup.signal();
         }
-        if (ledger.request == ledger.refusedRequest) {
+        if (ledger.demands.request == ledger.grants.refusedRequest) {
             return refuse(costBytes);
         }
         if (nowNs - waitingSinceNs < WAIT_MAX_NS) {
@@ -133,13 +133,13 @@ final class SpaceAdmission {
 
     /** Records a refusal for its message. The cost is 0 if the cause is not on this volume. */
     Verdict refuse(final long costBytes) {
-        ledger.request = Request.NONE;
+        ledger.demands.request = Request.NONE;
         return recordRefusal(costBytes);
     }
 
     private Verdict recordRefusal(final long costBytes) {
-        ledger.refusedBytes = costBytes;
-        ledger.refusalCount += costBytes > 0 ? 1 : 0;
+        ledger.demands.refusedBytes = costBytes;
+        ledger.demands.refusalCount += costBytes > 0 ? 1 : 0;
         return Verdict.REFUSE;
     }
 
@@ -147,8 +147,8 @@ final class SpaceAdmission {
     void onLogged(final long costBytes, final boolean isCommand, final int crc) {
         loggedCostBytes += costBytes;
         clientCostBytes = loggedCostBytes;
-        if (ledger.request != Request.NONE && (isCommand || crc == ledger.request.crc())) {
-            ledger.request = Request.NONE;
+        if (ledger.demands.request != Request.NONE && (isCommand || crc == ledger.demands.request.crc())) {
+            ledger.demands.request = Request.NONE;
         }
     }
 }

@@ -96,8 +96,8 @@ final class TickAdmission {
     void publish() {
         final boolean isWaiting = isPaused && term == core.term() && core.acceptsCommands() && mayFire();
         final long waitedMs = isWaiting ? Math.max(1, tail.timestampMs() - shortSinceMs) : 0;
-        if (waitedMs != ledger.timersWaitedMs) {
-            ledger.timersWaitedMs = waitedMs;
+        if (waitedMs != ledger.demands.timersWaitedMs) {
+            ledger.demands.timersWaitedMs = waitedMs;
         }
     }
 
@@ -151,7 +151,7 @@ final class TickAdmission {
     }
 
     private boolean admitsTrial(final long nowMs) {
-        final long grownPages = ledger.tickGrowthPages;
+        final long grownPages = ledger.charges.tickGrowthPages;
         if (!isShort) {
             isShort = true;
             shortSinceMs = nowMs;
@@ -165,7 +165,7 @@ final class TickAdmission {
             pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
         }
         final long allowedPages = Math.min(cost.trialPagesMax(), state.headroomPages() / 4);
-        isPaused = nowMs < resumeMs || grownPages - basePages + ledger.tickStepPages > allowedPages;
+        isPaused = nowMs < resumeMs || grownPages - basePages + ledger.charges.tickStepPages > allowedPages;
         return !isPaused;
     }
 

@@ -102,7 +102,7 @@ final class CatchUpChoice {
 
     private boolean isSnapshotCheaper(final long matchIndex, final long snapshotIndex) {
         final long bytesMax = (log.recordBytesAfter(matchIndex) - log.recordBytesAfter(snapshotIndex) - IN_FLIGHT_BYTES) / SNAPSHOT_COST_FACTOR;
-        final long liveBytes = (long)storage.state().tables().arena().pageSize() * positions.space.livePages;
+        final long liveBytes = (long)storage.state().tables().arena().pageSize() * positions.space.charges.livePages;
         return liveBytes < bytesMax && store.newest().map(store::chainBytes).orElse(0L) < bytesMax;
     }
 

@@ -182,9 +182,9 @@ final class DiskMeter {
         use.capturedDirtyBytes = 0;
         // A page that changes after the capture is written twice. The dirty bytes were read first, so they are complete if there is no capture yet.
         if (snapshots.isCaptured()) {
-            final long changedBytes = storage.cache().changedBytes(storage.state().tables().arena()) - ledger.capturedChangedBytes;
+            final long changedBytes = storage.cache().changedBytes(storage.state().tables().arena()) - ledger.charges.capturedChangedBytes;
             use.nextDirtyBytes = Math.max(0, withParity(Math.min(input.dirtyBytes, changedBytes)));
-            use.capturedDirtyBytes = hasChosenPages ? 0 : withParity(ledger.capturedDirtyBytes);
+            use.capturedDirtyBytes = hasChosenPages ? 0 : withParity(ledger.charges.capturedDirtyBytes);
         }
         use.copyingBytes = withParity(maintenance.copyingBytes());
         final long writingBytes = hasChosenPages ? Math.max(1, withParity(writer.bytesExpected())) : writer == null ? use.copyingBytes : 0;

@@ -92,7 +92,7 @@ final class DiskSpace {
      * which is safe, instead of being missed.
      */
     void readLedger() {
-        chargedBytes = ledger.chargedBytes.get();
+        chargedBytes = ledger.charges.totalBytes.get();
         if (spilledTotalBytes != ledger.holders.spilledTotalBytes() || use.spilledBytes != ledger.holders.spillBytes()) {
             meter.requestSample();
         }
@@ -102,8 +102,8 @@ final class DiskSpace {
         use.commandBytes = withParity(request.bytes());
         use.isCommandGrowth = request.isGrowth();
         use.storedPerLogByte = ledger.storedPerLogByte();
-        use.entryBytes = withParity(ledger.awaitedEntryBytes);
-        use.isLargestDeleteGuessed = ledger.census == TreeCensus.UNKNOWN;
+        use.entryBytes = withParity(ledger.charges.awaitedEntryBytes);
+        use.isLargestDeleteGuessed = ledger.charges.census == TreeCensus.UNKNOWN;
         use.largestDeleteBytes = withParity(cost.deletesBytes(deletesMax));
     }
 
@@ -175,21 +175,21 @@ final class DiskSpace {
             positions.volumeFull.set(budget.state().refusesGrowth() ? 1 : 0);
             reports.statistics().onVolume(budget.state().refusesGrowth(), freeBytes, freeBytes - plan.growthHeadroomBytes);
         }
-        ledger.freeBytes = freeBytes;
-        ledger.reservedBytes = freeBytes - plan.growthHeadroomBytes;
-        ledger.quotaBytes = meter.volumes.bindingBytes(use);
-        ledger.remedy = remedy();
-        ledger.deleteReserveBytes = withoutParity(plan.deleteReserveBytes);
+        ledger.grants.freeBytes = freeBytes;
+        ledger.grants.reservedBytes = freeBytes - plan.growthHeadroomBytes;
+        ledger.grants.quotaBytes = meter.volumes.bindingBytes(use);
+        ledger.grants.remedy = remedy();
+        ledger.grants.deleteReserveBytes = withoutParity(plan.deleteReserveBytes);
         final boolean isReclaiming = plan.awaitsFreeing || input.isWriting || input.isCompacting;
         ledger.holders.limitSpills(spilledTotalBytes + plan.spillBytes, plan.spilledBytesMax, isReclaiming);
-        ledger.applyLimit = chargedBytes + withoutParity(plan.applyBytes);
-        ledger.deleteLimit = chargedBytes + withoutParity(plan.deleteBytes);
-        ledger.growthLimit = chargedBytes + withoutParity(plan.growthBytes);
+        ledger.grants.applyLimit = chargedBytes + withoutParity(plan.applyBytes);
+        ledger.grants.deleteLimit = chargedBytes + withoutParity(plan.deleteBytes);
+        ledger.grants.growthLimit = chargedBytes + withoutParity(plan.growthBytes);
         final boolean waitsInVain = input.isFollowing && use.entryBytes > plan.applyBytes && !isReclaiming && plan.action == Plan.Action.NONE;
-        ledger.wantedSnapshotBytesMax = waitsInVain ? plan.freeBytes : 0;
-        ledger.answerCount += use.commandBytes > 0 ? 1 : 0;
+        ledger.grants.wantedSnapshotBytesMax = waitsInVain ? plan.freeBytes : 0;
+        ledger.grants.answerCount += use.commandBytes > 0 ? 1 : 0;
         if (plan.refusesCommand) {
-            ledger.refusedRequest = request;
+            ledger.grants.refusedRequest = request;
         }
         if (budget.state().isShort() && use.isLargestDeleteGuessed) {
             ledger.requestCensus();
@@ -212,7 +212,7 @@ final class DiskSpace {
 
     /** Returns the space that the temporary file of a transfer may take. A quota does not count that file, so it must fit into the margin. */
     long temporaryBytesMax() {
-        return ledger.quotaBytes == 0 ? plan.temporaryBytes : Math.min(plan.temporaryBytes, plan.deleteReserveBytes - use.largestDeleteBytes);
+        return ledger.grants.quotaBytes == 0 ? plan.temporaryBytes : Math.min(plan.temporaryBytes, plan.deleteReserveBytes - use.largestDeleteBytes);
     }
 
     /** Returns true if transfers must give up the outdated snapshots that they read. */

@@ -240,7 +240,7 @@ final class ReceivedSnapshots implements SnapshotReceiver.Host {
     @Override
     public boolean makeRoom(final SnapshotManifest offered, final long missingBytes) {
         noSpaceCount = 0;
-        final long lackingBytes = missingBytes + store.upkeep().overheadBytes() - positions.space.freeBytes;
+        final long lackingBytes = missingBytes + store.upkeep().overheadBytes() - positions.space.grants.freeBytes;
         final boolean helps = lackingBytes > 0 && lackingBytes <= owner.discardableLogBytes();
         installs.discardUpTo = helps ? offered : null;
         return helps;

@@ -164,7 +164,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         if (suspectSnapshot != null && host.mayPublish()) {
             work += verifySuspect();
         }
-        final long roomBytes = positions.space.wantedSnapshotBytesMax;
+        final long roomBytes = positions.space.grants.wantedSnapshotBytesMax;
         if ((needsSnapshot || roomBytes > 0) && !receiver.isProgressing(monotonicNs) && nowNs - requestedNs >= REQUEST_INTERVAL_NS) {
             work += requestSnapshot(needsSnapshot ? 0 : roomBytes);
         }

@@ -26,7 +26,7 @@ public final class EntryCost {
     public EntryCost(final SpaceLedger ledger, final NodeState state) {
         this.ledger = ledger;
         pageSize = state.tables().arena().pageSize();
-        bound = new DirtyPageBound(pageSize, tableId -> ledger.mayNote.test(tableId));
+        bound = new DirtyPageBound(pageSize, tableId -> ledger.charges.mayNote.test(tableId));
         isKeyValue = state.isKeyValue();
     }
 
@@ -51,27 +51,27 @@ public final class EntryCost {
         if (isKeyValue) {
             return recordBytes(length) + (expiryPages + bound.command(buffer, offset, length)) * pageSize;
         }
-        final long pages = Math.min(Math.abs((long)pagesBound), ledger.livePages + defaultPagesBound(length));
+        final long pages = Math.min(Math.abs((long)pagesBound), ledger.charges.livePages + defaultPagesBound(length));
         final long bytes = recordBytes(length) + (expiryPages + pages) * pageSize;
         // A negative bound marks a delete. Its cost is capped at the reserve, or an overestimate could get it refused forever on a full volume.
-        return pagesBound < 0 ? Math.min(bytes, ledger.deleteReserveBytes) : bytes;
+        return pagesBound < 0 ? Math.min(bytes, ledger.grants.deleteReserveBytes) : bytes;
     }
 
     /** Returns the cost of a tick that fires a custom machine's timers. The machine's bound is capped, because it may cover all pending timers. */
     public long tickBytes() {
         final long expiryBytes = boundBytes(RecordDescriptor.TICK, null, 0, 0, 0, true);
-        final long pagesMax = ledger.deleteReserveBytes / pageSize;
-        return Math.max(expiryBytes + tickGrowthPages(pagesMax) * pageSize, Math.min(ledger.timerPages, pagesMax) * pageSize);
+        final long pagesMax = ledger.grants.deleteReserveBytes / pageSize;
+        return Math.max(expiryBytes + tickGrowthPages(pagesMax) * pageSize, Math.min(ledger.charges.timerPages, pagesMax) * pageSize);
     }
 
     /** Expects a tick to add as much as the last. What the machine has not declared is capped, or one large tick could hold up all later ones. */
     public long tickGrowthPages(final long undeclaredMax) {
-        return Math.min(ledger.tickStepPages, Math.max(ledger.timerPages, undeclaredMax));
+        return Math.min(ledger.charges.tickStepPages, Math.max(ledger.charges.timerPages, undeclaredMax));
     }
 
     /** Returns the most pages that ticks may add on a full volume, in search of timers that free some. */
     public long trialPagesMax() {
-        return Math.min(ledger.deleteReserveBytes / 4, TRIAL_BYTES_MAX) / pageSize;
+        return Math.min(ledger.grants.deleteReserveBytes / 4, TRIAL_BYTES_MAX) / pageSize;
     }
 
     /** Returns the cost of a batch of the key-value machine. The footprint may be null. */
@@ -92,8 +92,8 @@ public final class EntryCost {
 
     /** Returns the pages that expiry can change before the entry. */
     private long useCurrentState(final boolean isTimerDue) {
-        isOverestimate = !ledger.isCensusCurrent;
-        bound.forState(isOverestimate ? TreeCensus.UNKNOWN : ledger.census, ledger.livePages, ledger.timerPages);
+        isOverestimate = !ledger.charges.isCensusCurrent;
+        bound.forState(isOverestimate ? TreeCensus.UNKNOWN : ledger.charges.census, ledger.charges.livePages, ledger.charges.timerPages);
         return isTimerDue ? bound.expiry() : 0;
     }
 
@@ -109,6 +109,6 @@ public final class EntryCost {
 
     /** Returns the cost of the pages that a batch of this many deletes can change, by the last census. */
     public long deletesBytes(final long keys) {
-        return bound.forState(ledger.census, ledger.livePages, ledger.timerPages).deletes(keys) * pageSize;
+        return bound.forState(ledger.charges.census, ledger.charges.livePages, ledger.charges.timerPages).deletes(keys) * pageSize;
     }
 }
