@@ -101,7 +101,7 @@ public final class DiskBudget {
         plan.excessBytes = terms.excessBytes;
         plan.freeBytes = terms.freeBytes;
         plan.headroomBytes = terms.writableHeadroom;
-        plan.growthHeadroomBytes = Math.min(terms.headroom, terms.capacityLeft);
+        plan.growthHeadroomBytes = Math.min(terms.growthHeadroom(), state.refusesGrowth() ? 0 : Long.MAX_VALUE);
         plan.awaitsFreeing = terms.isFreeing;
         plan.awaitsBackups = terms.awaitsBackups(state);
     }

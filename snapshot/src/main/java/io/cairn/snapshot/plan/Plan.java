@@ -57,7 +57,7 @@ public final class Plan {
     /** By how much the node may exceed {@code disk.max} in order to get below it, and the space that it can then use on the snapshot volume. */
     public long excessBytes;
     public long freeBytes;
-    /** The free space beyond all reserves, and the part of it that commands which add data may take. Both are negative on a full volume. */
+    /** The free space beyond all reserves, and what commands may still add. The latter is at most 0 while they are refused. */
     public long headroomBytes;
     public long growthHeadroomBytes;
 }

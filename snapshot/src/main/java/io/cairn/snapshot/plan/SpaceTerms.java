@@ -233,6 +233,12 @@ final class SpaceTerms {
         return Math.max(minimum, Math.min(MARGIN_UNITS_MAX * limits.unitBytes(), capacityBytes / MARGINS_PER_VOLUME));
     }
 
+    /** Returns how much writers may add until one of the limits that refuse growth is reached. */
+    long growthHeadroom() {
+        final long bytes = Math.min(writableHeadroom - tighterMargin / 4, capacityLeft - use.grownBytes());
+        return excess.isExceeding() ? Math.min(0, bytes) : bytes;
+    }
+
     /** Returns true if no command waits, or its grant covers it. */
     boolean fitsCommand(final long deleteBytes) {
         return use.commandBytes <= (use.isCommandGrowth ? growthBytes : deleteBytes);

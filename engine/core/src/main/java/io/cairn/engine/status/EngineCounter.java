@@ -256,8 +256,8 @@ public enum EngineCounter {
     LOG_WRITTEN(1200, Kind.COUNTER, Unit.BYTES, "Bytes of log records, with their headers, that were applied since the start."),
     /** Total disk usage: {@link #LOG_DISK}, {@link #SNAPSHOT_DISK} and all other files. */
     DISK_USED(1201, Kind.GAUGE, Unit.BYTES, "Size of all of the node's directories on disk, as du reports it."),
-    /** Free disk space minus the node's reserve. Negative while deletes are using the reserve. */
-    VOLUME_HEADROOM(1202, Kind.GAUGE, Unit.BYTES, "Free space less what is reserved for the next snapshot, cleaning and deletes."),
+    /** The disk space that writes may still add. It is at most 0 while {@link #VOLUME_FULL} is 1. */
+    VOLUME_HEADROOM(1202, Kind.GAUGE, Unit.BYTES, "Space that writes may add, beside the reserve for snapshots, cleaning and deletes."),
     /** 1 while writes that add data are rejected for lack of disk space. Deletes and reads continue. */
     VOLUME_FULL(1203, Kind.GAUGE, Unit.NONE, "1 while writes that add data are refused with NO_SPACE."),
     /** Time for which applying was paused so that snapshots could keep up. Writers see it as latency. */

@@ -51,7 +51,7 @@ public final class PipelinePositions {
     public final Position snapshotsFailing = new Position(0);
     /** 1 while the volume is too full for commands that may grow the state. Writer: Snapshotter. */
     public final Position volumeFull = new Position(0);
-    /** The bytes that can be written before the volume counts as full, after reserving space for the next snapshot. Writer: Snapshotter. */
+    /** The bytes that commands may add before the volume counts as full. It is at most 0 while it does. Writer: Snapshotter. */
     public final Position headroomBytes = new Position(0);
     /** Throttles the Applier to bound the replay time. */
     public final WriteLimit writeLimit = new WriteLimit();
