@@ -11,20 +11,18 @@ import io.cairn.engine.raft.RaftCore;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.wal.layout.RecordDescriptor;
 
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
  * Appends the ticks that {@link TickSchedule} asks for. One that may fire a custom machine's timers reserves room like a command that adds data.
  *
- * <p>Only running a callback shows whether it needs room or frees some. So without room, ticks are logged one at a time, for as long as they do not
- * grow the state. Each that does doubles a pause before the next, and all together may add only a small part of what is reserved for deletes.
+ * <p>Only running a callback shows whether it needs room or frees some. So without room, ticks are logged one at a time, as trials, until together
+ * they have added a small part of what is reserved for deletes.
  *
- * <p>Nothing here is stored, and members apply whatever was logged. A new term therefore costs one more trial. Owner: the Sequencer.
+ * <p>Nothing here is stored, and members apply whatever was logged. Owner: the Sequencer.
  */
 final class TickAdmission {
-    private static final long PAUSE_MIN_MS = 1_000;
-    private static final long PAUSE_MAX_MS = TimeUnit.DAYS.toMillis(1);
+    private static final long ASK_INTERVAL_MS = 1_000;
 
     private final RaftCore core;
     private final LogTail tail;
@@ -42,12 +40,8 @@ final class TickAdmission {
     /** True from a tick that found no room, at the log time {@link #shortSinceMs}, until one finds room. */
     private boolean isShort;
     private long shortSinceMs;
-    /** The ledger's {@code tickGrowthPages} when that shortage began, and their maximum since. */
+    /** The ledger's {@code tickGrowthPages} when that shortage began. */
     private long basePages;
-    private long peakPages;
-    /** The next pause, and the log time at which the last one ends. */
-    private long pauseMs;
-    private long resumeMs;
     /** True if the last tick was withheld because ticks grow the state. */
     private boolean isPaused;
     /** The log time before which the Snapshotter, having refused, is not asked for room again. Commands wait behind each such request. */
@@ -145,7 +139,7 @@ final class TickAdmission {
         }
         final Verdict verdict = space.admit(costBytes, cost.isOverestimate(), false, true, SpaceAdmission.TICK_CRC, tail.lastIndex());
         if (verdict == Verdict.REFUSE) {
-            askMs = tail.timestampMs() + PAUSE_MIN_MS;
+            askMs = tail.timestampMs() + ASK_INTERVAL_MS;
         }
         return verdict == Verdict.FITS;
     }
@@ -156,16 +150,8 @@ final class TickAdmission {
             isShort = true;
             shortSinceMs = nowMs;
             basePages = grownPages;
-            peakPages = grownPages;
-            pauseMs = PAUSE_MIN_MS;
-            resumeMs = nowMs;
-        } else if (grownPages > peakPages) {
-            peakPages = grownPages;
-            resumeMs = nowMs + pauseMs;
-            pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
         }
-        final long allowedPages = Math.min(cost.trialPagesMax(), state.headroomPages() / 4);
-        isPaused = nowMs < resumeMs || grownPages - basePages + ledger.charges.tickStepPages > allowedPages;
+        isPaused = grownPages - basePages > Math.min(cost.trialPagesMax(), state.headroomPages() / 4);
         return !isPaused;
     }
 
