@@ -10,8 +10,8 @@ import static io.cairn.engine.config.ProcessLimits.readFirstNumber;
 import static io.cairn.engine.config.ProcessLimits.statistic;
 
 /**
- * Reads how much more memory this process can take before Linux kills it. {@link ProcessLimits} says what it should use. This class also counts
- * swap, and ignores {@code memory.high}, because those only slow a process down. Not thread-safe.
+ * Reads how much more memory this process can take before Linux kills it or holds it back. Swap does not count, because the kernel may never use it,
+ * and neither does memory above {@code memory.high}. Not thread-safe.
  */
 final class FreeMemory {
     private final Path system;
@@ -26,21 +26,18 @@ final class FreeMemory {
 
     /** Returns the least that the machine or a cgroup has left, counting cached files as free. If unknown, it is {@link ProcessLimits#UNLIMITED}. */
     long bytes() {
-        final long machineSwapBytes = meminfoBytes(system, "SwapFree:");
-        long swapBytes = machineSwapBytes == UNLIMITED ? 0 : machineSwapBytes;
-        long memoryBytes = meminfoBytes(system, "MemAvailable:");
-        long bothBytes = UNLIMITED;
+        long bytes = meminfoBytes(system, "MemAvailable:");
         for (final Path group : groups) {
             final List<String> statistics = lines(group.resolve("memory.stat"));
-            final long cachedBytes = total(statistics, "inactive_file") + total(statistics, "active_file");
+            final long cachedBytes = total(statistics, "inactive_file") + total(statistics, "active_file") + total(statistics, "slab_reclaimable");
             final long version1Limit = statistic(statistics, "hierarchical_memory_limit", UNLIMITED);
             final long version1BothLimit = statistic(statistics, "hierarchical_memsw_limit", UNLIMITED);
-            memoryBytes = Math.min(memoryBytes, left(version1Limit, group.resolve("memory.usage_in_bytes"), cachedBytes));
-            bothBytes = Math.min(bothBytes, left(version1BothLimit, group.resolve("memory.memsw.usage_in_bytes"), cachedBytes));
-            memoryBytes = Math.min(memoryBytes, left(readFirstNumber(group.resolve("memory.max")), group.resolve("memory.current"), cachedBytes));
-            swapBytes = Math.min(swapBytes, left(readFirstNumber(group.resolve("memory.swap.max")), group.resolve("memory.swap.current"), 0));
+            final long version2Limit = Math.min(readFirstNumber(group.resolve("memory.max")), readFirstNumber(group.resolve("memory.high")));
+            bytes = Math.min(bytes, left(version1Limit, group.resolve("memory.usage_in_bytes"), cachedBytes));
+            bytes = Math.min(bytes, left(version1BothLimit, group.resolve("memory.memsw.usage_in_bytes"), cachedBytes));
+            bytes = Math.min(bytes, left(version2Limit, group.resolve("memory.current"), cachedBytes));
         }
-        return memoryBytes == UNLIMITED ? bothBytes : Math.min(bothBytes, memoryBytes + swapBytes);
+        return bytes;
     }
 
     /** Version 1 has a separate line that includes the subgroups. */

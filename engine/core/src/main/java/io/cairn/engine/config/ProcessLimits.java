@@ -91,7 +91,7 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
     }
 
     /**
-     * Returns a reader of how much more memory this process can take before it is killed.
+     * Returns a reader of how much more memory this process can take before it is killed or throttled.
      *
      * @hidden
      */

@@ -49,20 +49,20 @@ class ProcessLimitsTest {
     }
 
     @Test
-    void shouldCountAsFreeWhatOnlySlowsTheProcessDown() throws IOException {
+    void shouldCountNeitherSwapNorMemoryAboveTheHighLimitAsFree() throws IOException {
         assertEquals(ProcessLimits.UNLIMITED, new FreeMemory(system).bytes());
         given("proc/meminfo", "MemAvailable:   1024000 kB\nSwapFree:   102400 kB\n");
         given("proc/self/cgroup", "0::/pod/app\n");
         given("proc/self/mountinfo", "41 31 0:38 / /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw\n");
-        given("sys/fs/cgroup/pod/app/memory.high", Long.toString(10 * MIB));
         final FreeMemory free = new FreeMemory(system);
-        assertEquals(1_100 * MIB, free.bytes());
+        assertEquals(1_000 * MIB, free.bytes());
         given("sys/fs/cgroup/pod/memory.max", Long.toString(600 * MIB));
         given("sys/fs/cgroup/pod/memory.current", Long.toString(200 * MIB));
-        given("sys/fs/cgroup/pod/memory.stat", "inactive_file " + 20 * MIB + "\nactive_file " + 30 * MIB + "\n");
-        assertEquals(550 * MIB, free.bytes());
-        given("sys/fs/cgroup/pod/app/memory.swap.max", "0\n");
-        assertEquals(450 * MIB, free.bytes());
+        given("sys/fs/cgroup/pod/memory.stat", "inactive_file " + 20 * MIB + "\nactive_file " + 30 * MIB + "\nslab_reclaimable " + MIB);
+        assertEquals(451 * MIB, free.bytes());
+        given("sys/fs/cgroup/pod/app/memory.high", Long.toString(300 * MIB));
+        given("sys/fs/cgroup/pod/app/memory.current", Long.toString(100 * MIB));
+        assertEquals(200 * MIB, free.bytes());
     }
 
     @Test
@@ -73,10 +73,10 @@ class ProcessLimitsTest {
         final String statistics = "active_file 1\ntotal_active_file " + 50 * MIB + "\nhierarchical_memory_limit " + 600 * MIB + "\n";
         given("sys/fs/cgroup/memory/memory.stat", statistics);
         given("sys/fs/cgroup/memory/memory.usage_in_bytes", Long.toString(200 * MIB));
-        assertEquals(550 * MIB, new FreeMemory(system).bytes());
+        assertEquals(450 * MIB, new FreeMemory(system).bytes());
         given("sys/fs/cgroup/memory/memory.stat", statistics + "hierarchical_memsw_limit " + 620 * MIB + "\n");
-        given("sys/fs/cgroup/memory/memory.memsw.usage_in_bytes", Long.toString(210 * MIB));
-        assertEquals(460 * MIB, new FreeMemory(system).bytes());
+        given("sys/fs/cgroup/memory/memory.memsw.usage_in_bytes", Long.toString(260 * MIB));
+        assertEquals(410 * MIB, new FreeMemory(system).bytes());
     }
 
     @Test
