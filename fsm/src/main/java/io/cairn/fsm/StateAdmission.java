@@ -8,8 +8,8 @@ import java.lang.invoke.VarHandle;
 
 /**
  * Admission control for the size of the state. Applying a logged command must never run out of pages, so commands are rejected before they are
- * logged. The Sequencer reserves a command's {@link StateMachine#pagesBound} before logging it, and the Applier releases the reservation after
- * applying it. Each counter has a single writer.
+ * logged. A command's {@link StateMachine#pagesBound} is reserved from then until it is applied. The engine keeps that account itself, and asks
+ * {@link #fitsBeside}. Other callers can keep it here, with {@link #tryReserve} and {@link #release}. Each counter has a single writer.
  *
  * <p>Ordering: the Applier allocates pages from the arena before it releases the reservation, and the Sequencer reads the releases before it reads
  * the available pages. A page may thus be counted twice, as allocated and as reserved, but is never missed.
@@ -99,6 +99,15 @@ public final class StateAdmission {
         }
         reserved += Math.abs((long) pagesBound);
         return true;
+    }
+
+    /**
+     * Returns true if a command fits beside the pages that unapplied entries may still take, for a caller that keeps that account itself.
+     *
+     * @hidden
+     */
+    public boolean fitsBeside(final long reservedPages, final int pagesBound, final int pagesGrowth) {
+        return fits(arena.availablePages() - reservedPages, pagesBound, pagesGrowth);
     }
 
     /**

@@ -44,8 +44,12 @@ final class PageSpill {
     }
 
     private void spill(final SpillSpace space) {
+        long excess = pool.unevictableFrames() - Math.max(pool.capacityFrames(), space.memoryBytes() / pool.pageSize);
+        final boolean isDue = excess > 0;
         try {
-            long excess = pool.unevictableFrames() - Math.max(pool.capacityFrames(), space.memoryBytes() / pool.pageSize);
+            if (isDue) {
+                space.beginSpill();
+            }
             while (excess > 0 && hasRoom(space) && spillStep(space)) {
                 excess -= pageIds.length;
             }
@@ -54,6 +58,9 @@ final class PageSpill {
         }
         framesAtLastCheck = pool.unevictableFrames();
         pool.awaitSpillAbove = Math.max(pool.capacityFrames(), framesAtLastCheck) + RETURNED_BYTES_MAX / pool.pageSize;
+        if (isDue) {
+            space.endSpill(excess <= 0);
+        }
     }
 
     private boolean hasRoom(final SpillSpace space) {

@@ -1,8 +1,7 @@
 package io.cairn.snapshot.plan;
 
 /**
- * The reason why a snapshot or compaction is due, or why writers are throttled. The ordinal is published in a counter, so add new constants only at
- * the end.
+ * The reason why a snapshot or compaction is due. The ordinal is published in a counter, so add new constants only at the end.
  */
 public enum Reason {
     NONE(""),

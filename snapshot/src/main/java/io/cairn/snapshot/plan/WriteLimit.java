@@ -1,8 +1,8 @@
 package io.cairn.snapshot.plan;
 
 /**
- * The throttle with which the {@link Planner} bounds the replay time, and the Applier's stall time. Positions count applied bytes of log. The fields
- * are not read atomically; mixing old and new values only makes one pause too long or too short.
+ * The throttle with which the {@link Planner} bounds the replay time. Positions count applied bytes of log. The fields are not read atomically;
+ * mixing old and new values only makes one pause too long or too short.
  */
 public final class WriteLimit {
     /**
@@ -13,10 +13,6 @@ public final class WriteLimit {
     /** The Applier may always apply at least this many bytes per {@link #horizonNs}. Writer: Snapshotter. */
     public volatile long allowanceBytesMin = 1;
     public volatile long horizonNs;
-
-    /** The total time for which throttling delayed committed entries, and the latest reason. Writer: Applier. */
-    public volatile long stalledNs;
-    public volatile Reason stallReason = Reason.NONE;
 
     /** Disables all limits of the Applier while the engine closes, because closing waits for every committed entry to be applied. */
     public volatile boolean isDisabled;

@@ -3,6 +3,7 @@ package io.cairn.engine.node;
 import io.cairn.engine.node.events.EventLog;
 import io.cairn.engine.node.events.StallWatch;
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineCounters;
 import io.cairn.engine.storage.NodeStorage;
@@ -12,15 +13,16 @@ import io.cairn.wal.WriteAheadLog;
 
 /** Samples the counters for bytes written, disk usage, free space and write stalls. Owned by the monitor thread. */
 final class StorageMetrics {
+    private static final StallCause[] CAUSES = StallCause.values();
+
     private final EngineCounters counters;
     private final SnapshotStore snapshots;
     private final WriteAheadLog log;
     private final PipelinePositions positions;
     private final DiskSampler disk;
     private final StallWatch stalls;
-    private long stalledNs;
-    private long spaceWaitedNs;
-    private Reason stallReason = Reason.NONE;
+    /** The time of each cause at the last sample. */
+    private final long[] stalledNs = new long[CAUSES.length];
 
     StorageMetrics(
         final EngineCounters counters, final NodeStorage storage, final PipelinePositions positions, final DiskSampler disk,
@@ -90,28 +92,23 @@ final class StorageMetrics {
         set(EngineCounter.SNAPSHOT_REMOVAL_FAILURES, snapshots.damage().failedRemovalCount());
     }
 
-    /**
-     * Attributes all stall time since the last sample to the latest stall reason. This is accurate enough because the reason rarely changes between
-     * samples.
-     */
     private void sampleStalls(final long nowNs) {
-        final long waitedNs = positions.space.waitedNs;
-        final long addedNs = positions.writeLimit.stalledNs + waitedNs - stalledNs;
-        final Reason latest = waitedNs != spaceWaitedNs ? Reason.SPACE : addedNs > 0 ? positions.writeLimit.stallReason : Reason.NONE;
-        spaceWaitedNs = waitedNs;
-        stalledNs += addedNs;
-        stallReason = addedNs == 0 ? stallReason : latest;
-        set(EngineCounter.WRITE_STALL, stalledNs);
-        set(EngineCounter.WRITE_STALL_REASON, stallReason.ordinal());
-        switch (stallReason) {
-            case DIRTY -> counters.counter(EngineCounter.WRITE_STALL_BY_CACHE).getAndAddRelease(addedNs);
-            case REPLAY -> counters.counter(EngineCounter.WRITE_STALL_BY_REPLAY).getAndAddRelease(addedNs);
-            case SPACE -> counters.counter(EngineCounter.WRITE_STALL_BY_SPACE).getAndAddRelease(addedNs);
-            default -> {
-                return;
+        long totalNs = 0;
+        long addedMaxNs = 0;
+        for (final StallCause cause : CAUSES) {
+            final long causeNs = positions.stalls.totalNs(cause);
+            final long addedNs = causeNs - stalledNs[cause.ordinal()];
+            stalledNs[cause.ordinal()] = causeNs;
+            totalNs += causeNs;
+            set(cause.counter, causeNs);
+            stalls.add(cause, addedNs, nowNs);
+            if (addedNs > addedMaxNs) {
+                addedMaxNs = addedNs;
+                set(EngineCounter.WRITE_STALL_REASON, cause.number);
             }
         }
-        stalls.tick(addedNs, stallReason, nowNs);
+        set(EngineCounter.WRITE_STALL, totalNs);
+        stalls.tick(nowNs);
     }
 
     private void set(final EngineCounter counter, final long value) {

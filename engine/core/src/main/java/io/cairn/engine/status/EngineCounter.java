@@ -260,10 +260,10 @@ public enum EngineCounter {
     VOLUME_HEADROOM(1202, Kind.GAUGE, Unit.BYTES, "Space that writes may add, beside the reserve for snapshots, cleaning and deletes."),
     /** 1 while writes that add data are rejected for lack of disk space. Deletes and reads continue. */
     VOLUME_FULL(1203, Kind.GAUGE, Unit.NONE, "1 while writes that add data are refused with NO_SPACE."),
-    /** Time for which applying was paused so that snapshots could keep up. Writers see it as latency. */
-    WRITE_STALL(1210, Kind.COUNTER, Unit.NANOSECONDS, "Time for which committed entries were held back so that snapshots keep up."),
-    /** The reason for the last write stall, with the codes of {@link #SNAPSHOT_REASON}. */
-    WRITE_STALL_REASON(1211, Kind.GAUGE, Unit.NONE, "Reason of the last write stall: 0 none, 7 cache, 8 replay, 10 space."),
+    /** Time for which the engine held back writes, for any cause. Writers see it as latency. */
+    WRITE_STALL(1210, Kind.COUNTER, Unit.NANOSECONDS, "Time for which writes were held back: the sum of the counters by cause."),
+    /** The main cause of the latest write stalls. Below 100, it has the codes of {@link #SNAPSHOT_REASON}. */
+    WRITE_STALL_REASON(1211, Kind.GAUGE, Unit.NONE, "Cause of the last write stall: 0 none, 7 cache, 8 replay, 10 space, from 101 others."),
     /** The part of {@link #WRITE_STALL} caused by dirty pages in the cache. */
     WRITE_STALL_BY_CACHE(1212, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because changed pages filled their share of the cache."),
     /** The part of {@link #WRITE_STALL} caused by {@code snapshot.trigger.replay}. */
@@ -296,7 +296,24 @@ public enum EngineCounter {
     /** Only a node without peers can be in this state. It stays there until it is restarted with intact files. */
     PAGES_LOST(1260, Kind.GAUGE, Unit.NONE, "1 if pages are lost, so that the node refuses writes and the reads that need them."),
     /** Only the leader of a custom machine reports this. */
-    TIMERS_WAITING(1290, Kind.GAUGE, Unit.NONE, "1 while timers run late, because they add data and a volume or the state is full.");
+    TIMERS_WAITING(1290, Kind.GAUGE, Unit.NONE, "1 while timers run late, because they add data and a volume or the state is full."),
+
+    /** Part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_EVENTS(1215, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because a state machine's events waited for the disk."),
+    /** Part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_SPILL(1216, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because changed pages exceeded the memory and went to a file."),
+    /** Part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_BACKLOG(1217, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because too many entries were not applied yet."),
+    /** Part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_PAGES(1218, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because the state was short of free pages."),
+    /** Part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_FOOTPRINT(1219, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because a large batch's pages were being counted."),
+    /** Part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_SEGMENT(1220, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because no log segment was ready."),
+    /** Part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_REPLICATION(1221, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because earlier writes were not replicated yet."),
+    /** Part of {@link #WRITE_STALL}. */
+    WRITE_STALL_BY_UPGRADE(1222, Kind.COUNTER, Unit.NANOSECONDS, "Write stalls because the feature level or the machine's version could rise.");
 
     /** Value of {@link #NODE_STATE}: recovering. */
     public static final long STATE_STARTING = 0;

@@ -85,7 +85,7 @@ public final class NodeState implements AutoCloseable {
         return source;
     }
 
-    PageCache cache() {
+    public PageCache cache() {
         return cache;
     }
 

@@ -4,6 +4,7 @@ import io.cairn.engine.EngineInternals;
 import io.cairn.engine.fixture.RowsMachine;
 import io.cairn.engine.fixture.VolumeRig;
 import io.cairn.engine.pipeline.report.PipelineCounts;
+import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.wal.io.SimulatedOperation;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -52,7 +53,7 @@ final class ReplayLimitTest {
 
         rig.overwrite(ENTRIES_MAX / 2, KEYS);
         rig.driveUntil("a snapshot is taken", () -> rig.snapshots(0).newestIndex() > baseIndex);
-        assertEquals(0, EngineInternals.positions(rig.members[0]).writeLimit.stalledNs);
+        assertEquals(0, EngineInternals.positions(rig.members[0]).stalls.applying.totalNs(StallCause.REPLAY));
     }
 
     @Test
@@ -76,7 +77,7 @@ final class ReplayLimitTest {
 
         rig.overwrite(ENTRIES_MAX / 8, KEYS);
         assertEquals(baseIndex, rig.snapshots(0).newestIndex());
-        assertEquals(0, EngineInternals.positions(rig.members[0]).writeLimit.stalledNs);
+        assertEquals(0, EngineInternals.positions(rig.members[0]).stalls.applying.totalNs(StallCause.REPLAY));
         rig.isSnapshotterBlocked = () -> false;
         rig.driveUntil("a snapshot is taken", () -> rig.snapshots(0).newestIndex() >= recoveredIndex);
     }
@@ -94,7 +95,7 @@ final class ReplayLimitTest {
     }
 
     private void writeUntilSlowed() {
-        for (int i = 0; EngineInternals.positions(rig.members[0]).writeLimit.stalledNs == 0; i++) {
+        for (int i = 0; EngineInternals.positions(rig.members[0]).stalls.applying.totalNs(StallCause.REPLAY) == 0; i++) {
             assertTrue(i < 2 * ENTRIES_MAX, "writers are never slowed");
             rig.overwrite(1, KEYS);
         }
@@ -128,7 +129,7 @@ final class ReplayLimitTest {
         });
         rig.isSnapshotterBlocked = () -> rig.nowNs < busyUntilNs[0];
         rig.overwrite(3 * ENTRIES_MAX, KEYS);
-        assertTrue(EngineInternals.positions(rig.members[0]).writeLimit.stalledNs > 0);
+        assertTrue(EngineInternals.positions(rig.members[0]).stalls.applying.totalNs(StallCause.REPLAY) > 0);
         assertTrue(replayEntriesMax <= ENTRIES_MAX, replayEntriesMax + " entries to replay");
         rig.isSnapshotterBlocked = () -> false;
         rig.verify();

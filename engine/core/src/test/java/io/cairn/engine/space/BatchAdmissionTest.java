@@ -4,19 +4,20 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
-import io.cairn.engine.StorageEngine;
+import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
-import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,6 +32,7 @@ import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -43,8 +45,8 @@ final class BatchAdmissionTest {
     private static final byte[] VALUE = new byte[4_200];
 
     private static final class Memory implements SimulationHooks {
-        private volatile boolean isSnapshotterBlocked;
         private volatile boolean hasSpilled;
+        private long bytes = 25 * MIB;
 
         @Override
         public void onSpillBegun() {
@@ -53,12 +55,7 @@ final class BatchAdmissionTest {
 
         @Override
         public long pageMemoryBytes(final long measuredBytes) {
-            return 25 * MIB;
-        }
-
-        @Override
-        public boolean isBlocked(final int agent) {
-            return isSnapshotterBlocked && agent == 4;
+            return bytes;
         }
     }
 
@@ -94,23 +91,13 @@ final class BatchAdmissionTest {
     @ParameterizedTest
     @ValueSource(strings = {"callers", "dedicated"})
     @Tag("full")
-    void shouldRefuseOnlyTheCommitsWhosePagesExceedTheMemory(final String mode, @TempDir final Path dir) {
+    void shouldSpillTheCommitsWhosePagesExceedTheMemory(final String mode, @TempDir final Path dir) {
         final Memory memory = new Memory();
-        final EngineContext context = EngineAccess.withHooks(new EngineContext(), memory).dataDirectory(dir).set("threading.mode", mode)
-            .set("durability", "os").set("state.page.size", "32k").set("state.cache.size", "16m");
-        try (Cairn store = Cairn.open(context)) {
-            for (int first = 0; first < ROWS; first += 100) {
-                store.write(puts(first, 1, 100, VALUE));
-            }
-            final KeyValueException refusal = assertThrows(KeyValueException.class, () -> store.write(puts(0, 7, 1_000)));
-            assertEquals(ApplyStatus.BATCH_TOO_LARGE, refusal.status());
-            assertTrue(refusal.getMessage().contains("need about 32 MiB of memory, and the process has 23 MiB"), refusal.getMessage());
-            assertArrayEquals(VALUE, store.get(VolumeRig.key(0)));
-
-            // An estimate a little over the memory could be wrong, so this one is applied, and spills.
-            store.write(puts(0, 7, 850));
+        try (Cairn store = Cairn.open(context(dir, memory).set("threading.mode", mode))) {
+            load(store);
+            store.write(puts(0, 7, 1_000));
             assertTrue(memory.hasSpilled);
-            IntStream.range(0, 850).forEach(row -> assertEquals(1, store.get(VolumeRig.key(7 * row)).length));
+            IntStream.range(0, 1_000).forEach(row -> assertEquals(1, store.get(VolumeRig.key(7 * row)).length));
             store.write(puts(ROWS, 1, 10_000));
             // These reach every leaf too, but free each before the next.
             final WriteBatch deletes = new WriteBatch();
@@ -122,86 +109,86 @@ final class BatchAdmissionTest {
 
     @Test
     @Tag("full")
+    void shouldNotSpillACommitThatExceedsOnlyTheCache(@TempDir final Path dir) {
+        final Memory memory = new Memory();
+        memory.bytes = 200 * MIB;
+        try (Cairn store = Cairn.open(context(dir, memory))) {
+            load(store);
+            store.write(puts(0, 7, 1_000));
+            assertFalse(memory.hasSpilled);
+        }
+    }
+
+    /** The disk holds the snapshot of the commit's bound, but not a spill file of nearly that size as well. */
+    @Test
+    @Tag("full")
+    void shouldRefuseACommitThatFitsNeitherTheMemoryNorTheDisk() {
+        final Memory memory = new Memory();
+        final SimulatedStorageIo disk = new SimulatedStorageIo(1);
+        try (Cairn store = Cairn.open(context(VolumeRig.DATA, memory).storageIo(disk).set("wal.segment.size", "4m"))) {
+            load(store);
+            store.engine().compact().join();
+            disk.capacityBytes(Long.MAX_VALUE / 4);
+            disk.capacityBytes(Long.MAX_VALUE / 4 - disk.usableSpaceBytes(VolumeRig.DATA) + 105 * MIB);
+
+            final KeyValueException refusal = assertThrows(KeyValueException.class, () -> store.write(puts(0, 7, 1_000)));
+            assertEquals(ApplyStatus.BATCH_TOO_LARGE, refusal.status(), refusal.getMessage());
+            assertTrue(refusal.getMessage().matches(".*\\d+ MiB of pages, but there are only 16 MiB of memory and \\d+ MiB of disk.*"),
+                refusal.getMessage());
+            assertArrayEquals(VALUE, store.get(VolumeRig.key(0)));
+
+            // As many neighbouring rows have the same bound, but a small footprint.
+            store.write(puts(ROWS, 1, 1_000));
+            disk.capacityBytes(Long.MAX_VALUE / 4);
+            store.write(puts(0, 7, 1_000));
+        }
+    }
+
+    @Test
+    @Tag("full")
     void shouldLocateTheBatchesOfARemoteClient(@TempDir final Path dir) {
         try (Members members = new Members()) {
-            members.engine(context -> EngineAccess.withHooks(context, new Memory()).set("state.page.size", "32k").set("state.cache.size", "16m")
-                .set("state.memory.max", "1g")).launch(dir, false, 1);
+            members.engine(context -> context.set("state.page.size", "32k").set("disk.max", "150m").set("wal.segment.size", "8m"))
+                .launch(dir, false, 1);
             Members.await(() -> members.status(members.leader()).configuration().featureLevel() == FeatureLevel.CURRENT);
             try (CairnClient client = CairnClient.connect(members.context().bufferLength(16 << 20)); KeyValueStore store = client.keyValueStore()) {
-                for (int first = 0; first < ROWS; first += 100) {
-                    store.write(puts(first, 1, 100, VALUE));
-                }
-                assertEquals(ApplyStatus.BATCH_TOO_LARGE, assertThrows(KeyValueException.class, () -> store.write(puts(0, 7, 1_000))).status());
-                store.write(puts(ROWS, 1, 1_000));
-                assertEquals(ROWS + 1_000, store.count());
+                load(store);
+                store.write(puts(ROWS, 1, 10_000));
+                assertEquals(ROWS + 10_000, store.count());
+                assertTrue(EngineInternals.positions(members.engine(0)).stalls.totalNs(StallCause.FOOTPRINT) > 0);
             }
         }
     }
 
     @Test
     @Tag("full")
-    void shouldKeepABatchAndLaterCommandsWaitingUntilASnapshotFreesMemory(@TempDir final Path dir) {
-        final Memory memory = new Memory();
-        try (HandDrivenCluster cluster = singleNode(dir, memory)) {
-            final StorageEngine engine = launchLoaded(cluster);
+    void shouldKeepLaterCommandsBehindABatchThatWaitsForSpace() {
+        try (VolumeRig rig = nearlyFull(1); AsyncKeyValue client = rig.members[0].newClient(); AsyncKeyValue other = rig.members[0].newClient()) {
             final List<Integer> statuses = new ArrayList<>();
             final ReplyHandler handler = (id, status, index, body, offset, length) -> statuses.add(status);
-            try (AsyncKeyValue client = engine.newClient(); AsyncKeyValue other = engine.newClient()) {
-                memory.isSnapshotterBlocked = true;
+            rig.driveFor(500);
+            rig.isSnapshotterBlocked = () -> true;
+            client.write(puts(0, 4, 500));
+            rig.driveFor(500);
+            other.write(puts(0, 1, 1));
+            rig.driveFor(500);
+            assertEquals(0, client.poll(handler, 1) + other.poll(handler, 1));
+            assertEquals(0, EngineAccess.waitingBatchBytes(rig.members[0]), "the located batch is still referenced");
 
-                // The first is not applied when the second arrives, and dirties too little to cause a snapshot.
-                client.write(puts(5_000, 7, 150));
-                client.write(puts(0, 7, 700));
-                cluster.driveFor(500);
-                other.write(puts(0, 1, 1));
-                cluster.driveFor(500);
-                assertEquals(1, client.poll(handler, 2) + other.poll(handler, 1));
-                assertEquals(0, EngineAccess.waitingBatchBytes(engine), "the located batch is still referenced");
-
-                memory.isSnapshotterBlocked = false;
-                cluster.driveUntil("all replies", () -> client.poll(handler, 1) + other.poll(handler, 1) > 0 && statuses.size() == 3);
-                assertEquals(List.of(ReplyStatus.OK, ReplyStatus.OK, ReplyStatus.OK), statuses);
-            }
+            rig.isSnapshotterBlocked = () -> false;
+            rig.driveUntil("both replies", () -> client.poll(handler, 1) + other.poll(handler, 1) > 0 && statuses.size() == 2);
+            assertEquals(List.of(ReplyStatus.NO_SPACE, ReplyStatus.OK), statuses);
         }
     }
 
-    @Test
-    @Tag("full")
-    void shouldRefuseABatchThatFitsOnlyAloneIfNoSnapshotFreesMemoryInTime(@TempDir final Path dir) {
-        final Memory memory = new Memory();
-        try (HandDrivenCluster cluster = singleNode(dir, memory); AsyncKeyValue client = launchLoaded(cluster).newClient()) {
-            final List<Integer> statuses = new ArrayList<>();
-            final ReplyHandler handler = (id, status, index, body, offset, length) -> statuses.add(status);
-            memory.isSnapshotterBlocked = true;
-            client.write(puts(5_000, 7, 280));
-            client.write(puts(0, 7, 700));
-            cluster.driveFor(31_000);
-            client.poll(handler, 2);
-            memory.isSnapshotterBlocked = false;
-
-            assertEquals(List.of(ReplyStatus.OK, ApplyStatus.BATCH_TOO_LARGE), statuses);
-        }
+    private static EngineContext context(final Path dir, final Memory memory) {
+        return EngineAccess.withHooks(new EngineContext(), memory).dataDirectory(dir).set("durability", "os").set("state.page.size", "32k")
+            .set("state.cache.size", "16m");
     }
 
-    private static HandDrivenCluster singleNode(final Path dir, final Memory memory) {
-        return new HandDrivenCluster(dir, 1, 1).hooks(memory).set("durability", "os").set("state.page.size", "32k")
-            .set("state.cache.size", "16m").set("state.memory.max", "1g").set("wal.record.max", "512k").set("wal.segment.size", "8m")
-            .set("ingress.ring.size", "8m").set("reply.ring.size", "8m").set("snapshot.trigger.idle", "0").set("snapshot.trigger.replay", "0");
-    }
-
-    /** Returns the node, with all rows in a snapshot. */
-    private static StorageEngine launchLoaded(final HandDrivenCluster cluster) {
-        final StorageEngine engine = cluster.launch(0);
-        cluster.leader();
-        cluster.driveFor(1_000);
-        final ReplyHandler handler = (id, status, index, body, offset, length) -> assertEquals(ReplyStatus.OK, status);
-        try (AsyncKeyValue client = engine.newClient()) {
-            for (int first = 0; first < ROWS; first += 100) {
-                client.write(puts(first, 1, 100, VALUE));
-                cluster.driveUntil("a reply", () -> client.poll(handler, 1) > 0);
-            }
+    private static void load(final KeyValueStore store) {
+        for (int first = 0; first < ROWS; first += 100) {
+            store.write(puts(first, 1, 100, VALUE));
         }
-        cluster.takeSnapshot(0);
-        return engine;
     }
 }

@@ -1,6 +1,7 @@
 package io.cairn.engine.cli.stat;
 
 import io.cairn.engine.cli.command.Json;
+import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.snapshot.plan.Reason;
@@ -39,7 +40,8 @@ record StorageSummary(List<CounterSample> samples) {
     }
 
     static String reasonName(final long value) {
-        return value >= 0 && value < REASON_NAMES.size() ? REASON_NAMES.get((int)value) : "unknown";
+        return value >= 0 && value < REASON_NAMES.size() ? REASON_NAMES.get((int)value) :
+            StallCause.withNumber(value).map(StallCause::label).orElse("unknown");
     }
 
     void appendTo(final StringBuilder text) {
@@ -126,7 +128,8 @@ record StorageSummary(List<CounterSample> samples) {
 
     private String reasonText(final EngineCounter counter) {
         final long value = value(counter);
-        return value > 0 && value < Reason.values().length ? Reason.values()[(int)value].text() : "of a reason that this version does not know";
+        return value > 0 && value < Reason.values().length ? Reason.values()[(int)value].text() :
+            StallCause.withNumber(value).map(cause -> cause.text).orElse("of a reason that this version does not know");
     }
 
     private long value(final EngineCounter counter) {

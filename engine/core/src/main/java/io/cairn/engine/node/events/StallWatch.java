@@ -1,6 +1,6 @@
 package io.cairn.engine.node.events;
 
-import io.cairn.snapshot.plan.Reason;
+import io.cairn.engine.pipeline.stall.StallCause;
 import org.slf4j.event.Level;
 
 import java.util.Arrays;
@@ -15,7 +15,7 @@ public final class StallWatch {
     private static final long INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
     /** Stalls that take less than this percentage of the time are counted but not logged. */
     private static final int PERCENT_MIN = 1;
-    private static final Reason[] REASONS = Reason.values();
+    private static final StallCause[] REASONS = StallCause.values();
 
     private final EventLog log;
     private final long[] byReasonNs = new long[REASONS.length];
@@ -28,13 +28,17 @@ public final class StallWatch {
         this.log = log;
     }
 
-    /** Adds the stall time since the last call, and logs a report if one is due. */
-    public void tick(final long stalledNs, final Reason reason, final long nowNs) {
+    /** Adds the time for which this cause has stalled writes since the last {@link #tick}. */
+    public void add(final StallCause reason, final long stalledNs, final long nowNs) {
         if (totalNs == 0) {
             beginNs = nowNs - stalledNs;
         }
         totalNs += stalledNs;
         byReasonNs[reason.ordinal()] += stalledNs;
+    }
+
+    /** Logs a report if one is due. */
+    public void tick(final long nowNs) {
         final long windowNs = nowNs - beginNs;
         if (windowNs < WINDOW_MIN_NS || hasReported && nowNs - reportedNs < INTERVAL_NS) {
             return;
@@ -49,16 +53,16 @@ public final class StallWatch {
     }
 
     private void report(final long windowNs) {
-        Reason main = REASONS[0];
-        for (final Reason reason : REASONS) {
+        StallCause main = REASONS[0];
+        for (final StallCause reason : REASONS) {
             main = byReasonNs[reason.ordinal()] > byReasonNs[main.ordinal()] ? reason : main;
         }
         final String text = "writes were held back for " + EventText.duration(totalNs) + " of the last " + EventText.duration(windowNs) +
-            (byReasonNs[main.ordinal()] == totalNs ? " because " : ", mostly because ") + main.text();
+            (byReasonNs[main.ordinal()] == totalNs ? " because " : ", mostly because ") + main.text;
         switch (main) {
             case SPACE -> log.emit(EventTopic.WARNING, Level.WARN, text + "; delete data or free space");
             case REPLAY -> log.emit(EventTopic.SNAPSHOT, Level.INFO, text + "; raise it to trade restart time for throughput");
-            case DIRTY -> log.emit(EventTopic.SNAPSHOT, Level.INFO, text + "; a larger state.cache.size or a faster disk takes more");
+            case CACHE -> log.emit(EventTopic.SNAPSHOT, Level.INFO, text + "; a larger state.cache.size or a faster disk takes more");
             default -> log.emit(EventTopic.SNAPSHOT, Level.INFO, text);
         }
     }

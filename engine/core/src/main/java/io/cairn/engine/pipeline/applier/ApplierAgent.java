@@ -418,7 +418,7 @@ public final class ApplierAgent implements Agent {
         flush();
         positions.appliedBytes.set(state.logBytes);
         publishApplied();
-        return space.fitsFrozen(cursor) && longEntries.tryFreeze(cursor);
+        return longEntries.tryFreeze(cursor);
     }
 
     /** Returns the number of entries to apply before the next call. A command whose hint fails is applied like any other. */
@@ -549,10 +549,6 @@ public final class ApplierAgent implements Agent {
         }
         state.logBytes += BitUtil.align(RecordDescriptor.HEADER_LENGTH + cursor.payloadLength(), RecordDescriptor.ALIGNMENT);
         final int clientId = pending.clientId(index, state.term);
-        final int reserved = pending.reservedPages(index, state.term);
-        if (reserved != 0) {
-            admission.release(reserved);
-        }
         if (clientId < 0) {
             localWrites.onApplied(index, reply);
             if (localTicksMs > 0 && type == RecordDescriptor.COMMAND) {

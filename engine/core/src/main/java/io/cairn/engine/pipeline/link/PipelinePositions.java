@@ -4,6 +4,7 @@ import io.cairn.engine.divergence.OwnHashes;
 import io.cairn.engine.pipeline.outcome.Outcomes;
 import io.cairn.engine.pipeline.signal.Position;
 import io.cairn.engine.pipeline.space.SpaceLedger;
+import io.cairn.engine.pipeline.stall.WriteStalls;
 import io.cairn.snapshot.plan.WriteLimit;
 
 /** The progress and status that the agents publish to each other. Each value has one writer, and is a log index unless stated otherwise. */
@@ -51,6 +52,8 @@ public final class PipelinePositions {
     public final Position snapshotsFailing = new Position(0);
     /** 1 while the volume is too full for commands that may grow the state. Writer: Snapshotter. */
     public final Position volumeFull = new Position(0);
+    /** Why, and for how long, writes have been held back. */
+    public final WriteStalls stalls = new WriteStalls();
     /** The bytes that commands may add before the volume counts as full. It is at most 0 while it does. Writer: Snapshotter. */
     public final Position headroomBytes = new Position(0);
     /** Throttles the Applier to bound the replay time. */

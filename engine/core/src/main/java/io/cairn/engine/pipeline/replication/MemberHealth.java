@@ -6,13 +6,12 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.pipeline.signal.Position;
+import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.engine.raft.Health;
 import io.cairn.engine.raft.MemberCondition;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.NodeSettings;
-import io.cairn.snapshot.plan.Reason;
-import io.cairn.snapshot.plan.WriteLimit;
 import io.cairn.wal.WriteAheadLog;
 import org.agrona.concurrent.NanoClock;
 
@@ -158,9 +157,8 @@ public final class MemberHealth {
     }
 
     private boolean isThrottledForSpace(final long nowNs) {
-        final WriteLimit limit = positions.writeLimit;
-        final long stalledNs = limit.stalledNs;
-        if (stalledNs != applierStalledNs && limit.stallReason == Reason.SPACE) {
+        final long stalledNs = positions.stalls.applying.totalNs(StallCause.SPACE);
+        if (stalledNs != applierStalledNs) {
             throttledUntilNs = nowNs + THROTTLED_NS;
         }
         applierStalledNs = stalledNs;

@@ -4,7 +4,6 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.PendingCommands;
 import io.cairn.engine.pipeline.link.ReplyPublisher;
-import io.cairn.fsm.StateAdmission;
 import io.cairn.wal.WriteAheadLog;
 
 /**
@@ -14,14 +13,12 @@ import io.cairn.wal.WriteAheadLog;
 public final class UnappliedCommands {
     private final WriteAheadLog log;
     private final PendingCommands pending;
-    private final StateAdmission admission;
     private final ReplyPublisher replies;
 
     public UnappliedCommands(final WriteAheadLog log, final CommandPath path, final ReplyPublisher replies) {
         this.log = log;
         this.replies = replies;
         pending = path.pending();
-        admission = path.admission();
     }
 
     /**
@@ -32,11 +29,6 @@ public final class UnappliedCommands {
         for (long index = Math.max(from, last - pending.capacity() + 1); index <= last; index++) {
             final long term = log.termAt(index);
             final int clientId = pending.clientId(index, term);
-            final int pages = pending.reservedPages(index, term);
-            if (pages != 0) {
-                // Cancel the page reservation here. The command never reaches the Applier, and only the Applier may write the release counter.
-                admission.cancel(pages);
-            }
             if (clientId >= 0) {
                 replies.refuse(clientId, pending.correlationId(index), ReplyStatus.UNKNOWN);
             }

@@ -6,8 +6,6 @@ import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.raft.RaftCore;
-import io.cairn.telemetry.Operation;
-import io.cairn.telemetry.Span;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -26,7 +24,6 @@ final class LogTail {
     private final CommitTimer commitTimer;
     private final UnsafeBuffer emptyPayload = new UnsafeBuffer(new byte[8]);
     private final int emptyCrc = Crc32c.compute(emptyPayload, 0, 0);
-    private final Span stallSpan = new Span(Operation.WRITE_STALL);
 
     /** The last appended entry. On a leader it exceeds the Raft core's last index only while {@link #hasUnpublished} is true. */
     private long lastIndex;
@@ -39,8 +36,6 @@ final class LogTail {
     private long commandBytes;
     /** True while the log holds entries that neither its readers nor the Raft core know of. */
     private boolean hasUnpublished;
-    /** True if an append found no segment ready since the last {@link #endAbandonedStall}. */
-    private boolean hasStalledLately;
 
     LogTail(
         final MemberCore member,
@@ -96,29 +91,8 @@ final class LogTail {
             commandCount++;
             commandBytes += length;
             hasUnpublished = true;
-            endStall();
-        } else if (index == WriteAheadLog.NOT_READY) {
-            hasStalledLately = true;
-            stallSpan.beginUnlessOpen();
         }
         return index;
-    }
-
-    /**
-     * Ends the JFR stall event if no append was retried since the last call, which means that the client or the leadership is gone. Called
-     * periodically.
-     */
-    void endAbandonedStall() {
-        if (!hasStalledLately) {
-            endStall();
-        }
-        hasStalledLately = false;
-    }
-
-    private void endStall() {
-        if (stallSpan.end()) {
-            stallSpan.commit("no log segment is ready");
-        }
     }
 
     /** Appends up to {@code count} ticks, and returns how many the log accepted. They are published with this cycle's commands. */

@@ -87,6 +87,7 @@ public final class SequencerAgent implements Agent {
     /** The time of the Raft core and of the health checks. Log time and the age of a peer's Hello include pauses. */
     private final RunningTime runningTime;
     private final long heartbeatNs;
+    private final WriteGate gate;
     private final TickSchedule ticks;
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
@@ -138,15 +139,17 @@ public final class SequencerAgent implements Agent {
         epochClock = settings.epochClock();
         nanoClock = settings.nanoClock();
         durability = settings.configuration().choice(ConfigKeys.DURABILITY, Durability.class);
-        ticks = new TickSchedule(
-            path, counts.leases, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)),
-            member.storage.state().machine() instanceof TimedStateMachine);
         final long storedOffsetMs = new ClockFile(settings.storageIo(), settings.dataDirectory()).read();
         offsetWriter = new ClockOffsetWriter(syncer, storedOffsetMs);
         logClock = new LogClock(member.storage.lastTimestampMs(), storedOffsetMs, settings.member());
         logClock.resync(settings.configuration().bool(ConfigKeys.LOG_TIME_RESYNC));
         commitTimer = new CommitTimer(nanoClock, counts.commitTimes, commitSampleEntries(settings, durability));
         tail = new LogTail(member, positions, counts, syncer.wakeup(), durability, commitTimer);
+        final Waiting waiting = new Waiting(positions, nanoClock);
+        gate = new WriteGate(settings, member, path, tail, waiting, counts);
+        ticks = new TickSchedule(
+            path, waiting, counts.leases, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)),
+            member.storage.state().machine() instanceof TimedStateMachine);
         upgrades = new UpgradeEntries(member, positions, tail);
         if (isMember) {
             final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
@@ -160,7 +163,7 @@ public final class SequencerAgent implements Agent {
             peers = Peers.NONE;
         }
         control = new MemberControl(member, peers, positions, applier.digests(), reports);
-        requests = new RequestAdmission(settings, member, path, tail, ticks, upgrades, queries, reports);
+        requests = new RequestAdmission(settings, member, path, tail, gate, ticks, upgrades, queries, reports);
         election = new ElectionSpan(selfId);
         lastPollNs = nanoClock.nanoTime() - POLL_NS;
         heartbeatNs = member.settings.raftSettings().heartbeatNs();
@@ -304,7 +307,7 @@ public final class SequencerAgent implements Agent {
         counts.role.set(control.role().ordinal());
         counts.leader.set(core.leaderId());
         election.update(core.term(), core.leaderId());
-        tail.endAbandonedStall();
+        gate.poll();
         counts.unrepairableEntry.set(core.repair().unrepairableIndex());
         positions.snapshotWanted.set(core.repair().snapshotSource() == RaftCore.NONE ? 0 : 1);
         positions.leading.set(core.servesReads() ? 1 : 0);

@@ -3,7 +3,6 @@ package io.cairn.engine.pipeline.sequencer;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
-import io.cairn.engine.pipeline.sequencer.SpaceAdmission.Verdict;
 import io.cairn.engine.pipeline.space.EntryCost;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.raft.FeatureLevel;
@@ -11,32 +10,32 @@ import io.cairn.engine.raft.RaftCore;
 import io.cairn.fsm.StateAdmission;
 import io.cairn.wal.layout.RecordDescriptor;
 
-import java.util.function.BooleanSupplier;
-
 /**
  * Appends the ticks that {@link TickSchedule} asks for. One that may fire a custom machine's timers reserves room like a command that adds data.
  *
  * <p>Only running a callback shows whether it needs room or frees some. So without room, ticks are logged one at a time, as trials, until together
- * they have added a small part of what is reserved for deletes.
+ * they have added a small part of what is reserved for deletes. That cap rises by a sixteenth whenever the shortage has lasted twice as long.
+ * Otherwise recurring timers would use it up at once, and a later one that frees room would never fire.
  *
- * <p>Nothing here is stored, and members apply whatever was logged. Owner: the Sequencer.
+ * <p>Nothing here is stored, and members apply whatever was logged. So each term has its own cap. Owner: the Sequencer.
  */
 final class TickAdmission {
     private static final long ASK_INTERVAL_MS = 1_000;
+    private static final int DOUBLINGS_PER_CAP = 16;
 
     private final RaftCore core;
     private final LogTail tail;
     private final PipelinePositions positions;
     private final SpaceLedger ledger;
     private final StateAdmission state;
-    private final SpaceAdmission space;
+    private final WriteGate gate;
+    private final CommandNeeds needs;
     private final EntryCost cost;
-    private final BooleanSupplier refusesGrowth;
     /** The term to which all later fields belong, and its last tick or 0. */
     private long term;
     private long tickIndex;
-    /** What the tick that was just admitted reserves once it is logged. */
-    private long admittedBytes;
+    /** True if the tick that was just admitted reserves its {@link #needs} once it is logged. */
+    private boolean isReserving;
     /** True from a tick that found no room, at the log time {@link #shortSinceMs}, until one finds room. */
     private boolean isShort;
     private long shortSinceMs;
@@ -47,17 +46,15 @@ final class TickAdmission {
     /** The log time before which the Snapshotter, having refused, is not asked for room again. Commands wait behind each such request. */
     private long askMs;
 
-    TickAdmission(
-        final RaftCore core, final LogTail tail, final CommandPath path, final SpaceAdmission space, final EntryCost cost,
-        final BooleanSupplier refusesGrowth) {
+    TickAdmission(final RaftCore core, final LogTail tail, final CommandPath path, final WriteGate gate, final EntryCost cost) {
         this.core = core;
         this.tail = tail;
-        this.space = space;
+        this.gate = gate;
         this.cost = cost;
-        this.refusesGrowth = refusesGrowth;
         positions = path.positions();
         ledger = positions.space;
         state = path.admission();
+        needs = new CommandNeeds(state, cost);
     }
 
     /** Appends and publishes one tick, or returns false. */
@@ -106,7 +103,7 @@ final class TickAdmission {
 
     /** @param number counts the ticks of a burst, from 1. */
     private boolean admits(final int number) {
-        admittedBytes = 0;
+        isReserving = false;
         if (!mayFire()) {
             return true;
         }
@@ -115,10 +112,9 @@ final class TickAdmission {
             tickIndex = 0;
             endShortage();
         }
-        final long costBytes = cost.tickBytes();
-        final long pages = number * cost.tickGrowthPages(state.headroomPages());
-        if (!refusesGrowth.getAsBoolean() && state.hasRoomForTicks(pages) && hasDiskSpace(costBytes)) {
-            admittedBytes = costBytes;
+        needs.ofTick(number);
+        if (hasRoom()) {
+            isReserving = true;
             endShortage();
             return true;
         }
@@ -133,14 +129,18 @@ final class TickAdmission {
     }
 
     /** Only ticks that are known to need room ask the Snapshotter for it. */
-    private boolean hasDiskSpace(final long costBytes) {
-        if (!isPaused || tail.timestampMs() < askMs) {
-            return space.fitsTick(costBytes, tail.lastIndex());
+    private boolean hasRoom() {
+        if (gate.holdsBack(needs)) {
+            return false;
         }
-        final Verdict verdict = space.admit(costBytes, cost.isOverestimate(), false, true, SpaceAdmission.TICK_CRC, tail.lastIndex());
-        if (verdict == Verdict.REFUSE) {
-            askMs = tail.timestampMs() + ASK_INTERVAL_MS;
+        final Verdict verdict = gate.check(needs);
+        final boolean asks = verdict.cause != null && isPaused && tail.timestampMs() >= askMs;
+        final long outcome = asks ? gate.admit(needs, null, 0) : WriteGate.ADMITTED;
+        if (outcome == WriteGate.WAIT) {
+            return false;
         }
+        gate.endWait(needs);
+        askMs = outcome == WriteGate.ADMITTED ? askMs : tail.timestampMs() + ASK_INTERVAL_MS;
         return verdict == Verdict.FITS;
     }
 
@@ -151,14 +151,16 @@ final class TickAdmission {
             shortSinceMs = nowMs;
             basePages = grownPages;
         }
-        isPaused = grownPages - basePages > Math.min(cost.trialPagesMax(), state.headroomPages() / 4);
+        final long capPages = Math.min(cost.trialPagesMax(), state.headroomPages() / 8);
+        final int doublings = Long.SIZE - Long.numberOfLeadingZeros(Math.max(0, nowMs - shortSinceMs) / 1_000);
+        isPaused = grownPages - basePages > capPages + capPages * doublings / DOUBLINGS_PER_CAP;
         return !isPaused;
     }
 
     private void onLogged() {
         tickIndex = tail.lastIndex();
-        if (admittedBytes > 0) {
-            space.onTickLogged(admittedBytes);
+        if (isReserving) {
+            gate.onLogged(needs);
         }
     }
 }

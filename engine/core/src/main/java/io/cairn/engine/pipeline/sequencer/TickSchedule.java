@@ -19,15 +19,12 @@ import io.cairn.fsm.StateAdmission;
 final class TickSchedule {
     /** The least time between ticks for expiry. Keys that expire close together share a tick; otherwise an idle node would write constantly. */
     private static final long SPACING_MS = 50;
-    private static final long PAGE_WAIT_MS = 1_000;
-    /** Longer than the interval at which a waiting command is offered again. */
-    private static final long HOLD_MS = 100;
     /** While a {@code TimedStateMachine} has a backlog, a tick follows this many commands. */
     private static final int COMMANDS_PER_TICK = 8;
-    private static final long NOT_WAITING = Long.MAX_VALUE;
 
     private final PipelinePositions positions;
     private final StateAdmission admission;
+    private final Waiting waiting;
     private final Position leaseCount;
     private final long intervalMs;
     /** True for a {@code TimedStateMachine}, whose deadlines are exact. Those of other machines are only lower bounds. */
@@ -41,13 +38,9 @@ final class TickSchedule {
     /** The last entry and the term of the latest burst of ticks; 0 if there was none. */
     private long burstIndex;
     private long burstTerm;
-    /** The log time until which commands wait for pages of a full state to be freed, or {@link #NOT_WAITING}. */
-    private long pageWaitDeadlineMs = NOT_WAITING;
-    /** The total wait of commands for disk space as last seen, and the log time until which no idle tick is logged because of it. */
-    private long spaceWaitedNs;
-    private long heldUntilMs;
 
-    TickSchedule(final CommandPath path, final Position leaseCount, final long intervalMs, final boolean isTimed) {
+    TickSchedule(final CommandPath path, final Waiting waiting, final Position leaseCount, final long intervalMs, final boolean isTimed) {
+        this.waiting = waiting;
         this.isTimed = isTimed;
         this.leaseCount = leaseCount;
         this.intervalMs = intervalMs;
@@ -65,7 +58,7 @@ final class TickSchedule {
 
     /** Returns true if a timer needs a tick, which the caller must report to {@link #onTick}. */
     boolean isTickDue(final long nowMs, final long lastEntryMs, final long lastIndex, final long term) {
-        if (areRenewalsBlocked(nowMs)) {
+        if (areRenewalsBlocked()) {
             return false;
         }
         return isIdleTickDue(nowMs, lastEntryMs, lastIndex) || isCustomTickDue(nowMs, term);
@@ -118,7 +111,7 @@ final class TickSchedule {
     /** While any timer is set, a tick is also logged at every interval, because restarting members learn log time from entries. */
     private boolean isIdleTickDue(final long nowMs, final long lastEntryMs, final long lastIndex) {
         final long sinceMs = nowMs - lastEntryMs;
-        final long spacingMs = pageWaitDeadlineMs != NOT_WAITING && nowMs < pageWaitDeadlineMs ? 1 : SPACING_MS;
+        final long spacingMs = waiting.verdict() == Verdict.AWAIT_FREE_PAGES ? 1 : SPACING_MS;
         final long timerMs = positions.nextTimerMs.get();
         // An entry that is logged but not yet applied will fire the timer. More ticks would only add to the backlog of a slow Applier,
         // and advance lease time while nothing commits.
@@ -127,15 +120,9 @@ final class TickSchedule {
         return timerMs != PipelinePositions.NO_TIMER && !isCovered && (sinceMs >= intervalMs || isExpiryDue);
     }
 
-    /** While a command waits for disk space or memory, renewals wait behind it. Ticks would then expire the leases of live clients. */
-    private boolean areRenewalsBlocked(final long nowMs) {
-        final long waitedNs = positions.space.waitedNs + positions.space.batchWaitedNs;
-        if (waitedNs != spaceWaitedNs && leaseCount.get() > 0) {
-            heldUntilMs = nowMs + HOLD_MS;
-        }
-        spaceWaitedNs = waitedNs;
-        // Log time can go back between two terms of this leader.
-        return nowMs < heldUntilMs && heldUntilMs - nowMs <= HOLD_MS;
+    /** While a command blocks the others, renewals wait behind it. Ticks would then expire the leases of live clients. */
+    private boolean areRenewalsBlocked() {
+        return waiting.blocksOthers() && leaseCount.get() > 0;
     }
 
     /**
@@ -151,19 +138,5 @@ final class TickSchedule {
     void onBurst(final long lastIndex, final long term) {
         burstIndex = lastIndex;
         burstTerm = term;
-    }
-
-    /** Returns true if a command that finds the state full should wait, for a limited time, because expired keys or dropped pages are being freed. */
-    boolean awaitFreePages(final long nowMs, final boolean isFreeing) {
-        if (!isFreeing && !isTimerDue(nowMs)) {
-            pageWaitDeadlineMs = NOT_WAITING;
-            return false;
-        }
-        pageWaitDeadlineMs = Math.min(pageWaitDeadlineMs, nowMs + PAGE_WAIT_MS);
-        return nowMs < pageWaitDeadlineMs;
-    }
-
-    void endPageWait() {
-        pageWaitDeadlineMs = NOT_WAITING;
     }
 }

@@ -35,6 +35,10 @@ public final class EntryCost {
         return (1L + ledger.storedPerLogByte()) * RecordDescriptor.alignedLength(payloadLength);
     }
 
+    public long pageBytes(final long pages) {
+        return pages * pageSize;
+    }
+
     /**
      * Returns the cost of an entry.
      *

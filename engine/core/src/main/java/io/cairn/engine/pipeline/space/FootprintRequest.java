@@ -23,6 +23,18 @@ public final class FootprintRequest {
         commandLength = command.capacity();
     }
 
+    /** Makes the view independent of the client's buffer. Returns false if the heap has no room for that. */
+    boolean tryCopy() {
+        try {
+            final byte[] copy = new byte[commandLength];
+            command.getBytes(0, copy);
+            command.wrap(copy);
+            return true;
+        } catch (final OutOfMemoryError ex) {
+            return false;
+        }
+    }
+
     /** Applier only. Its decoder still refers to the view, which would keep a refused batch on the heap until the next one is applied. */
     public void answer(final BatchFootprint found) {
         command.wrap(EMPTY);

@@ -5,10 +5,10 @@ import io.cairn.engine.pipeline.space.SpaceLedger.Request;
 /** The part of the {@link SpaceLedger} that says what waits to be logged, and what was refused. Writer: Sequencer. */
 public final class SpaceDemands {
     /** A batch that was refused because its pages might fit neither the memory nor the disk. */
-    public record MemoryRefusal(int commandLength, long neededBytes, long availableBytes) {
+    public record MemoryRefusal(int commandLength, long neededBytes, long memoryBytes, long diskBytes) {
         public String explain() {
-            return "the pages that this commit changes need about " + (neededBytes + (1 << 20) - 1 >> 20) + " MiB of memory, and the process has " +
-                (availableBytes >> 20) + " MiB for them; split it, or give the process more memory";
+            return "this commit may change " + (neededBytes + (1 << 20) - 1 >> 20) + " MiB of pages, but there are only " + (memoryBytes >> 20) +
+                " MiB of memory and " + (diskBytes >> 20) + " MiB of disk space for them; split it, or add memory or disk space";
         }
     }
 
@@ -24,4 +24,10 @@ public final class SpaceDemands {
     /** The commands refused for lack of space on this volume. */
     public volatile long refusalCount;
     public volatile MemoryRefusal memoryRefusal;
+
+    /** Records a {@code NO_SPACE} for its message. */
+    public void onRefused(final long costBytes) {
+        refusedBytes = costBytes;
+        refusalCount += costBytes > 0 ? 1 : 0;
+    }
 }

@@ -1,6 +1,7 @@
 package io.cairn.engine.node.events;
 
 import io.cairn.engine.pipeline.space.SpaceLedger;
+import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.snapshot.plan.Reason;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,8 @@ final class StorageEventsTest {
             final StallWatch watch = new StallWatch(log);
             for (int tick = 1; tick <= 5_000; tick++) {
                 final long stalledNs = tick <= 700 ? TICK_NS / 2 : tick == 3_000 ? TICK_NS / 10 : 0;
-                watch.tick(stalledNs, tick <= 200 ? Reason.REPLAY : Reason.SPACE, tick * TICK_NS);
+                watch.add(tick <= 200 ? StallCause.REPLAY : StallCause.SPACE, stalledNs, tick * TICK_NS);
+                watch.tick(tick * TICK_NS);
             }
         }
         assertEquals(List.of(

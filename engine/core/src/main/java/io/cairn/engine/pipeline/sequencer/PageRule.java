@@ -1,0 +1,28 @@
+package io.cairn.engine.pipeline.sequencer;
+
+import io.cairn.engine.pipeline.signal.Position;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.StateAdmission;
+
+/** Keeps the state within its limit, because applying a logged entry must never run out of pages. */
+record PageRule(StateAdmission state, Position refusalCount) implements WriteRule {
+    @Override
+    public Verdict check(final CommandNeeds needs, final Reserved reserved) {
+        if (needs.isTick()) {
+            return state.hasRoomForTicks(needs.growth) ? Verdict.FITS : Verdict.REFUSE;
+        }
+        if (needs.pages == 0 || state.fitsBeside(reserved.pages(), needs.pages, needs.growth)) {
+            return Verdict.FITS;
+        }
+        if (!state.isFull(needs.pages, needs.growth)) {
+            return Verdict.AWAIT_RESERVED_PAGES;
+        }
+        return state.isFreeing() || needs.isTimerDue ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;
+    }
+
+    @Override
+    public int refuse(final CommandNeeds needs, final Reserved reserved) {
+        refusalCount.set(refusalCount.getPlain() + 1);
+        return ApplyStatus.STATE_FULL;
+    }
+}
