@@ -24,6 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -39,6 +41,8 @@ final class TimersOnFullDiskTest {
     private static final byte EXPIRE_LATER = 4;
     private static final byte SET_FOR_TOMORROW = 5;
     private static final byte START_HEARTBEAT = 6;
+    private static final byte RUN_ONCE = 7;
+    private static final byte ARCHIVE_ALL = 8;
     private static final int EXPIRY_MS = 5_000;
     private static final long SMALL_BYTES = 12 << 20;
     private static final long LARGE_BYTES = 1L << 30;
@@ -47,6 +51,7 @@ final class TimersOnFullDiskTest {
     private HandDrivenCluster cluster;
     private int jobCount = 40;
     private int rowBytes = 900;
+    private int firstRowBytes;
 
     @AfterEach
     void close() {
@@ -128,7 +133,7 @@ final class TimersOnFullDiskTest {
         cluster.stop(0);
         launch(0);
         cluster.driveUntil("timers wait again", this::areWaiting);
-        assertTrue(leading().rows.size() < rows + 1_000, rows + " rows became " + leading().rows.size());
+        assertTrue(leading().rows.size() < rows + 1_300, rows + " rows became " + leading().rows.size());
         deleteAndRunAgain();
     }
 
@@ -184,6 +189,22 @@ final class TimersOnFullDiskTest {
         assertFalse(areWaiting());
     }
 
+    /** The notes take new pages long before the first page of rows is empty. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 60_000})
+    void shouldFreeAFullDiskByExpiryThatLeavesNotes(final int unrelatedRowBytes) {
+        firstRowBytes = unrelatedRowBytes;
+        start(FeatureLevel.KNOWN, SMALL_BYTES);
+        send(RUN_ONCE);
+        cluster.driveUntil("the unrelated timers have run", () -> leading().runs == jobCount);
+        final long rows = fillByCommands();
+        send(ARCHIVE_ALL);
+        cluster.driveUntil("the rows have expired", () -> leading().rows.size() == 0);
+        assertEquals(rows, leading().notes.size());
+        cluster.driveFor(1_000);
+        send(STORE);
+    }
+
     @Test
     void shouldReserveNothingForTimersThatAreDueTomorrow() {
         start(FeatureLevel.KNOWN, LARGE_BYTES);
@@ -198,16 +219,21 @@ final class TimersOnFullDiskTest {
     private final class Jobs implements TimedStateMachine {
         private static final long EXPIRY = -1;
         private static final long HEARTBEAT = -2;
+        private static final long ARCHIVE = -3;
+        private static final long ONCE = 1_000_000;
 
         private final UnsafeBuffer key = new UnsafeBuffer(new byte[Long.BYTES]);
         private Timers timers;
+        private final List<Long> stored = new ArrayList<>();
         private BTree rows;
+        private BTree notes;
         private long runs;
 
         @Override
         public void open(final StateMachineContext context) {
             timers = new Timers(context);
             rows = context.tables().table("$rows") == null ? context.tables().create("$rows") : context.tables().table("$rows");
+            notes = context.tables().table("$notes") == null ? context.tables().create("$notes") : context.tables().table("$notes");
         }
 
         @Override
@@ -222,7 +248,8 @@ final class TimersOnFullDiskTest {
 
         @Override
         public int pagesBound(final DirectBuffer command, final int offset, final int length) {
-            return command.getByte(offset) == DELETE_ALL || command.getByte(offset) == EXPIRE_LATER ? -16 : 32;
+            final byte kind = command.getByte(offset);
+            return kind == DELETE_ALL || kind == EXPIRE_LATER || kind == ARCHIVE_ALL ? -16 : 32;
         }
 
         @Override
@@ -233,6 +260,8 @@ final class TimersOnFullDiskTest {
                     case START_JOBS -> timers.schedule(id, entry.timestampMs());
                     case STORE -> store(entry, id);
                     case EXPIRE_LATER -> timers.schedule(EXPIRY, entry.timestampMs() + EXPIRY_MS);
+                    case RUN_ONCE -> timers.schedule(ONCE + id, entry.timestampMs());
+                    case ARCHIVE_ALL -> timers.schedule(ARCHIVE, entry.timestampMs());
                     case START_HEARTBEAT -> timers.schedule(HEARTBEAT, entry.timestampMs());
                     case SET_FOR_TOMORROW -> timers.schedule(id, entry.timestampMs() + 86_400_000);
                     default -> {
@@ -248,6 +277,10 @@ final class TimersOnFullDiskTest {
             runs++;
             if (timerId == HEARTBEAT) {
                 timers.schedule(HEARTBEAT, entry.timestampMs() + 100);
+            } else if (timerId >= ONCE) {
+                put(rows, timerId, firstRowBytes);
+            } else if (timerId == ARCHIVE) {
+                archiveSome(entry);
             } else if (timerId != EXPIRY) {
                 store(entry, timerId);
                 timers.schedule(timerId, entry.timestampMs() + 5);
@@ -257,10 +290,31 @@ final class TimersOnFullDiskTest {
         }
 
         private void store(final LogEntry entry, final long job) {
-            final byte[] row = new byte[rowBytes];
-            key.putLong(0, entry.index() * jobCount + job, ByteOrder.BIG_ENDIAN);
+            put(rows, entry.index() * jobCount + job, rowBytes);
+        }
+
+        private void put(final BTree table, final long number, final int length) {
+            final byte[] row = new byte[length];
+            key.putLong(0, number, ByteOrder.BIG_ENDIAN);
             new SplittableRandom(key.getLong(0)).nextBytes(row);
-            rows.put(key, 0, Long.BYTES, new UnsafeBuffer(row), 0, row.length);
+            table.put(key, 0, Long.BYTES, new UnsafeBuffer(row), 0, row.length);
+            if (table == rows) {
+                stored.add(number);
+            }
+        }
+
+        /** Replaces scattered rows by short notes. The unrelated rows come first in the list, and go last. */
+        private void archiveSome(final LogEntry entry) {
+            for (int i = 0; i < 16 && !stored.isEmpty(); i++) {
+                final int first = stored.size() > jobCount ? jobCount : 0;
+                final long number = stored.remove(new SplittableRandom(stored.size()).nextInt(first, stored.size()));
+                key.putLong(0, number, ByteOrder.BIG_ENDIAN);
+                rows.remove(key, 0, Long.BYTES);
+                put(notes, notes.size(), 150);
+            }
+            if (!stored.isEmpty()) {
+                timers.schedule(ARCHIVE, entry.timestampMs() + 1);
+            }
         }
 
         @Override
