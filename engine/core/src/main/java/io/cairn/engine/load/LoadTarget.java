@@ -6,17 +6,14 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.space.DiskHolders;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.StateFactory;
+import io.cairn.engine.storage.TemporaryDirectory;
 import io.cairn.fsm.Limits;
 import io.cairn.snapshot.sort.ExternalSort;
 import io.cairn.snapshot.sort.SpillSpace;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.platform.Volumes;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * What a loader knows about its store beyond the store's interface.
@@ -29,8 +26,6 @@ import java.util.stream.Stream;
 public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, DiskHolders disk, StorageIo io) {
     /** A cluster, whose own limits a client does not know. */
     public static final LoadTarget REMOTE = new LoadTarget(Limits.VALUE_BYTES_CAP, Long.MAX_VALUE, null, null, null);
-
-    private static final Set<String> MEMORY_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
 
     /** Describes an engine that has just started, and deletes what a crash has left of a spill file. */
     public static LoadTarget open(final EffectiveConfiguration configuration, final NodeStorage storage, final DiskHolders disk) {
@@ -79,16 +74,8 @@ public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, Di
     }
 
     private static Path temporaryDirectory() {
-        return Stream.of(System.getProperty("java.io.tmpdir"), "/var/tmp").map(Path::of).filter(LoadTarget::isWritableDisk).findFirst()
+        return TemporaryDirectory.onDisk()
             .orElseThrow(() -> new EngineException("neither java.io.tmpdir nor /var/tmp is a writable directory on a disk; choose a spill directory"
                 + " with BulkLoader.Options.withSpillDirectory, or --spill-dir"));
-    }
-
-    private static boolean isWritableDisk(final Path candidate) {
-        try {
-            return Files.isWritable(candidate) && !MEMORY_FILE_SYSTEMS.contains(Files.getFileStore(candidate).type());
-        } catch (final IOException unknown) {
-            return false;
-        }
     }
 }

@@ -1,10 +1,24 @@
 package io.cairn.engine.space;
 
+import io.cairn.engine.Backup;
 import io.cairn.engine.Cairn;
+import io.cairn.engine.CairnClient;
+import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.ClusterContext;
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
-import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.EngineInternals;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.admin.AdminRequest;
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.engine.storage.SimulationHooks;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -13,101 +27,220 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-/** Runs a store in a real cgroup of the size that the manual advises. Needs the right to create one of version 1 below this process's own. */
+/**
+ * Applies a commit that changes 1 GiB of pages in a real cgroup of the size that the manual advises, which is less than half of that. Each step is a
+ * process of its own. Needs the right to create a cgroup of version 1 below this process's own.
+ */
 @Tag("soak")
 @Timeout(900)
 final class MemoryLimitTest {
-    /** The cache, the heap and 256 MiB. */
+    /** The cache, the heap and 256 MiB. A member gets another 64 MiB for its files in {@code /dev/shm}. */
     private static final String LIMIT = "416m";
-    private static final int LEAVES = 110_000;
-    private static final int LEAVES_MIN = 30_000;
-    private static final int ROWS_PER_LEAF = 4;
+    private static final String MEMBER_LIMIT = "480m";
+    private static final int LEAVES = 16_384;
+    private static final int ROWS_PER_LEAF = 3;
+    /** Three such rows fill a leaf, so one more splits it. */
+    private static final int VALUE_BYTES = 10_891;
+    private static final int NEW_VALUE_BYTES = 600;
     private static final int KILLED = 9;
 
-    @Test
-    void shouldApplyTheLargestAcceptedCommitAndRestartAfterAKill(@TempDir final Path dir) throws IOException, InterruptedException {
+    private enum Step {
+        COMMIT_AND_DIE, OPEN_READ_ONLY, RESTART_AND_COMMIT, RESTORE, FOLLOW_AND_DIE, FOLLOW
+    }
+
+    private static final class Spills implements SimulationHooks {
+        private final boolean isFatal;
+        private volatile boolean hasBegun;
+
+        Spills(final boolean isFatal) {
+            this.isFatal = isFatal;
+        }
+
+        @Override
+        public void onSpillBegun() {
+            hasBegun = true;
+            if (isFatal) {
+                Runtime.getRuntime().halt(KILLED);
+            }
+        }
+    }
+
+    @TempDir
+    private Path dir;
+    private Path group;
+    private Process process;
+    private int port;
+
+    @BeforeEach
+    void createGroup() throws IOException {
         final Path memberships = Path.of("/proc/self/cgroup");
         assumeTrue(Files.exists(memberships));
         final Path parent = Files.readAllLines(memberships).stream().filter(line -> line.contains(":memory:"))
             .map(line -> Path.of("/sys/fs/cgroup/memory", line.split(":", 3)[2])).filter(Files::isWritable).findFirst().orElse(null);
         assumeTrue(parent != null && Files.readAllLines(Path.of("/proc/swaps")).size() == 1);
-        final Path group = Files.createDirectory(parent.resolve("cairn-test-" + ProcessHandle.current().pid()));
-        try {
-            Files.writeString(group.resolve("memory.limit_in_bytes"), LIMIT);
-            for (int run = 0; run < 3; run++) {
-                final Process process = new ProcessBuilder("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", group.resolve("cgroup.procs").toString(),
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-                    "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
-                    MemoryLimitTest.class.getName(), dir.resolve("data").toString(), Integer.toString(run))
-                    .redirectErrorStream(true).redirectOutput(dir.resolve("output").toFile()).start();
-                try {
-                    assertEquals(KILLED, process.waitFor(), "run " + run + ": " + Files.readString(dir.resolve("output")));
-                } finally {
-                    process.destroyForcibly().waitFor();
-                }
-            }
-        } finally {
+        group = Files.createDirectory(parent.resolve("cairn-test-" + ProcessHandle.current().pid()));
+    }
+
+    @AfterEach
+    void deleteGroup() throws IOException, InterruptedException {
+        if (process != null) {
+            process.destroyForcibly().waitFor();
+        }
+        if (group != null) {
             Files.delete(group);
         }
     }
 
-    /** The first run overwrites a row in each leaf. The second adds one, which splits leaves. Each checks the one before, and ends abruptly. */
-    public static void main(final String[] args) {
-        final int run = Integer.parseInt(args[1]);
-        try (Cairn store = Cairn.open(new EngineContext().dataDirectory(Path.of(args[0])).set("state.cache.size", "32m")
-            .set("wal.record.max", "64m").set("durability", "os"))) {
-            if (run == 0) {
-                load(store);
-            } else {
-                assertEquals(run, store.get(VolumeRig.key(run - 1))[0]);
-            }
-            if (run < 2) {
-                commitLargest(store, run);
-            } else {
-                store.engine().takeSnapshot().join();
-            }
-            Runtime.getRuntime().halt(KILLED);
+    @Test
+    void shouldKeepTheCommitWholeThroughAKillARestartAndARestore() throws IOException, InterruptedException {
+        Files.writeString(group.resolve("memory.limit_in_bytes"), LIMIT);
+        try (Cairn store = Cairn.open(context(dir.resolve("data")))) {
+            load(store);
+        }
+        start(Step.COMMIT_AND_DIE);
+        awaitExit(KILLED);
+        new Backup(dir.resolve("backup")).includeLog(true).take(dir.resolve("data"));
+        for (final Step step : new Step[] {Step.OPEN_READ_ONLY, Step.RESTART_AND_COMMIT, Step.RESTORE}) {
+            start(step);
+            awaitExit(0);
         }
     }
 
-    private static void load(final Cairn store) {
+    /** There are two members, so every commit needs the follower. */
+    @Test
+    void shouldApplyTheCommitOnAFollowerThatIsKilledInTheMiddle() throws IOException, InterruptedException {
+        Files.writeString(group.resolve("memory.limit_in_bytes"), MEMBER_LIMIT);
+        port = Members.freePorts(20);
+        start(Step.FOLLOW_AND_DIE);
+        try (StorageEngine leader = StorageEngine.launch(member(dir, port, 0).set("state.cache.size", "1500m"))) {
+            lead(leader);
+            Members.await(() -> leader.isLeader() && EngineInternals.positions(leader).stateFeatureLevel.get() == FeatureLevel.CURRENT);
+            load(leader.keyValueStore());
+            final long index = commit(leader.keyValueStore(), 1);
+            awaitExit(KILLED);
+
+            Files.writeString(dir.resolve("index"), Long.toString(index));
+            start(Step.FOLLOW);
+            awaitExit(0);
+        }
+    }
+
+    private void lead(final StorageEngine first) {
+        Members.await(() -> first.appliedIndex() > 0);
+        if (!first.isLeader()) {
+            final String other = "127.0.0.1:" + (port + 10);
+            try (CairnClient client = CairnClient.connect(new CairnClientContext().cluster(other))) {
+                client.administer(other, AdminRequest.transfer(0), Duration.ofSeconds(60)).join();
+            }
+        }
+    }
+
+    private void start(final Step step) throws IOException {
+        process = new ProcessBuilder("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", group.resolve("cgroup.procs").toString(),
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+            "--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
+            MemoryLimitTest.class.getName(), dir.toString(), step.name(), Integer.toString(port))
+            .redirectErrorStream(true).redirectOutput(dir.resolve("output").toFile()).start();
+    }
+
+    private void awaitExit(final int code) throws IOException, InterruptedException {
+        assertEquals(code, process.waitFor(), Files.readString(dir.resolve("output")));
+    }
+
+    public static void main(final String[] args) throws IOException {
+        final Path dir = Path.of(args[0]);
+        final Step step = Step.valueOf(args[1]);
+        final Spills spills = new Spills(step == Step.COMMIT_AND_DIE || step == Step.FOLLOW_AND_DIE);
+        final EngineContext context = EngineAccess.withHooks(context(dir.resolve("data")), spills);
+        switch (step) {
+            case COMMIT_AND_DIE -> commit(Cairn.open(context), 1);
+            case OPEN_READ_ONLY -> {
+                final EngineException failure = assertThrows(EngineException.class, () -> Cairn.openReadOnly(context));
+                assertTrue(failure.getMessage().contains("raise state.cache.size"), failure.getMessage());
+            }
+            case RESTART_AND_COMMIT -> {
+                try (Cairn store = Cairn.open(context)) {
+                    verify(store, 1);
+                    assertSplit(store.engine());
+                    commit(store, 2);
+                    verify(store, 2);
+                }
+            }
+            case RESTORE -> {
+                // The limit leaves no room for the backup's log, so the restore applies it.
+                new Backup(dir.resolve("backup")).restore(EngineAccess.withHooks(context(dir.resolve("restored")), spills).set("disk.max", "36m"));
+                assertTrue(spills.hasBegun, "the restore has applied the commit");
+                try (Cairn store = Cairn.open(context(dir.resolve("restored")))) {
+                    verify(store, 1);
+                }
+            }
+            default -> follow(dir, EngineAccess.withHooks(member(dir, Integer.parseInt(args[2]), 1), spills));
+        }
+        System.exit(0);
+    }
+
+    private static void follow(final Path dir, final EngineContext context) throws IOException {
+        final Path file = dir.resolve("index");
+        final long index = Files.exists(file) ? Long.parseLong(Files.readString(file)) : Long.MAX_VALUE;
+        try (StorageEngine follower = StorageEngine.launch(context)) {
+            while (follower.appliedIndex() < index && follower.failure() == null) {
+                LockSupport.parkNanos(10_000_000);
+            }
+            verify(follower.keyValueStore(), 1);
+            assertSplit(follower);
+        }
+    }
+
+    private static void assertSplit(final StorageEngine engine) {
+        final int pages = EngineAccess.tables(engine).arena().livePages();
+        assertTrue(pages >= 2 * LEAVES, "the commit has changed only " + pages + " pages");
+    }
+
+    private static EngineContext context(final Path data) {
+        return new EngineContext().dataDirectory(data).set("state.cache.size", "32m").set("state.page.size", "32k").set("state.memory.max", "4g")
+            .set("wal.record.max", "11m");
+    }
+
+    /** The first member nearly always campaigns first. */
+    private static EngineContext member(final Path dir, final int port, final int id) {
+        final ClusterContext cluster = new ClusterContext().memberId(id).bootstrap(true);
+        IntStream.range(0, 2).forEach(member -> cluster.member(member, "127.0.0.1:" + (port + 10 * member)));
+        return context(dir.resolve("member-" + id)).set("wal.record.max", "1500k").cluster(cluster)
+            .set("cluster.election.timeout.min", "5s").set("cluster.election.timeout.max", id == 0 ? "6s" : "120s");
+    }
+
+    private static void load(final KeyValueStore store) {
         final WriteBatch batch = new WriteBatch();
         for (int row = 0; row < LEAVES * ROWS_PER_LEAF; row++) {
-            if (batch.put(VolumeRig.key(2 * row), new byte[row % ROWS_PER_LEAF == 0 ? 40 : 1_315]).operations() == 1_000) {
+            if (batch.put(VolumeRig.key(2 * row), new byte[VALUE_BYTES]).operations() == 64) {
                 store.write(batch);
                 batch.clear();
             }
         }
     }
 
-    private static void commitLargest(final Cairn store, final int run) {
-        final byte[] value = Arrays.copyOf(new byte[] {(byte)(run + 1)}, 40);
+    /** Puts a row into each leaf, and returns the index. A single node's record is long, so that a restore has no room for it. */
+    private static long commit(final KeyValueStore store, final int version) {
+        final byte[] value = new byte[store instanceof Cairn ? NEW_VALUE_BYTES : 50];
+        value[0] = (byte)version;
         final WriteBatch batch = new WriteBatch();
-        int fittingLeaves = LEAVES;
-        for (int leaves = LEAVES; leaves > LEAVES_MIN; batch.clear()) {
-            IntStream.range(0, leaves).forEach(leaf -> batch.put(VolumeRig.key(2 * ROWS_PER_LEAF * leaf + run), value));
-            try {
-                store.write(batch);
-                assertTrue(leaves < LEAVES, "no commit was refused");
-                assertTrue(leaves > fittingLeaves, "a commit was refused that may fit");
-                return;
-            } catch (final KeyValueException ex) {
-                System.out.println(ex.getMessage());
-                final Matcher sizes = Pattern.compile("about (\\d+) MiB .* has (\\d+) MiB").matcher(ex.getMessage());
-                assertTrue(sizes.find(), ex.getMessage());
-                fittingLeaves = leaves * Integer.parseInt(sizes.group(2)) / Integer.parseInt(sizes.group(1));
-                leaves = Math.min(leaves * 99 / 100, fittingLeaves * 13 / 10);
-            }
+        IntStream.range(0, LEAVES).forEach(leaf -> batch.put(VolumeRig.key(2 * ROWS_PER_LEAF * leaf + 1), value));
+        return store.write(batch).index();
+    }
+
+    private static void verify(final KeyValueStore store, final int version) {
+        for (int leaf = 0; leaf < LEAVES; leaf++) {
+            assertEquals(version, store.get(VolumeRig.key(2 * ROWS_PER_LEAF * leaf + 1))[0], "leaf " + leaf);
+            assertEquals(VALUE_BYTES, store.get(VolumeRig.key(2 * ROWS_PER_LEAF * leaf + 4)).length, "leaf " + leaf);
         }
-        throw new AssertionError("commits are refused that would fit");
     }
 }

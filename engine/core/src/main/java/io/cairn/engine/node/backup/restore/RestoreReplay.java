@@ -16,6 +16,7 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.OfflineState;
+import io.cairn.engine.storage.PageRoom;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.page.PageArena;
@@ -58,6 +59,7 @@ final class RestoreReplay implements AutoCloseable {
         store = offline.store();
         state = offline.state();
         arena = state.tables().arena();
+        offline.cache().spillTo(new PageRoom(settings, offline::cache).throwIfExhausted());
     }
 
     /** Applies the entries, of which there is at least one, and returns once a durable snapshot includes the one at {@code lastIndex}. */
@@ -89,12 +91,16 @@ final class RestoreReplay implements AutoCloseable {
         final LogPoint point = entry.point();
         reply.wrap(replyBody, 0, replyBody.capacity());
         try {
+            // Only within a batch are pages spilled.
+            arena.memory().beginBatch();
             state.sessions().expire(point.timestampMs());
             application.apply(
                 entry.type(), entry.flags(), point.index(), point.term(), point.timestampMs(), entry.payload(), 0, entry.payloadLength(), reply);
         } catch (final RuntimeException | LinkageError ex) {
             throw new EngineException(settings.dataDirectory() + ": the state machine failed at entry " + point.index() + " with " + ex +
                 "; use the settings and the machine of the original node, or restore up to an earlier entry", ex);
+        } finally {
+            arena.memory().endBatch();
         }
         if (arena.memory().isDamaged()) {
             throw new EngineException(settings.dataDirectory() + ": a restored page cannot be read; check the disk, and run the restore again");
