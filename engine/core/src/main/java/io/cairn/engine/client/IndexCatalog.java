@@ -192,8 +192,21 @@ final class IndexCatalog<V> {
 
     /** Like {@link #entryKey}, for stored bytes. Returns null also if they cannot be indexed, so that such a row can be replaced. */
     byte[] entryKeyIfAny(final Recorded recorded, final byte[] rowKey, final byte[] stored) {
+        return entryKeyOfValueIfAny(recorded, rowKey, decodeIfPossible(rowKey, stored));
+    }
+
+    /** Returns null if the row is absent or cannot be decoded. */
+    V decodeIfPossible(final byte[] rowKey, final byte[] stored) {
         try {
-            final byte[] entry = entryKey(recorded, rowKey, rows.decodeValue(rowKey, stored));
+            return rows.decodeValue(rowKey, stored);
+        } catch (final RuntimeException neverIndexed) {
+            return null;
+        }
+    }
+
+    byte[] entryKeyOfValueIfAny(final Recorded recorded, final byte[] rowKey, final V value) {
+        try {
+            final byte[] entry = entryKey(recorded, rowKey, value);
             return entry == null || entry.length > Limits.KEY_BYTES_MAX ? null : entry;
         } catch (final RuntimeException neverIndexed) {
             return null;

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -62,6 +63,8 @@ final class IndexReader<K, V> {
     private long retainedBytes;
     /** The keys and values of all rows that have matched. */
     private long foundBytes;
+    /** The stored form of the rows that have matched; null unless the caller wants it. */
+    private Map<Map.Entry<K, V>, DecodedRow<V>> decoded;
 
     /**
      * One read of a page.
@@ -176,6 +179,13 @@ final class IndexReader<K, V> {
         return new Part<>(List.copyOf(rows), position);
     }
 
+    /** Like {@link #fullPage}, with the stored bytes of each row. */
+    Part<DecodedRow<V>> decodedPage(final byte[] after, final int limit) {
+        decoded = new IdentityHashMap<>();
+        final Part<Map.Entry<K, V>> page = fullPage(after, limit);
+        return new Part<>(page.elements().stream().map(decoded::get).toList(), page.lastKey());
+    }
+
     /**
      * Reads rows up to a number and a bounded size. It may find none although more follow.
      *
@@ -234,6 +244,9 @@ final class IndexReader<K, V> {
             if (row != null) {
                 rows.add(row);
                 rowKeys.add(keys.get(i));
+                if (decoded != null) {
+                    decoded.put(row, new DecodedRow<>(keys.get(i), values.get(i), row.getValue()));
+                }
                 bytes += keys.get(i).length + values.get(i).length;
             } else if (maySweep && firstOutdated == null && !noted.containsKey(positions.get(i)) && !written.test(keys.get(i))) {
                 firstOutdated = positions.get(i);

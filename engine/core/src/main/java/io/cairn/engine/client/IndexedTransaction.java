@@ -63,12 +63,12 @@ final class IndexedTransaction<V> implements Transaction {
 
     @Override
     public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        write(key, value, () -> rows.put(key, value, timeToLive));
+        write(key, value, null, () -> rows.put(key, value, timeToLive));
     }
 
     @Override
     public void putKeepingExpiry(final byte[] key, final byte[] value) {
-        write(key, value, () -> rows.putKeepingExpiry(key, value));
+        write(key, value, null, () -> rows.putKeepingExpiry(key, value));
     }
 
     @Override
@@ -78,7 +78,11 @@ final class IndexedTransaction<V> implements Transaction {
 
     @Override
     public void delete(final byte[] key) {
-        write(key, null, () -> rows.delete(key));
+        write(key, null, null, () -> rows.delete(key));
+    }
+
+    void delete(final DecodedRow<V> row) {
+        write(row.key(), null, row, () -> rows.delete(row.key()));
     }
 
     /** Reads with a few queries what puts of these rows would read one by one. */
@@ -108,12 +112,17 @@ final class IndexedTransaction<V> implements Transaction {
         });
     }
 
-    /** Indexes the value as it is decoded, because that is the form from which its entries are found again. Null is a delete. */
-    private void write(final byte[] key, final byte[] stored, final Runnable writeRow) {
+    /**
+     * Indexes the value as it is decoded, because that is the form from which its entries are found again. Null is a delete.
+     *
+     * @param known the row as the caller has read it, or null.
+     */
+    private void write(final byte[] key, final byte[] stored, final DecodedRow<V> known, final Runnable writeRow) {
         final UniqueKeys<V> uniqueKeys = uniqueKeys();
         final List<Recorded> indexes = catalog.read(entries).indexes();
         final byte[] before = rows.get(key);
         final V value = catalog.rows().decodeValue(key, stored);
+        final V oldValue = DecodedRow.isOf(known, before) ? known.value() : catalog.decodeIfPossible(key, before);
         final List<Runnable> changes = new ArrayList<>();
         for (final Recorded index : indexes) {
             if (!catalog.hasFunction(index)) {
@@ -122,7 +131,7 @@ final class IndexedTransaction<V> implements Transaction {
                 continue;
             }
             final byte[] entry = catalog.entryKey(index, key, value);
-            final byte[] old = catalog.entryKeyIfAny(index, key, before);
+            final byte[] old = catalog.entryKeyOfValueIfAny(index, key, oldValue);
             if (old != null && index.isUnique()) {
                 uniqueKeys.prepareToRead(index, old);
             }

@@ -10,6 +10,7 @@ import org.agrona.collections.MutableLong;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -101,7 +102,7 @@ public final class TableIndex<K, V, I> {
         return read(range, reader -> reader.all().toList());
     }
 
-    /** Counts the rows of a range in one consistent state. It reads each of them, but keeps none. */
+    /** Counts the rows of a range in one consistent state. It decodes each of them, because an entry may be outdated, but keeps none. */
     public long count(final KeyRange range) {
         requireOwnKeys(range);
         return read(range, reader -> reader.all().count());
@@ -145,30 +146,42 @@ public final class TableIndex<K, V, I> {
             throw new IllegalArgumentException(catalog.describe(index.name()) + " was given a range of the index '" + madeBy +
                 "', which would delete other rows; use the same index for by(index) and equalTo");
         }
-        final Iterator<KeyValueTable.Row> found = stream(range).map(row -> new KeyValueTable.Row(table.keys().encode(row.getKey()),
-            table.encode(row.getValue()))).iterator();
+        final Map<ByteBuffer, DecodedRow<V>> undeleted = new HashMap<>();
+        final Iterator<KeyValueTable.Row> found = pages(range, part -> read(range, reader -> reader.decodedPage(part.after(), part.limit())))
+            .map(row -> {
+                undeleted.put(ByteBuffer.wrap(row.key()), row);
+                return new KeyValueTable.Row(row.key(), row.stored());
+            }).iterator();
         final MutableLong count = new MutableLong();
-        new BatchSize(IndexReader.ROWS_MAX).writeAll(found, batch -> count.addAndGet(transaction == null ?
-            BatchSize.transaction(catalog.store(), batch.size(), own -> deleteMatching(own, batch, range)) :
-            deleteMatching(transaction, batch, range)));
+        new BatchSize(IndexReader.ROWS_MAX).writeAll(found, batch -> {
+            final Function<Transaction, Long> delete = within -> deleteMatching(within, batch, undeleted, range);
+            count.addAndGet(transaction == null ? BatchSize.transaction(catalog.store(), batch.size(), delete) : delete.apply(transaction));
+            batch.forEach(row -> undeleted.remove(ByteBuffer.wrap(row.key())));
+        });
         return count.get();
     }
 
     /** Spares a row that has left the range since it was found. */
-    private long deleteMatching(final Transaction within, final List<KeyValueTable.Row> found, final KeyRange range) {
+    private long deleteMatching(
+        final Transaction within, final List<KeyValueTable.Row> found, final Map<ByteBuffer, DecodedRow<V>> decoded, final KeyRange range) {
         final List<byte[]> keys = found.stream().map(KeyValueTable.Row::key).toList();
         final List<byte[]> values = within.table(table.raw()).multiGet(keys);
-        final Transaction rows = table.writes().in(within);
+        final IndexedTransaction<V> rows = new IndexedWrites<>(catalog).in(within);
         long count = 0;
         for (int i = 0; i < keys.size(); i++) {
-            final V value = table.decodeValue(keys.get(i), values.get(i));
-            final byte[] indexKey = value == null ? null : catalog.declared().get(index.name()).keyOf(value);
+            final DecodedRow<V> known = decoded.get(ByteBuffer.wrap(keys.get(i)));
+            final V value = DecodedRow.isOf(known, values.get(i)) ? known.value() : table.decodeValue(keys.get(i), values.get(i));
+            final byte[] indexKey = value == null ? null : keyOf(value);
             if (indexKey != null && range.contains(indexKey)) {
-                rows.delete(keys.get(i));
+                rows.delete(new DecodedRow<>(keys.get(i), values.get(i), value));
                 count++;
             }
         }
         return count;
+    }
+
+    private byte[] keyOf(final V value) {
+        return catalog.declared().get(index.name()).keyOf(value);
     }
 
     /**
@@ -176,13 +189,54 @@ public final class TableIndex<K, V, I> {
      * may appear twice or not at all.
      */
     public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
+        return pages(range, part -> read(range, reader -> reader.fullPage(part.after(), part.limit())));
+    }
+
+    /**
+     * Reads the keys of this index that some row has, each once, in parts like {@link #stream}. It skips the further rows of a key, so its cost
+     * depends on the number of keys.
+     *
+     * @param range its limit counts keys.
+     */
+    public Stream<I> distinctKeys(final KeyRange range) {
+        RangeEncoding.requireMatch(range, index.keys(), "index", index.name());
+        return completePages(range, new DistinctKeys(range)::next).map(index.keys()::decode);
+    }
+
+    /** Reads a few rows, and continues beyond the key of the last. The fewer keys it finds among them, the fewer rows it reads next. */
+    private final class DistinctKeys {
+        private KeyRange rest;
+        private int rowsMax = 1;
+
+        DistinctKeys(final KeyRange range) {
+            rest = range;
+        }
+
+        Part<byte[]> next(final KeyRange part) {
+            final int limit = Math.min(rowsMax, part.limit());
+            final Part<Map.Entry<K, V>> page = read(rest, reader -> reader.fullPage(new byte[0], limit));
+            final List<byte[]> keys =
+                page.elements().stream().map(row -> ByteBuffer.wrap(keyOf(row.getValue()))).distinct().map(ByteBuffer::array).toList();
+            if (page.lastKey() != null) {
+                final byte[] last = keys.get(keys.size() - 1);
+                rest = rest.isReversed() ? rest.below(last, false) : rest.above(last, false);
+                rowsMax = Math.min(2 * keys.size(), IndexReader.ROWS_MAX);
+            }
+            return new Part<>(keys, page.lastKey());
+        }
+    }
+
+    private <T> Stream<T> pages(final KeyRange range, final Function<KeyRange, Part<T>> pages) {
         requireOwnKeys(range);
+        return completePages(range, pages);
+    }
+
+    private <T> Stream<T> completePages(final KeyRange range, final Function<KeyRange, Part<T>> pages) {
         final Recorded recorded = maintenance.recorded();
         if (!recorded.isComplete()) {
             throw catalog.incomplete(recorded);
         }
-        return new PagedIterator<Map.Entry<K, V>>(
-            IndexReader.paging(range), part -> read(range, reader -> reader.fullPage(part.after(), part.limit()))).stream();
+        return new PagedIterator<>(IndexReader.paging(range), pages).stream();
     }
 
     /** Returns true if the index has all rows, so that lookups work. */

@@ -64,18 +64,75 @@ final class IndexApiTest {
     @Test
     void shouldNotDeleteARowThatLeftTheRangeAfterItWasFound() {
         final AtomicBoolean isArmed = new AtomicBoolean();
-        // The delete encodes each row after its lookup has ended, to size the batch.
-        final Codec<User> moving = Codec.of(USERS.name(), user -> {
+        // The lookup decodes its rows after it has read them all.
+        final Codec<User> moving = Codec.of(USERS.name(), USERS::encode, stored -> {
             if (isArmed.getAndSet(false)) {
-                users.put(1L, new User("ada", 8));
+                EmbeddedKeyValueStore.asAnotherCaller(() -> users.put(1L, new User("ada", 8)));
             }
-            return USERS.encode(user);
-        }, USERS::decode);
+            return USERS.decode(stored);
+        });
         users.putAll(Map.of(1L, new User("ada", 7), 2L, new User("bob", 7)));
         final TypedTable<Long, User> deleter = cairn.table("users", LONG, moving, List.of(EMAIL, AGE));
         isArmed.set(true);
         assertEquals(1, deleter.by(AGE).deleteRange(AGE.equalTo(7)));
         assertEquals(Map.of(1L, new User("ada", 8)), users.asMap());
+    }
+
+    private TypedTable<Long, User> countingDecodes(final AtomicInteger decodes) {
+        return cairn.table("users", LONG, Codec.of(USERS.name(), USERS::encode, stored -> {
+            decodes.incrementAndGet();
+            return USERS.decode(stored);
+        }), List.of(EMAIL, AGE));
+    }
+
+    @Test
+    void shouldDecodeARowOnceHoweverManyIndexesItHas() {
+        users.putAll(model);
+        final AtomicInteger decodes = new AtomicInteger();
+        final TypedTable<Long, User> counted = countingDecodes(decodes);
+
+        decodes.set(0);
+        counted.put(1L, new User("ada", 7));
+        assertEquals(2, decodes.getAndSet(0), "the old value and the new one");
+        assertEquals(model.size(), counted.by(AGE).deleteRange(KeyRange.all()));
+        assertEquals(model.size(), decodes.get());
+        assertEquals(new TableIndex.Check(0, 0), users.by(EMAIL).check());
+    }
+
+    /** No note, row or entry shows that the first entry is outdated, so only the row's value can. */
+    @Test
+    void shouldNotCountTheEntryOfARowThatWasDeletedRawAndWrittenAgain() {
+        users.put(1L, new User("ada", 7));
+        users.raw().delete(LONG.encode(1L));
+        users.put(1L, new User("ada", 8));
+        assertEquals(new TableIndex.Check(0, 1), users.by(AGE).check());
+
+        assertEquals(List.of(8), users.by(AGE).distinctKeys(KeyRange.all()).toList());
+        assertEquals(0, users.by(AGE).count(AGE.equalTo(7)));
+    }
+
+    @Test
+    void shouldListDistinctKeysWithoutReadingAllTheirRows() {
+        users.putAll(LongStream.range(0, 900).mapToObj(id -> Map.entry(id, new User("user" + id, (int)id % 3))).toList());
+        users.raw().put(LONG.encode(0L), USERS.encode(new User("", 9)));
+        users.by(AGE).build();
+        users.by(EMAIL).rebuild();
+        final AtomicInteger decodes = new AtomicInteger();
+        final TypedTable<Long, User> counted = countingDecodes(decodes);
+
+        assertEquals(List.of(9, 2, 1, 0), users.by(AGE).distinctKeys(KeyRange.all().reversed()).toList());
+        decodes.set(0);
+        assertEquals(List.of(1, 2, 9), counted.by(AGE).distinctKeys(KeyCodec.INT.atLeast(1)).toList());
+        assertTrue(decodes.get() <= 6, decodes::toString);
+        assertEquals(List.of(1, 2), users.by(AGE).distinctKeys(KeyRange.all().after(KeyCodec.INT.encode(0)).atMost(2)).toList());
+        assertEquals(List.of(), users.by(AGE).distinctKeys(KeyRange.all().atMost(0)).toList());
+        for (final KeyRange all : List.of(KeyRange.all(), KeyRange.all().reversed())) {
+            assertEquals(users.by(EMAIL).stream(all).map(row -> row.getValue().email()).toList(), users.by(EMAIL).distinctKeys(all).toList());
+        }
+        cairn.runTransaction(tx -> {
+            users.in(tx).put(0L, new User("moved", 5));
+            assertEquals(List.of(0, 1, 2, 5), users.by(AGE).in(tx).distinctKeys(KeyRange.all()).toList());
+        });
     }
 
     @Test

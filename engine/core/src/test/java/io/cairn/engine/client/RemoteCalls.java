@@ -54,7 +54,7 @@ final class RemoteCalls implements AutoCloseable {
             count estimateSize put putAll putIfAbsent compareAndSet increment get containsKey first last floor ceiling getRow multiGet delete
             deleteRange scan scanKeys stream streamKeys asMap indexNames dropIndex invalidateIndexes onImport iterate forEach""",
             "raw keys values by in watch changes"),
-        new Api(TableIndex.class, "get findAll scan count page deleteRange stream isComplete build rebuild check", "in"),
+        new Api(TableIndex.class, "get findAll scan count page deleteRange stream distinctKeys isComplete build rebuild check", "in"),
         new Api(OpenTransaction.class, "get getRow multiGet scan iterate putKeepingExpiry putWithExpiryOf increment commit",
             "table unchecked put putLeased requireLease delete commitIndex"),
         new Api(RowIterator.class, "seek forEachRemaining", "hasNext next remove index position"),
