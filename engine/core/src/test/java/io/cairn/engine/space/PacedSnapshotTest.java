@@ -195,7 +195,7 @@ final class PacedSnapshotTest {
         rig.machine(() -> new RowsMachine(() -> rig.nowNs += applyNs)).set("snapshot.trigger.interval", "0").set("snapshot.incremental", "false")
             .set("snapshot.trigger.replay", 4 * VolumeRig.SCALE + "s").launch().load(2 * KEYS);
         final long baseIndex = rig.await(rig.members[0].takeSnapshot()).index();
-        final long stalledNs = EngineInternals.positions(rig.members[0]).writeLimit.stalledNs;
+        final long stalledNs = EngineInternals.positions(rig.members[0]).stalls.applying.totalNs();
         while (!isWriting(0)) {
             rig.overwrite(1, KEYS);
         }
@@ -206,7 +206,7 @@ final class PacedSnapshotTest {
         }
         assertTrue(rig.timeMs() - begunMs > 150, "the snapshot is slower than its rate");
         assertEquals(baseIndex, rig.snapshots(0).newestIndex());
-        assertEquals(stalledNs, EngineInternals.positions(rig.members[0]).writeLimit.stalledNs);
+        assertEquals(stalledNs, EngineInternals.positions(rig.members[0]).stalls.applying.totalNs());
         final long index = rig.members[0].appliedIndex();
 
         rig.crash(0, false);

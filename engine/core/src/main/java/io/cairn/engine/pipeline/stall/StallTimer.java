@@ -50,6 +50,14 @@ public final class StallTimer {
         return cause != null;
     }
 
+    public long totalNs() {
+        long sumNs = 0;
+        for (int cause = 0; cause < totalsNs.length(); cause++) {
+            sumNs += totalsNs.getAcquire(cause);
+        }
+        return sumNs;
+    }
+
     public long totalNs(final StallCause of) {
         return totalsNs.getAcquire(of.ordinal());
     }

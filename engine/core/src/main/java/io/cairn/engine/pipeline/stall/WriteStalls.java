@@ -4,8 +4,6 @@ import org.agrona.concurrent.NanoClock;
 
 /** The record of all waits of writes, from which the counters, the log messages and the JFR events come. Any thread may read it. */
 public final class WriteStalls {
-    private static final StallCause[] CAUSES = StallCause.values();
-
     /** The waits of committed entries. Writer: Applier. */
     public final StallTimer applying = new StallTimer();
     /** The waits of commands that are not logged yet. Writer: Sequencer. */
@@ -29,10 +27,6 @@ public final class WriteStalls {
     }
 
     public long totalNs() {
-        long sumNs = 0;
-        for (final StallCause cause : CAUSES) {
-            sumNs += totalNs(cause);
-        }
-        return sumNs;
+        return applying.totalNs() + logging.totalNs();
     }
 }
