@@ -20,6 +20,8 @@ public final class Plan {
     public boolean isFullSnapshot;
     /** True if the running snapshot or compaction should ignore {@code snapshot.rate}. */
     public boolean isUnthrottled;
+    /** True if the running snapshot is behind, and so should not pause for the log's fsyncs. Its rate and its limit still apply. */
+    public boolean isBehind;
     /** The running snapshot waits once it has written more than this fraction of its pages. */
     public double progressMax;
     /** The time over which the blocks of deleted files may be freed, or 0 if that is urgent. */

@@ -4,8 +4,10 @@ package io.cairn.snapshot.plan;
  * Spreads a snapshot, and the freeing of the files that it replaces, over the time that they have. The snapshot's progress follows the largest share
  * that is used of any room. A share is 0 or less while nothing of its room is used, and 1 when the room is used up.
  *
- * <p>Only the rooms whose end slows writers, or makes the next snapshot overdue, can make a snapshot late, which lifts {@code snapshot.rate}. The
- * others speed it up as far as that rate. It does no I/O and allocates nothing. Owned by the Snapshotter.
+ * <p>Only the rooms whose end slows writers, or makes the next snapshot overdue, can end a snapshot's pauses for the log's fsyncs, or
+ * make it late, which lifts {@code snapshot.rate}. The others speed it up as far as those limits.
+ *
+ * <p>It does no I/O and allocates nothing. Owned by the Snapshotter.
  */
 final class SnapshotPace {
     /** A snapshot aims to end when this share of a room is used. */
@@ -55,13 +57,16 @@ final class SnapshotPace {
             final double copiesShare = (double)input.oldVersionBytes / roomBytes(use.liveBytes) - 1;
             final double memoryShare = Math.max(input.cacheShare, input.exceedsRateForMemory ? copiesShare : 0);
             final double urgentShare = Math.max(memoryShare, slowsWriters ? 1 : urgentLogShare(replayShare));
-            isLate = urgentShare - COMPLETION_TARGET * input.progress > (isLate ? 0 : LATE_SHARE * (1 - input.progress / 2));
+            final double lag = urgentShare - COMPLETION_TARGET * input.progress;
+            plan.isBehind = lag > 0;
+            isLate = lag > (isLate ? 0 : LATE_SHARE * (1 - input.progress / 2));
             lacksMemory |= !isPaced && memoryShare > 0;
             final double spaceShare = Math.max(Math.max(copiesShare, input.pagesShare), Math.max(diskShare, newLogShare()));
             final double timeShare = Math.max(replayShare, (double)input.elapsedNs / Math.max(1, timeRoomNs));
             advance(Math.max(urgentShare, Math.max(spaceShare, timeShare)), isPaced && !isLate);
         } else {
             lacksMemory = false;
+            plan.isBehind = false;
             plannedNs = 0;
             plan.progressMax = 0;
         }
@@ -86,11 +91,13 @@ final class SnapshotPace {
 
     /**
      * Moves the limit on the progress towards what is due. The measurements jump, and following them directly would cause bursts. So the limit moves
-     * at the average speed so far, multiplied by the ratio of the room that should be left to the room that is left.
+     * at the average speed so far, multiplied by the ratio of the room that should be left to the room that is left. A writer that was delayed
+     * makes up for only one unit at once, and for the rest through that ratio.
      */
     private void advance(final double share, final boolean isPaced) {
         final double due = share / COMPLETION_TARGET;
-        final double allowed = wasPaced ? plan.progressMax : input.progress;
+        final double credit = (double)limits.unitBytes() / Math.max(1, use.writingBytes);
+        final double allowed = wasPaced ? Math.min(plan.progressMax, input.progress + credit) : input.progress;
         final double atAverageSpeed = due * (input.elapsedNs - plannedNs) / Math.max(1, input.elapsedNs);
         final double step = atAverageSpeed * (1 - COMPLETION_TARGET * allowed) / (1 - share);
         wasPaced = isPaced && share < 1;

@@ -149,6 +149,7 @@ final class ModelNode {
         use.logUsedBytes = (long)unsaved.logBytes;
         use.usedBytes = use.liveStoredBytes + use.logUsedBytes + (long)(STORED_PER_BYTE * doneBytes);
         use.freeBytes = (long)(volumeBytes - use.usedBytes - deletedBytes);
+        use.writingBytes = (long)(STORED_PER_BYTE * capturedBytes);
         use.unwrittenBytes = (long)(STORED_PER_BYTE * (capturedBytes - doneBytes));
         use.nextDirtyBytes = (long)(isWriting() ? next.dirtyBytes : unsaved.dirtyBytes);
         replayNsMax = Math.max(replayNsMax, input.replayNs);

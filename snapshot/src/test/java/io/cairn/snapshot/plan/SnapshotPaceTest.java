@@ -154,6 +154,36 @@ final class SnapshotPaceTest {
     }
 
     @Test
+    void shouldNotMakeUpForADelayInOneBurst() {
+        runToStart(paced);
+        final double diskBytesPerSecond = paced.diskBytesPerSecond;
+        paced.diskBytesPerSecond = 9 * MIB;
+        paced.runFor(SECOND);
+        paced.diskBytesPerSecond = diskBytesPerSecond;
+
+        runToStart(paced);
+
+        check(paced.writtenPerSecondMax < 65 * MIB, "the busiest second");
+        assertEquals(0, paced.stalledNs);
+    }
+
+    @Test
+    void shouldStopPausingForFsyncsLongBeforeItIsLate() {
+        final Measurements input = paced.planner.input;
+        runToMidSnapshot(paced);
+        input.progress += 0.1;
+        paced.planner.plan();
+        assertFalse(paced.planner.plan.isBehind);
+
+        input.progress -= 0.15;
+        paced.planner.plan();
+
+        assertTrue(paced.planner.plan.isBehind);
+        assertFalse(paced.planner.plan.isUnthrottled);
+        assertTrue(paced.planner.plan.progressMax < 0.6, "the pace still limits it");
+    }
+
+    @Test
     void shouldNotPaceAnAwaitedSnapshotNorItsRemovals() {
         runToMidSnapshot(paced);
         assertTrue(paced.planner.plan.progressMax < 0.6 && paced.planner.plan.freeWithinNs > 0);

@@ -414,8 +414,10 @@ public final class SnapshotterAgent implements Agent {
                 transfers.abortSnapshots("this member needs the disk space of the snapshot, and will send a newer one");
             }
         }
-        if (plan.isUnthrottled) {
+        if (plan.isUnthrottled || plan.isBehind) {
             backgroundPacer.reset();
+        }
+        if (plan.isUnthrottled) {
             storage.snapshotRemoval().unthrottle();
         }
         if (isClosing) {
