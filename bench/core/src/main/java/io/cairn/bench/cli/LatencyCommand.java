@@ -42,7 +42,7 @@ final class LatencyCommand extends LoadCommand {
     private static final long WARM_UP_OPERATIONS_MAX = 1_500_000;
     private static final String THROUGH_SNAPSHOT = "through a snapshot";
     /** The interval between snapshots is this multiple of {@code --duration}, in whole seconds. Three runs then take about a minute by default. */
-    private static final double INTERVAL_PER_DURATION = 2.7;
+    private static final double INTERVAL_PER_DURATION = 2.3;
 
     /** The phases of a run, in execution order. */
     private enum Row {
@@ -149,7 +149,6 @@ final class LatencyCommand extends LoadCommand {
             final SnapshotCycles cycles = new SnapshotCycles(engine, bench.session(), rate, TimeUnit.SECONDS.toNanos(intervalSeconds));
             final Series series = new Series("put", LoadOperation.PUT, rate, Map.of(Result.VARIANT, THROUGH_SNAPSHOT));
             final Phase phase = new Phase(series.name(), List.of(series), cycles::runCycle);
-            snapshotLoadedKeys(engine);
             progress.show("warming up: " + phase.name());
             cycles.warmUp(data.chooser());
             final List<Result> through = repeat(bench, List.of(phase), () -> { }).stream().map(results -> results.get(0)).toList();

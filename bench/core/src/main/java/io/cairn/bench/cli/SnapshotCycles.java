@@ -20,6 +20,7 @@ final class SnapshotCycles {
     /** A phase ends when this share of the interval has passed. */
     private static final double INTERVAL_SHARE = 0.9;
 
+    private final EmbeddedEngine engine;
     private final LoadSession session;
     private final SnapshotStore store;
     private final long rate;
@@ -28,14 +29,21 @@ final class SnapshotCycles {
     private long publishedNs;
 
     SnapshotCycles(final EmbeddedEngine engine, final LoadSession session, final long rate, final long intervalNs) {
+        this.engine = engine;
         this.session = session;
         this.rate = rate;
         store = EngineAccess.snapshots(engine.engine());
         tailNs = (long) (INTERVAL_SHARE * intervalNs);
     }
 
-    /** Sends puts until the first snapshot is about to be due. Call it right after a snapshot. */
+    /** Sends puts through requested snapshots, so that their code is compiled, and then until the engine's first own one is about to be due. */
     void warmUp(final KeyChooser keys) {
+        final SnapshotLoop snapshots = new SnapshotLoop(engine);
+        session.openLoopWhile(OperationMix.only(LoadOperation.PUT), keys, rate, tailNs, () -> {
+            snapshots.run();
+            return true;
+        });
+        snapshots.await();
         session.openLoop(OperationMix.only(LoadOperation.PUT), keys, rate, tailNs);
     }
 
