@@ -21,14 +21,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Checks that the tables and the chart of the manual show the results in {@code bench/figures}. With {@code -Dfigures.from=DIR} it first loads new
+ * Checks that the tables and the charts of the manual show the results in {@code bench/figures}. With {@code -Dfigures.from=DIR} it first loads new
  * results from that directory and rewrites the pages, which is the last step of {@code bench/figures/measure}.
  */
 class PublishedFiguresTest {
     private static final Path ROOT = Path.of(System.getProperty("basedir", "."), "..", "..").toAbsolutePath().normalize();
     private static final Path RUNS = ROOT.resolve("bench/figures/runs.tsv");
-    private static final Path CURVES = ROOT.resolve("bench/figures/latency.json");
-    private static final Path CHART = ROOT.resolve("docs/latency.svg");
+    /** The benchmarks that have a chart in {@code docs}, and its curves in {@code bench/figures}. */
+    private static final List<String> CHARTS = List.of("latency", "snapshots");
     private static final String README = "README.md";
     private static final String BENCHMARKS = "docs/benchmarks.md";
     private static final Pattern TABLE = Pattern.compile("(<!--table:([a-z-]+)-->\n).*?(<!--end-->)", Pattern.DOTALL);
@@ -57,17 +57,24 @@ class PublishedFiguresTest {
     private static void update(final Path directory) throws IOException {
         runs.load(directory);
         runs.write(RUNS, figure -> tables.stream().flatMap(table -> table.rows().stream()).anyMatch(row -> row.figure().match(figure).isPresent()));
-        if (Files.exists(directory.resolve("latency.json"))) {
-            final Document all = document(directory.resolve("latency.json"));
-            final List<Baseline> baselines = all.baselines().stream().filter(floor -> BASELINES.contains(floor.name())).toList();
-            final Document curves =
-                new Document(all.command(), all.profile(), all.durability(), Map.of(), all.machine(), all.results(), baselines, List.of(), Map.of());
-            Files.writeString(CURVES, Json.writeCompact(curves.toJson()) + '\n');
+        for (final String name : CHARTS) {
+            if (Files.exists(directory.resolve(name + ".json"))) {
+                writeCurves(name, document(directory.resolve(name + ".json")));
+            }
+            Files.writeString(chartFile(name), chart(name));
         }
-        Files.writeString(CHART, chart());
         for (final String page : List.of(README, BENCHMARKS)) {
             Files.writeString(ROOT.resolve(page), withTables(page));
         }
+    }
+
+    /** The chart of snapshots has only puts at a fixed rate, and so only the baseline at that rate. */
+    private static void writeCurves(final String name, final Document all) throws IOException {
+        final Set<String> shown = "latency".equals(name) ? BASELINES : Set.of(Baseline.GROUP_COMMIT);
+        final List<Baseline> baselines = all.baselines().stream().filter(floor -> shown.contains(floor.name())).toList();
+        final Document curves =
+            new Document(all.command(), all.profile(), all.durability(), Map.of(), all.machine(), all.results(), baselines, List.of(), Map.of());
+        Files.writeString(curvesFile(name), Json.writeCompact(curves.toJson()) + '\n');
     }
 
     @ParameterizedTest
@@ -107,7 +114,9 @@ class PublishedFiguresTest {
 
     @Test
     void shouldDrawTheChartFromTheMeasuredRun() throws IOException {
-        assertEquals(chart(), Files.readString(CHART), "the chart is generated: run bench/figures/measure --pages");
+        for (final String name : CHARTS) {
+            assertEquals(chart(name), Files.readString(chartFile(name)), "the chart is generated: run bench/figures/measure --pages");
+        }
     }
 
     @Test
@@ -156,8 +165,16 @@ class PublishedFiguresTest {
         return Document.fromJson(Json.read(Files.readString(file)));
     }
 
-    private static String chart() throws IOException {
-        final Document document = document(CURVES);
+    private static Path curvesFile(final String name) {
+        return ROOT.resolve("bench/figures/" + name + ".json");
+    }
+
+    private static Path chartFile(final String name) {
+        return ROOT.resolve("docs/" + name + ".svg");
+    }
+
+    private static String chart(final String name) throws IOException {
+        final Document document = document(curvesFile(name));
         final List<PercentileChart.Series> curves = new ArrayList<>();
         document.results().forEach(result ->
             curves.add(new PercentileChart.Series(result.label(), "c" + curves.size(), result.latency(), result.count())));
@@ -165,6 +182,6 @@ class PublishedFiguresTest {
             curves.add(new PercentileChart.Series(floor.label(), "floor", floor.latency(), ((Number) floor.extraFields().get("count")).longValue())));
         return new PercentileChart(curves).draw().replaceFirst("<svg ", "<svg xmlns=\"http://www.w3.org/2000/svg\" ")
             .replaceFirst("\\R", '\n' + STYLE).replace("</svg>", "<text class=\"tick\" text-anchor=\"end\" x=\"990\" y=\"494\">measured on "
-            + runs.sources.get("latency").commit() + "</text>\n</svg>");
+            + runs.sources.get(name).commit() + "</text>\n</svg>");
     }
 }
