@@ -40,7 +40,6 @@ import java.util.stream.Stream;
     })
 final class LatencyCommand extends LoadCommand {
     private static final long WARM_UP_OPERATIONS_MAX = 1_500_000;
-    private static final String THROUGH_SNAPSHOT = "through a snapshot";
     /** The interval between snapshots is this multiple of {@code --duration}, in whole seconds. Three runs then take about a minute by default. */
     private static final double INTERVAL_PER_DURATION = 2.3;
 
@@ -147,7 +146,7 @@ final class LatencyCommand extends LoadCommand {
         try (EmbeddedEngine engine = EmbeddedEngine.open(setup.directory().path(), engineOptions.settings());
             Bench bench = new Bench(engine, data, progress, 1)) {
             final SnapshotCycles cycles = new SnapshotCycles(engine, bench.session(), rate, TimeUnit.SECONDS.toNanos(intervalSeconds));
-            final Series series = new Series("put", LoadOperation.PUT, rate, Map.of(Result.VARIANT, THROUGH_SNAPSHOT));
+            final Series series = new Series("put", LoadOperation.PUT, rate, Map.of(Result.VARIANT, Result.THROUGH_SNAPSHOT));
             final Phase phase = new Phase(series.name(), List.of(series), cycles::runCycle);
             progress.show("warming up: " + phase.name());
             cycles.warmUp(data.chooser());
@@ -156,6 +155,8 @@ final class LatencyCommand extends LoadCommand {
 
             final List<String> findings = new ArrayList<>(others.findings());
             findings.add(phase.name() + ": " + interval + " was set to " + intervalSeconds + "s for this row, to get a snapshot in each run");
+            findings.add(String.format(Locale.ROOT, "%s: compilation took %.0f %% of a core", phase.name(),
+                100 * ((Number) series.result().extraFields().get(Result.COMPILER_CORES)).doubleValue()));
             findings.addAll(compareWithoutSnapshot(through, others.byRun().stream().map(results -> results.get(0)).toList()));
             findings.addAll(series.result().rateWarnings());
             final List<List<Result>> byRun =

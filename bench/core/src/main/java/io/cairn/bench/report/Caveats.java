@@ -29,6 +29,7 @@ public final class Caveats {
                 || shortfalls.contains(finding))
             .forEach(caveats::add);
         document.results().stream().filter(result -> compilerCores(result) > Result.COMPILER_CORES_SETTLED)
+            .filter(result -> !Result.THROUGH_SNAPSHOT.equals(result.extraFields().get(Result.VARIANT)))
             .max(Comparator.comparingDouble(Caveats::compilerCores))
             .ifPresent(result -> caveats.add(String.format(Locale.ROOT,
                 "compilation had not settled: it took %.0f %% of a core during %s; lengthen the warm-up", 100 * compilerCores(result),

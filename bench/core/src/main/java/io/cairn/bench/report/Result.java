@@ -31,6 +31,8 @@ public record Result(
 
     /** Field of {@link #extraFields} that distinguishes series with the same operation and mode, with a value such as "during a snapshot". */
     public static final String VARIANT = "variant";
+    /** The variant of puts beside the engine's own snapshots. Compiling those is part of what it measures. */
+    public static final String THROUGH_SNAPSHOT = "through a snapshot";
     /** Field of {@link #extraFields}: the time of JIT compilation during the recorded load, divided by its duration. */
     public static final String COMPILER_CORES = "compilerCores";
     /** Field of {@link #extraFields}: the allocated bytes per operation, by the name of the thread. */

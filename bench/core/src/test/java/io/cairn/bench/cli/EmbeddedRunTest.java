@@ -101,6 +101,7 @@ final class EmbeddedRunTest {
         assertTrue(document.results().get(1).count() >= 1_800, "the run lasts until just before the next snapshot");
         assertEquals(2, document.runs().get(0).size());
         assertTrue(out.toString().contains("snapshot.trigger.interval was set to 1s"), out.toString());
+        assertTrue(out.toString().contains("through a snapshot: compilation took"), out.toString());
         assertTrue(Files.readString(directory.resolve("out.html")).contains("through a snapshot, run 1"));
     }
 
