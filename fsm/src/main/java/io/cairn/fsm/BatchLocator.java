@@ -58,21 +58,20 @@ final class BatchLocator {
             pages.remove(tree.tableId(), key.buffer(), key.offset(), key.length());
             return;
         }
-        final int headerLength = batch.isExpiringPut() ? StoredValue.EXPIRING_HEADER : StoredValue.PLAIN_HEADER;
-        pages.put(tree.tableId(), key.buffer(), key.offset(), key.length(), headerLength + batch.value().length());
+        pages.put(tree.tableId(), key.buffer(), key.offset(), key.length());
         if (batch.isExpiringPut()) {
             final long expiry = batch.isPutUntil() ? -batch.number() : batch.number();
             expiryRuns += expiry == lastExpiry ? 0 : 1;
             lastExpiry = expiry;
             setExpiryKey(batch.isPutUntil() ? batch.number() : ExpiryIndex.expiryMs(timestampMs, batch.number()), Long.MAX_VALUE);
-            pages.put(expiries.tableId(), derivedKey, 0, ExpiryIndex.ROW_KEY_LENGTH, Integer.BYTES + key.length());
+            pages.put(expiries.tableId(), derivedKey, 0, ExpiryIndex.ROW_KEY_LENGTH);
         }
         if (indexes != null && notes.mayNote(batch.tableId())) {
             final int length = Math.min(key.length(), IndexKeys.NOTED_KEY_BYTES_MAX);
             derivedKey.setMemory(0, IndexKeys.HEADER_BYTES, (byte)0);
             derivedKey.putInt(0, batch.tableId(), BIG_ENDIAN);
             derivedKey.putBytes(IndexKeys.HEADER_BYTES, key.buffer(), key.offset(), length);
-            pages.put(indexes.tableId(), derivedKey, 0, IndexKeys.HEADER_BYTES + length, StoredValue.PLAIN_HEADER);
+            pages.put(indexes.tableId(), derivedKey, 0, IndexKeys.HEADER_BYTES + length);
         }
     }
 

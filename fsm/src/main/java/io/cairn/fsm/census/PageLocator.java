@@ -4,7 +4,7 @@ import org.agrona.DirectBuffer;
 
 /** Finds the pages that a series of writes would reach, without changing any. Used once, on the writer's thread and between changes. */
 public interface PageLocator {
-    void put(int treeId, DirectBuffer buffer, int keyOffset, int keyLength, int valueLength);
+    void put(int treeId, DirectBuffer buffer, int keyOffset, int keyLength);
 
     void remove(int treeId, DirectBuffer buffer, int keyOffset, int keyLength);
 

@@ -9,19 +9,7 @@ import io.cairn.engine.storage.NodeStorage;
  * Refuses to grow the state while this volume is full, a quorum needs a follower whose volume is, or snapshots fail and dirty pages fill the cache.
  * A full volume still allows opening a session, because a client needs one to delete data.
  */
-final class GrowthRule implements WriteRule {
-    private final RaftCore core;
-    private final LogTail tail;
-    private final PipelinePositions positions;
-    private final NodeStorage storage;
-
-    GrowthRule(final RaftCore core, final LogTail tail, final PipelinePositions positions, final NodeStorage storage) {
-        this.core = core;
-        this.tail = tail;
-        this.positions = positions;
-        this.storage = storage;
-    }
-
+record GrowthRule(RaftCore core, LogTail tail, PipelinePositions positions, NodeStorage storage) implements WriteRule {
     @Override
     public Verdict check(final CommandNeeds needs, final Reserved reserved) {
         final boolean isRefused = needs.isGrowth() && (lacksRoomToGrow(needs) || needsFullFollower(needs));

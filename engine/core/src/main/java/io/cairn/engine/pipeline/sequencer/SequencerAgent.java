@@ -87,7 +87,7 @@ public final class SequencerAgent implements Agent {
     /** The time of the Raft core and of the health checks. Log time and the age of a peer's Hello include pauses. */
     private final RunningTime runningTime;
     private final long heartbeatNs;
-    private final WriteGate gate;
+    private final Waiting waiting;
     private final TickSchedule ticks;
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
@@ -145,8 +145,8 @@ public final class SequencerAgent implements Agent {
         logClock.resync(settings.configuration().bool(ConfigKeys.LOG_TIME_RESYNC));
         commitTimer = new CommitTimer(nanoClock, counts.commitTimes, commitSampleEntries(settings, durability));
         tail = new LogTail(member, positions, counts, syncer.wakeup(), durability, commitTimer);
-        final Waiting waiting = new Waiting(positions, nanoClock);
-        gate = new WriteGate(settings, member, path, tail, waiting, counts);
+        waiting = new Waiting(positions, nanoClock, () -> core.acceptsCommands() ? core.term() : 0);
+        final WriteGate gate = new WriteGate(settings, member, path, tail, waiting, counts);
         ticks = new TickSchedule(
             path, waiting, counts.leases, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)),
             member.storage.state().machine() instanceof TimedStateMachine);
@@ -307,7 +307,7 @@ public final class SequencerAgent implements Agent {
         counts.role.set(control.role().ordinal());
         counts.leader.set(core.leaderId());
         election.update(core.term(), core.leaderId());
-        gate.poll();
+        waiting.poll();
         counts.unrepairableEntry.set(core.repair().unrepairableIndex());
         positions.snapshotWanted.set(core.repair().snapshotSource() == RaftCore.NONE ? 0 : 1);
         positions.leading.set(core.servesReads() ? 1 : 0);

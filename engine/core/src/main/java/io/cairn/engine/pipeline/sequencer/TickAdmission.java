@@ -139,7 +139,7 @@ final class TickAdmission {
         if (outcome == WriteGate.WAIT) {
             return false;
         }
-        gate.endWait(needs);
+        gate.waiting.end(needs.id);
         askMs = outcome == WriteGate.ADMITTED ? askMs : tail.timestampMs() + ASK_INTERVAL_MS;
         return verdict == Verdict.FITS;
     }

@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.stall.WriteStalls;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * The record of which entry waits to be logged, for what, and since when. An entry waits by being offered again and again. If several do, the record
@@ -19,10 +20,13 @@ final class Waiting {
     private final SpaceDemands demands;
     private final WriteStalls stalls;
     private final NanoClock clock;
+    /** Returns the term while this node accepts commands, and otherwise 0. */
+    private final LongSupplier leadingTerm;
 
-    /** Null if nothing waits. Otherwise the next three fields are valid. */
+    /** Null if nothing waits. Otherwise the next four fields are valid. */
     private Verdict verdict;
     private long entryId;
+    private long term;
     /** True from the entry's first verdict that blocks others until it is decided. */
     private boolean blocksOthers;
     /** For how long the entry has not been offered, as of {@link #polledNs}. */
@@ -38,8 +42,9 @@ final class Waiting {
     private long timedSinceNs;
     private long timedSeenNs;
 
-    Waiting(final PipelinePositions positions, final NanoClock clock) {
+    Waiting(final PipelinePositions positions, final NanoClock clock, final LongSupplier leadingTerm) {
         this.clock = clock;
+        this.leadingTerm = leadingTerm;
         demands = positions.space.demands;
         stalls = positions.stalls;
     }
@@ -49,7 +54,11 @@ final class Waiting {
         return verdict;
     }
 
+    /** Another leader may have changed the state, which voids a footprint. So a wait ends with its term. */
     boolean blocksOthers() {
+        if (verdict != null && term != leadingTerm.getAsLong()) {
+            abandon();
+        }
         return verdict != null && blocksOthers;
     }
 
@@ -58,9 +67,26 @@ final class Waiting {
     }
 
     /** Records that an offered entry must wait. Returns false if that wait has reached its time limit. */
-    boolean await(final long id, final boolean isGrowth, final Verdict next) {
+    boolean await(final CommandNeeds needs, final Verdict next) {
+        record(needs.id, next);
+        return next.waitMaxNs == 0 || isInTime(next, needs.isGrowth());
+    }
+
+    /** Records whether a client waits for the {@link CommitWindow}. That is asked before its command is read, so the client identifies the wait. */
+    void onTurn(final int clientId, final boolean mustWait) {
+        // The id of an entry has its length in the lower half, so never this bit.
+        final long id = (long)clientId << Integer.SIZE | 1L << Integer.SIZE - 1;
+        if (mustWait) {
+            record(id, Verdict.AWAIT_TURN);
+        } else {
+            end(id);
+        }
+    }
+
+    private void record(final long id, final Verdict next) {
         if (verdict == null || !isFor(id) && next.blocksOthers && !blocksOthers) {
             entryId = id;
+            term = leadingTerm.getAsLong();
             blocksOthers = false;
             polledNs = clock.nanoTime();
             verdict = next;
@@ -71,7 +97,6 @@ final class Waiting {
             absentNs = 0;
             stalls.onLogging(next.cause, clock);
         }
-        return next.waitMaxNs == 0 || isInTime(next, isGrowth);
     }
 
     private boolean isInTime(final Verdict next, final boolean isGrowth) {
@@ -91,19 +116,19 @@ final class Waiting {
     }
 
     /** A delete that passes does not show that there is room to grow. */
-    void onCommandLogged(final CommandNeeds needs) {
-        if (timed != null && (needs.pages >= 0 || !isTimedGrowth)) {
+    void onLogged(final CommandNeeds needs) {
+        if (timed != null && needs.isCommand() && (needs.pages >= 0 || !isTimedGrowth)) {
             restartTimeLimit();
         }
     }
 
-    /** Ends the wait of an entry that is no longer offered. One step counts for little, because this thread may have been busy or paused. */
+    /** Ends the wait of an entry that is no longer offered. Call it every millisecond; a longer step may have been a pause of this thread. */
     void poll() {
         if (verdict != null) {
             final long nowNs = clock.nanoTime();
             absentNs += Math.min(nowNs - polledNs, ABANDONED_NS / 4);
             polledNs = nowNs;
-            if (absentNs >= ABANDONED_NS) {
+            if (absentNs >= ABANDONED_NS || term != leadingTerm.getAsLong()) {
                 stalls.onAbandoned(clock);
                 abandon();
             }
@@ -111,15 +136,15 @@ final class Waiting {
     }
 
     void abandon() {
-        if (blocksOthers()) {
+        if (verdict != null && blocksOthers) {
             demands.request = SpaceLedger.Request.NONE;
         }
-        end();
+        end(entryId);
     }
 
-    /** Call this when the entry is logged or refused. */
-    void end() {
-        if (verdict != null) {
+    /** Call this when an entry has been logged or refused, for whatever reason, or is no longer wanted. */
+    void end(final long id) {
+        if (isFor(id)) {
             verdict = null;
             demands.footprintRequest = null;
             stalls.onLogging(null, clock);

@@ -23,19 +23,18 @@ public final class FootprintRequest {
         commandLength = command.capacity();
     }
 
-    /** Makes the view independent of the client's buffer. Returns false if the heap has no room for that. */
-    boolean tryCopy() {
+    /** Detaches the view from the client's buffer. If the heap is full, the bound by rows decides, because waiting might block every write. */
+    void copyCommand() {
         try {
             final byte[] copy = new byte[commandLength];
             command.getBytes(0, copy);
             command.wrap(copy);
-            return true;
         } catch (final OutOfMemoryError ex) {
-            return false;
+            answer(null);
         }
     }
 
-    /** Applier only. Its decoder still refers to the view, which would keep a refused batch on the heap until the next one is applied. */
+    /** The Applier's decoder still refers to the view, which would keep a refused batch on the heap until the next one is applied. */
     public void answer(final BatchFootprint found) {
         command.wrap(EMPTY);
         footprint = found;

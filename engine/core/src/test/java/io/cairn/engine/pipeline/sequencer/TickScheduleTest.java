@@ -14,7 +14,7 @@ final class TickScheduleTest {
     private final PipelinePositions positions = new PipelinePositions(10, 10);
     private final TickSchedule schedule = new TickSchedule(
         new CommandPath(null, null, null, null, null, null, new ClientRegistry(1, 1 << 16, true), positions),
-        new Waiting(positions, () -> 0), new Position(0), 1_000, true);
+        new Waiting(positions, () -> 0, () -> 1), new Position(0), 1_000, true);
 
     @Test
     void shouldAwaitItsLastTickOnlyInTheTermThatLoggedIt() {
