@@ -102,6 +102,7 @@ public final class DiskBudget {
         plan.freeBytes = terms.freeBytes;
         plan.headroomBytes = terms.writableHeadroom;
         plan.growthHeadroomBytes = Math.min(terms.growthHeadroom(), state.refusesGrowth() ? 0 : Long.MAX_VALUE);
+        plan.hasMargin = terms.headroom > -terms.tighterMargin / 2;
         plan.awaitsFreeing = terms.isFreeing;
         plan.awaitsBackups = terms.awaitsBackups(state);
     }

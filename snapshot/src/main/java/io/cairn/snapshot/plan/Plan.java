@@ -62,4 +62,6 @@ public final class Plan {
     /** The free space beyond all reserves, and what commands may still add. The latter is at most 0 while they are refused. */
     public long headroomBytes;
     public long growthHeadroomBytes;
+    /** True while over half of the margin for deletes is left. */
+    public boolean hasMargin;
 }

@@ -137,6 +137,20 @@ final class TimersOnFullDiskTest {
         deleteAndRunAgain();
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {SMALL_BYTES, LARGE_BYTES})
+    void shouldKeepTheRoomForDeletesThroughManyRestarts(final long volumeBytes) {
+        jobCount = 4;
+        start(FeatureLevel.KNOWN, volumeBytes);
+        fillByJobs();
+        for (int life = 0; life < 8; life++) {
+            cluster.stop(0);
+            launch(0);
+            cluster.driveUntil("timers wait again", this::areWaiting);
+        }
+        deleteAndRunAgain();
+    }
+
     @Test
     void shouldHoldJobsForAFullFollowerOfTheLastRelease() {
         start(FeatureLevel.LARGE_BATCHES, LARGE_BYTES, SMALL_BYTES);
@@ -199,7 +213,8 @@ final class TimersOnFullDiskTest {
         cluster.driveUntil("the unrelated timers have run", () -> leading().runs == jobCount);
         final long rows = fillByCommands();
         send(ARCHIVE_ALL);
-        cluster.driveUntil("the rows have expired", () -> leading().rows.size() == 0);
+        cluster.driveFor(3_000);
+        assertEquals(0, leading().rows.size(), () -> rows + " rows at first; " + EngineAccess.describeSpace(cluster.member(0)));
         assertEquals(rows, leading().notes.size());
         cluster.driveFor(1_000);
         send(STORE);

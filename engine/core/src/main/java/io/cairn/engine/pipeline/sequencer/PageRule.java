@@ -1,20 +1,23 @@
 package io.cairn.engine.pipeline.sequencer;
 
 import io.cairn.engine.pipeline.signal.Position;
+import io.cairn.engine.pipeline.space.SpaceDemands;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.StateAdmission;
 
 /** Keeps the state within its limit, because applying a logged entry must never run out of pages. */
-record PageRule(StateAdmission state, Position refusalCount) implements WriteRule {
+record PageRule(StateAdmission state, SpaceDemands demands, Position refusalCount) implements WriteRule {
     @Override
     public Verdict check(final CommandNeeds needs, final Reserved reserved) {
         if (needs.isTick()) {
             return state.hasRoomForTicks(needs.growth) ? Verdict.FITS : Verdict.REFUSE;
         }
-        if (needs.pages == 0 || state.fitsBeside(reserved.pages(), needs.pages, needs.growth)) {
+        // A trial tick may have taken the pages that are kept for deletes. Without growth, a delete can use the arena's reserve instead.
+        final int growth = needs.pages < 0 && demands.timersWaitedMs > 0 ? 0 : needs.growth;
+        if (needs.pages == 0 || state.fitsBeside(reserved.pages(), needs.pages, growth)) {
             return Verdict.FITS;
         }
-        if (!state.isFull(needs.pages, needs.growth)) {
+        if (!state.isFull(needs.pages, growth)) {
             return Verdict.AWAIT_RESERVED_PAGES;
         }
         return state.isFreeing() || needs.isTimerDue ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;

@@ -17,7 +17,8 @@ import io.cairn.wal.layout.RecordDescriptor;
  * they have added a small part of what is reserved for deletes. That cap rises by a sixteenth whenever the shortage has lasted twice as long.
  * Otherwise recurring timers would use it up at once, and a later one that frees room would never fire.
  *
- * <p>Nothing here is stored, and members apply whatever was logged. So each term has its own cap. Owner: the Sequencer.
+ * <p>Nothing here is stored, and members apply whatever was logged. So each term has its own cap, which is 0 once much of the
+ * reserve is gone. Owner: the Sequencer.
  */
 final class TickAdmission {
     private static final long ASK_INTERVAL_MS = 1_000;
@@ -153,7 +154,8 @@ final class TickAdmission {
         }
         final long capPages = Math.min(cost.trialPagesMax(), state.headroomPages() / 8);
         final int doublings = Long.SIZE - Long.numberOfLeadingZeros(Math.max(0, nowMs - shortSinceMs) / 1_000);
-        isPaused = grownPages - basePages > capPages + capPages * doublings / DOUBLINGS_PER_CAP;
+        final boolean hasMargin = ledger.grants.hasMargin && state.hasRoomForTicks(-state.headroomPages() / 4);
+        isPaused = grownPages - basePages > (hasMargin ? capPages + capPages * doublings / DOUBLINGS_PER_CAP : 0);
         return !isPaused;
     }
 

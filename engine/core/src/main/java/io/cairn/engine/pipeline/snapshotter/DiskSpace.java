@@ -180,6 +180,7 @@ final class DiskSpace {
         ledger.grants.quotaBytes = meter.volumes.bindingBytes(use);
         ledger.grants.remedy = remedy();
         ledger.grants.deleteReserveBytes = withoutParity(plan.deleteReserveBytes);
+        ledger.grants.hasMargin = plan.hasMargin;
         final boolean isReclaiming = plan.awaitsFreeing || input.isWriting || input.isCompacting;
         ledger.holders.limitSpills(spilledTotalBytes + plan.spillBytes, plan.spilledBytesMax, isReclaiming);
         ledger.grants.applyLimit = chargedBytes + withoutParity(plan.applyBytes);

@@ -10,6 +10,8 @@ public final class SpaceGrants {
     public volatile long applyLimit;
     /** A delete of up to this cost is accepted on a full volume. */
     public volatile long deleteReserveBytes;
+    /** True while most of the margin for deletes is left. */
+    public volatile boolean hasMargin;
 
     /** The last request that did not fit when nothing was left to reclaim. */
     public volatile Request refusedRequest;
