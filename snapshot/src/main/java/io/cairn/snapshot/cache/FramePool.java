@@ -192,6 +192,9 @@ public final class FramePool {
     }
 
     private synchronized long add(final CachedPages arena) {
+        if (arenas.isEmpty()) {
+            probation = new Probation((int)reserve);
+        }
         if (zeroFrame == 0) {
             zeroFrame = memory.take();
             if (zeroFrame == 0) {
@@ -213,7 +216,7 @@ public final class FramePool {
         unmap(arena::unmapAll);
         arenas.remove(arena);
         handPage = 0;
-        probation = new Probation((int)reserve);
+        probation = new Probation(arenas.isEmpty() ? 0 : (int)reserve);
         if (arenas.isEmpty()) {
             releaseAll();
         }
