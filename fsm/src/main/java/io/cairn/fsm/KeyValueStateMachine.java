@@ -272,7 +272,13 @@ public final class KeyValueStateMachine implements StateMachine {
 
     @Override
     public void close() {
-        // There is nothing to release: the engine owns the tables.
+        // The engine owns the tables. These hold buffers for the longest keys, and an application may keep referring to a closed engine.
+        expiries = null;
+        leases = null;
+        operations = null;
+        batches = null;
+        lookups = null;
+        queries = null;
     }
 
     /**

@@ -40,6 +40,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class CallWindow implements ReplyHandler {
 
+    /** Never modified. */
+    private static final Deque<Call<?>> NO_RETRIES = new ArrayDeque<>(0);
     private static final int POLL_LIMIT = 256;
     private static final byte[] EMPTY = new byte[0];
     private static final int ATTEMPTS_MAX = 16;
@@ -55,7 +57,7 @@ final class CallWindow implements ReplyHandler {
     private final Outlined<Call<?>> encoding = (call, unused) -> encode(call);
     private final CommandEncoder encoder;
     private final EmbeddedClient client;
-    private final Call<?>[] inFlight;
+    private Call<?>[] inFlight;
     private final KeyValueReplies replies = new KeyValueReplies();
     private final ScanRange range = new ScanRange();
     private final Bytes[] bytes = {new Bytes(), new Bytes(), new Bytes(), new Bytes()};
@@ -70,8 +72,8 @@ final class CallWindow implements ReplyHandler {
      * The retry queues never resize: they hold only calls that were in flight, and no new call is sent until they are empty. Commands are sorted,
      * because a remote link refuses those that it has not sent before the member refuses the earlier ones.
      */
-    private final Queue<Call<?>> commandRetries;
-    private final Deque<Call<?>> queryRetries;
+    private Queue<Call<?>> commandRetries;
+    private Deque<Call<?>> queryRetries;
     private SessionState sessionState = SessionState.NONE;
     private int sessionFailure;
     private int commandsInFlight;
@@ -92,6 +94,15 @@ final class CallWindow implements ReplyHandler {
         inFlight = new Call<?>[client.inFlightMax()];
         commandRetries = new PriorityQueue<>(inFlight.length, Comparator.comparingLong(call -> call.order));
         queryRetries = new ArrayDeque<>(inFlight.length);
+    }
+
+    /** Closes the client, and frees what is sized for a full window. No call may be in flight or await a retry. Later ones fail with CLOSED. */
+    void close() {
+        client.close();
+        client.releaseSlots();
+        inFlight = null;
+        commandRetries = NO_RETRIES;
+        queryRetries = NO_RETRIES;
     }
 
     /** Returns the client that a {@link Call.Request} sends with. */

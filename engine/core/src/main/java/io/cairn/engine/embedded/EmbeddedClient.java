@@ -44,6 +44,7 @@ import java.util.function.IntSupplier;
  * whose replies arrive during the batch, and the ring only has room for one window of replies.
  */
 public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHandler {
+    private static final long[] NO_SLOTS = {};
     private static final int NO_FLAGS = 0;
     private static final int NO_INDEX = -1;
     private static final long ANSWERED = -1;
@@ -60,9 +61,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private final Runnable onClose;
     private final int inFlightMax;
     private final int requestBytesMax;
-    private final long[] sequenceNumbers;
-    private final long[] outstandingIds;
-    private final int[] freeSlots;
+    private long[] sequenceNumbers;
+    private long[] outstandingIds;
+    private int[] freeSlots;
     private final KeyValueCommands commands = new KeyValueCommands();
     private final KeyValueLookup lookup = new KeyValueLookup();
     private final UnsafeBuffer keyBuffer = new UnsafeBuffer(0, 0);
@@ -504,6 +505,13 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         if (callerCycle != null) {
             onIngress.run();
         }
+    }
+
+    /** Frees the slots of a client that is closed and has nothing in flight. */
+    void releaseSlots() {
+        sequenceNumbers = NO_SLOTS;
+        outstandingIds = NO_SLOTS;
+        freeSlots = null;
     }
 
     /** Disables the stack probe and the check for a speculative body before each request, because a store does both itself. */

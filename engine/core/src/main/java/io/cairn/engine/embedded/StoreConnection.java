@@ -224,7 +224,7 @@ final class StoreConnection implements AutoCloseable {
         if (client.inFlight() > 0 || next != null || hasUnsent()) {
             scheduleRetry();
         } else if (isClosing) {
-            client.close();
+            window.close();
         }
     }
 
