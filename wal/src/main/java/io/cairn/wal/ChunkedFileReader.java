@@ -35,6 +35,8 @@ final class ChunkedFileReader {
     private final boolean isRetrying;
     private final BooleanSupplier isOtherFileReadable;
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
+    /** The least number of bytes that one read asks for. */
+    private int readLength;
     /** The memory that {@link #buffer} wraps, or null before the first read. It only grows. */
     private ByteBuffer memory;
     /** The pages of {@link #file} that were found unreadable since {@link #open}. They read as 0xFF. */
@@ -55,6 +57,7 @@ final class ChunkedFileReader {
 
     private ChunkedFileReader(final int chunkLength, final boolean isRetrying, final BooleanSupplier isOtherFileReadable) {
         this.chunkLength = chunkLength;
+        readLength = chunkLength;
         this.isRetrying = isRetrying;
         this.isOtherFileReadable = isOtherFileReadable;
     }
@@ -91,6 +94,12 @@ final class ChunkedFileReader {
         if (!unreadablePages.isEmpty()) {
             unreadablePages = new BitSet();
         }
+        return this;
+    }
+
+    /** Sets how much each further read asks for, at most the chunk length. */
+    ChunkedFileReader readAhead(final int lengthBytes) {
+        readLength = Math.min(chunkLength, lengthBytes + PAGE_LENGTH - 1 & -PAGE_LENGTH);
         return this;
     }
 
@@ -168,7 +177,7 @@ final class ChunkedFileReader {
 
     private void read(final int offset, final int count) {
         final int start = offset & -PAGE_LENGTH;
-        final int wanted = Math.min(length - start, Math.max(chunkLength, offset - start + count + PAGE_LENGTH - 1 & -PAGE_LENGTH));
+        final int wanted = Math.min(length - start, Math.max(readLength, offset - start + count + PAGE_LENGTH - 1 & -PAGE_LENGTH));
         if (offset < 0 || count < 0 || offset - start + count > wanted) {
             throw new IndexOutOfBoundsException(file.path() + ": " + count + " bytes at " + offset + " of " + length);
         }

@@ -51,6 +51,20 @@ final class CursorRegistry {
         return false;
     }
 
+    /** Tells every cursor that entries have been removed from the end of the log, or all of them. */
+    void onEntriesRemoved() {
+        for (final LogCursor cursor : cursors) {
+            cursor.onEntriesRemoved();
+        }
+    }
+
+    /** Closes every cursor, because the segments are about to be unmapped. */
+    void closeAll() {
+        for (final LogCursor cursor : cursors) {
+            cursor.close();
+        }
+    }
+
     long firstUnreadIndex() {
         long index = Long.MAX_VALUE;
         for (final LogCursor cursor : cursors) {

@@ -10,6 +10,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.nio.file.Path;
+
 /**
  * The Sequencer's side of the log. It encodes records one after another into the current segment and rolls to the next prepared segment. With
  * background preparation it does not wait for a segment, allocate in steady state or read a clock.
@@ -31,7 +33,10 @@ final class LogAppender {
     private final LogPositions positions;
     private final LogHealth health;
     private final int payloadMax;
-    private final boolean preparesInline;
+    private final InlinePreparation inline;
+    private final Path dir;
+    private final boolean verifiesPayloads;
+    private final boolean endsEmptySegments;
     private final boolean usesEndMarks;
     private final AppendAlarm syncerAlarm = new AppendAlarm();
 
@@ -74,12 +79,17 @@ final class LogAppender {
     /** Set by the Sequencer once the early roll has succeeded, and cleared by the Syncer just before {@link #isSealDue}. */
     private volatile boolean hasRolledEarly;
 
-    LogAppender(final WalContext context, final SegmentAllocator allocator, final LogPositions positions, final LogHealth health) {
+    LogAppender(
+        final WalContext context, final SegmentAllocator allocator, final InlinePreparation inline, final LogPositions positions,
+        final LogHealth health) {
+        this.inline = inline;
         this.health = health;
         this.allocator = allocator;
         this.positions = positions;
         payloadMax = context.recordBytesMax();
-        preparesInline = context.prepareInline();
+        dir = context.dir();
+        verifiesPayloads = !context.isManaged();
+        endsEmptySegments = context.endsEmptySegments();
         usesEndMarks = context.usesEndMarks();
         final int usualPayload = Math.min(payloadMax, context.usualRecordBytes());
         stagingBuffer = context.forceMethod() == ForceMethod.PWRITE_FDATASYNC ?
@@ -124,13 +134,18 @@ final class LogAppender {
         final DirectBuffer payload,
         final int payloadOffset,
         final int payloadLength) {
-        if (index != nextIndex || term < lastTerm || type <= 0 || health.isFailed()) {
+        if (index != nextIndex || term < lastTerm || type <= 0 || type > Short.MAX_VALUE || index > LogPositions.INDEX_MAX || health.isFailed()) {
             throw invalidAppend(type, index, term);
         }
         if (payloadLength > payloadMax) {
             return WriteAheadLog.TOO_LARGE;
         }
-        payload.boundsCheck(payloadOffset, payloadLength);
+        if (payload == null || (payloadOffset | payloadLength) < 0 || payloadLength > payload.capacity() - payloadOffset) {
+            throw invalidPayload(index, payloadLength + " bytes at offset " + payloadOffset + " are not within its buffer; pass a range that is");
+        }
+        if (verifiesPayloads && Crc32c.compute(payload, payloadOffset, payloadLength) != payloadCrc) {
+            throw invalidPayload(index, "payloadCrc does not match; pass the CRC32C of the payload, as java.util.zip.CRC32C computes it");
+        }
         final int recordLength = RecordDescriptor.HEADER_LENGTH + payloadLength;
         final int alignedLength = recordLength + RecordDescriptor.ALIGNMENT - 1 & -RecordDescriptor.ALIGNMENT;
         if (alignedLength > commandLimit - offset || mustRollEarly(type, term)) {
@@ -252,9 +267,7 @@ final class LogAppender {
     }
 
     private long ensureSpace(final int type, final long term, final int alignedLength) {
-        if (preparesInline) {
-            allocator.prepareForRoll();
-        }
+        inline.prepareForRoll();
         if (alignedLength > tailLimit - offset || mustRollEarly(type, term)) {
             return allocator.longSegments.isLong(alignedLength) ? rollForLongRecord(alignedLength) : roll();
         }
@@ -265,9 +278,9 @@ final class LogAppender {
         return allocator.isOutOfSpace() ? WriteAheadLog.NO_SPACE : WriteAheadLog.NOT_READY;
     }
 
-    /** An empty segment cannot be ended, because the next one would have the same base index. */
+    /** The engine ends no empty segment, because the next one would have the same base index, which earlier releases misread. */
     private long rollForLongRecord(final int alignedLength) {
-        final boolean isEmpty = offset == SegmentDescriptor.RECORDS_OFFSET;
+        final boolean isEmpty = offset == SegmentDescriptor.RECORDS_OFFSET && !endsEmptySegments;
         final Segment next = isEmpty ? null : allocator.longSegments.take(alignedLength);
         if (next != null) {
             return rollTo(next);
@@ -332,7 +345,12 @@ final class LogAppender {
         isSealDue = false;
     }
 
+    private WalException invalidPayload(final long index, final String problem) {
+        return new WalException(WalException.Kind.USAGE, dir + ": the payload of index " + index + " cannot be appended: " + problem);
+    }
+
     private WalException closedForWriting() {
+        health.checkOpen(dir);
         return new WalException(
             WalException.Kind.IO, tail.path() + ": an earlier operation failed; nothing more can be appended until the log is opened again");
     }
@@ -341,8 +359,11 @@ final class LogAppender {
         if (health.isFailed()) {
             return closedForWriting();
         }
-        if (type <= 0) {
-            return new WalException(WalException.Kind.USAGE, "a record of type " + type + " cannot be appended: types start at 1");
+        if (type <= 0 || type > Short.MAX_VALUE) {
+            return new WalException(WalException.Kind.USAGE, "a record of type " + type + " cannot be appended: types start at 1 and end at 32767");
+        }
+        if (index > LogPositions.INDEX_MAX) {
+            return new WalException(WalException.Kind.USAGE, dir + ": index " + index + " is above the highest one, " + LogPositions.INDEX_MAX);
         }
         return index != nextIndex ?
             new WalException(
@@ -373,6 +394,11 @@ final class LogAppender {
     long publishedBytes() {
         final Segment segment = sharedTail;
         return segment.bytesBefore() + segment.publishedEnd();
+    }
+
+    /** Returns the offset in the last segment from which nothing has been written. */
+    int untouchedFrom() {
+        return Math.min(tailLimit, offset + EndMark.LENGTH);
     }
 
     long lastTerm() {

@@ -3,6 +3,7 @@ package io.cairn.wal;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
+import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -18,10 +19,12 @@ import java.lang.invoke.VarHandle;
  *
  * <p>Only one thread at a time may use a cursor. In segments that were loaded from disk, record headers are verified as they are read. Payloads are
  * verified only on request, by {@link #verifyPayload()}. {@link WriteAheadLog#truncateSuffix} refuses to truncate entries on which a cursor is
- * positioned.
+ * positioned. After a truncation or reset, a cursor continues at the same index.
+ *
+ * <p>There is no current entry until {@link #next()} has returned true, nor after {@link #seek}, {@link #release} or {@link #close}. The methods that
+ * describe it then throw {@link WalException.Kind#USAGE}, and {@link #buffer()} is empty. Closing the log closes its cursors.
  */
 public final class LogCursor implements AutoCloseable {
-    private static final int CHUNK_LENGTH = 128 << 10;
     private static final VarHandle CURRENT_INDEX =
         ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "currentIndex", VarHandle.class, LogCursor.class, long.class);
 
@@ -32,7 +35,7 @@ public final class LogCursor implements AutoCloseable {
     private final LogRepair repairs;
     private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
     private final ReadAhead readAhead;
-    private final ChunkedFileReader bytes;
+    private final PageCheck pages;
     /** The segment that must stay mapped, or null. Written before {@link #segment}, and read by the threads that retire segments. */
     private volatile Segment pinned;
     /** The index of the current entry, or of the one being moved to. Valid while a segment is pinned. Truncation reads it. */
@@ -44,14 +47,8 @@ public final class LogCursor implements AutoCloseable {
     private int limit;
     /** True if {@link #segment} was loaded from disk, so that each record header is verified. */
     private boolean verifiesHeaders;
-    /** True if pages of {@link #segment} may have to be read from disk, so that each is checked with {@code pread} first. */
-    private boolean isFromDisk;
     /** The mapping is safe to access from the cursor's position up to this offset. */
     private int readableUntil;
-    /** Describes the unreadable pages that this cursor found in {@link #segment}, or null. */
-    private String unreadableReason;
-    /** The last read error that may be transient, and therefore does not prove that the segment is damaged. */
-    private StorageException readFailure;
     /** The chain checksum that the next record must continue. Valid only if {@link #isChainKnown}. */
     private int prevChain;
     private boolean isChainKnown;
@@ -73,17 +70,23 @@ public final class LogCursor implements AutoCloseable {
     /** True if the last {@link #seek}, or a move since, asked for a compacted entry. */
     private boolean compacted;
     private boolean closed;
+    /** True if {@link #address} may locate the copy with which {@link #pages} has checked the record, instead of the mapping. */
+    private boolean readsCopies;
+    /** {@link #nextIndex} when {@link #nextRun} last returned, or -1 if the segment was unpinned since. */
+    private long runEndIndex = -1;
+    /** The log's count of resets just before {@link #segment} was pinned. */
+    private long resetCount;
+    /** True if the cursor is closed, or the log may no longer have what the cursor knows of it. Set by the Syncer too. */
+    private volatile boolean isOutdated;
 
-    LogCursor(final WriteAheadLog log, final CursorRegistry registry, final LogPositions positions) {
+    LogCursor(final WriteAheadLog log, final CursorRegistry registry, final LogPositions positions, final ReadAhead readAhead) {
         this.log = log;
         this.registry = registry;
         this.positions = positions;
-        // On a cluster member the Sequencer uses cursors too, and must not pause for retries. It only reports a suspect entry, which the Syncer then
-        // examines with retries.
-        bytes = log.isMember() ? ChunkedFileReader.withoutRetries(CHUNK_LENGTH) : new ChunkedFileReader(CHUNK_LENGTH);
+        this.readAhead = readAhead;
+        pages = new PageCheck(log.isMember());
         faultyRanges = log.faultyRanges();
         repairs = log.repairs();
-        readAhead = log.allocator().newReadAhead();
         nextIndex = log.firstIndex();
         refreshAppended();
     }
@@ -94,6 +97,42 @@ public final class LogCursor implements AutoCloseable {
 
     long currentIndex() {
         return (long)CURRENT_INDEX.getAcquire(this);
+    }
+
+    /**
+     * Makes the cursor read sealed segments from the copies that check their pages, which spares a page fault after a seek. The caller must then use
+     * only {@link #seek}, {@link #next}, {@link #verifyRecord} and {@link #copyPayload}, and must release the cursor before any truncation.
+     */
+    LogCursor readCopies() {
+        readsCopies = true;
+        return this;
+    }
+
+    byte[] copyPayload() {
+        final byte[] payload = new byte[payloadLength()];
+        UnsafeApi.copyMemory(null, current() + RecordDescriptor.HEADER_LENGTH, payload, BufferUtil.ARRAY_BASE_OFFSET, payload.length);
+        return payload;
+    }
+
+    void onEntriesRemoved() {
+        isOutdated = true;
+    }
+
+    /** Forgets the entries that a truncation or reset has removed. A segment that a reset has discarded stays readable below the new first index. */
+    private void catchUp() {
+        checkOpen();
+        isOutdated = false;
+        peekedIndex = 0;
+        appendedIndex = Math.min(appendedIndex, log.lastIndex());
+        if (isSegmentDiscarded() && nextIndex < positions.discardedBelow()) {
+            isOutdated = true;
+        } else if (isSegmentDiscarded()) {
+            unpin();
+        }
+    }
+
+    private boolean isSegmentDiscarded() {
+        return segment != null && resetCount != positions.resetCount();
     }
 
     /** Prefetches the pages that {@link #isResident} has requested. Runs on the allocator thread. */
@@ -154,6 +193,9 @@ public final class LogCursor implements AutoCloseable {
      * @throws WalException of kind {@link WalException.Kind#CORRUPT} if the record is damaged and this log has no peers to repair it from.
      */
     public boolean next() {
+        if (isOutdated) {
+            catchUp();
+        }
         final long index = nextIndex;
         if (index > appendedIndex) {
             refreshAppended();
@@ -178,10 +220,9 @@ public final class LogCursor implements AutoCloseable {
 
     /** Returns true if a readable record with the given index starts at {@code nextOffset}. */
     private boolean isNextRecordValid(final long index) {
+        final int length = isReadable(nextOffset, RecordDescriptor.HEADER_LENGTH) ? UnsafeApi.getInt(address + nextOffset) : 0;
+        final boolean isRecordReadable = RecordDescriptor.isLengthPossible(length, limit - nextOffset) && isReadable(nextOffset, length);
         final long at = address + nextOffset;
-        final boolean isRecordReadable = isReadable(nextOffset, RecordDescriptor.HEADER_LENGTH) &&
-            RecordDescriptor.isLengthPossible(UnsafeApi.getInt(at), limit - nextOffset) &&
-            isReadable(nextOffset, UnsafeApi.getInt(at));
         if (!isRecordReadable || UnsafeApi.getLong(at + RecordDescriptor.INDEX_OFFSET) != index) {
             return false;
         }
@@ -193,41 +234,16 @@ public final class LogCursor implements AutoCloseable {
         return from + length <= readableUntil || checkReadable(from, length);
     }
 
-    /** Reads a range with {@code pread} before it is accessed through the mapping, where an unreadable sector would crash the process. */
     private boolean checkReadable(final int from, final int length) {
-        if (!isFromDisk && tryLoad(from, length)) {
-            return true;
+        if (readsCopies) {
+            address = pages.addressOfCopy(from, length);
+            readableUntil = 0;
         }
-        try {
-            if (bytes.isReadable(from, length)) {
-                readableUntil = bytes.readableUntil(from);
-                return true;
-            }
-            unreadableReason = bytes.describeUnreadable(from, length);
-        } catch (final StorageException failure) {
-            readFailure = failure;
-        }
-        return false;
-    }
-
-    /**
-     * Checks the next chunk of a segment that is normally in memory, which is much cheaper than reading it. Records that are published later need no
-     * check, because writing them loads their pages.
-     */
-    private boolean tryLoad(final int from, final int length) {
-        final int until = from + Math.max(length, CHUNK_LENGTH);
-        final int writtenEnd = segment.next() == null ? segment.publishedEnd() : limit;
-        if (segment.region().tryLoad(from, Math.max(length, Math.min(until, writtenEnd) - from))) {
+        final int until = pages.check(from, length);
+        if (until >= 0) {
             readableUntil = until;
-            return true;
         }
-        readFromDisk();
-        return false;
-    }
-
-    private void readFromDisk() {
-        isFromDisk = true;
-        bytes.open(segment.file(), segment.length());
+        return until >= 0;
     }
 
     private void move(final long index) {
@@ -253,13 +269,15 @@ public final class LogCursor implements AutoCloseable {
         runOffset = offset;
         runCount = 1;
         final Segment within = segment;
-        final long last = Math.min(toIndex, Math.min(appendedIndex, within.lastIndex()));
+        final long readableIndex = isSegmentDiscarded() ? Math.min(appendedIndex, positions.discardedBelow() - 1) : appendedIndex;
+        final long last = Math.min(toIndex, Math.min(readableIndex, within.lastIndex()));
         // An unreadable record just ends the run, and the next call reports it. The run's segment must stay pinned until then.
         while (nextIndex <= last && isInRun(nextIndex, bytesMax)) {
             move(nextIndex);
             runCount++;
         }
         runLength = nextOffset - runOffset;
+        runEndIndex = nextIndex;
         return true;
     }
 
@@ -278,6 +296,11 @@ public final class LogCursor implements AutoCloseable {
      * @return the offset of the entry's header in {@link #buffer()}, or -1 if there is no such entry.
      */
     public int peek() {
+        if (isOutdated) {
+            // Not catchUp(), because the current entry must stay readable.
+            checkOpen();
+            appendedIndex = Math.min(appendedIndex, log.lastIndex());
+        }
         final boolean isFirst = peekedIndex < nextIndex;
         final long index = isFirst ? nextIndex : peekedIndex + 1;
         if (index > appendedIndex) {
@@ -330,6 +353,9 @@ public final class LogCursor implements AutoCloseable {
 
     /** Returns the id of the segment that holds the current entry. */
     public long segmentId() {
+        if (segment == null) {
+            throw noCurrentEntry();
+        }
         return segment.id();
     }
 
@@ -357,7 +383,12 @@ public final class LogCursor implements AutoCloseable {
      */
     private boolean enterSegment(final long index) {
         Segment found = segment != null && index == segment.lastIndex() + 1 ? segment.next() : null;
+        if (found != null && found.lastIndex() < index) {
+            // The next segment was ended while empty, because it was too short for this entry.
+            found = null;
+        }
         final boolean isNext = found != null;
+        resetCount = positions.resetCount();
         while (true) {
             if (found == null) {
                 found = log.segmentOf(index);
@@ -375,21 +406,14 @@ public final class LogCursor implements AutoCloseable {
             found = null;
         }
         segment = found;
+        offset = -1;
         peekedIndex = 0;
         address = found.address();
         limit = found.limit();
         verifiesHeaders = found.isLoadedFromFooter();
-        isFromDisk = verifiesHeaders || found.isSealed() || found.isAnyUnreadable();
         readableUntil = 0;
-        unreadableReason = null;
-        readFailure = null;
-        if (isFromDisk) {
-            readFromDisk();
-        }
+        pages.enter(found, isNext);
         buffer.wrap(address, found.length());
-        if (verifiesHeaders) {
-            found.prefetchWithNext();
-        }
         if (isNext && index == found.baseIndex()) {
             // The chain checksum is tracked only in segments loaded from disk, so it becomes unknown in any other segment.
             isChainKnown &= verifiesHeaders;
@@ -397,43 +421,28 @@ public final class LogCursor implements AutoCloseable {
             return true;
         }
         isChainKnown = false;
-        nextOffset = index == found.baseIndex() ? SegmentDescriptor.RECORDS_OFFSET : offsetIn(found, index);
+        nextOffset = index == found.baseIndex() ? SegmentDescriptor.RECORDS_OFFSET : pages.offsetOf(index, faultyRanges);
         if (nextOffset < 0) {
             if (log.isMember()) {
                 repairs.suspect(index);
                 unpin();
                 return false;
             }
-            if (isFromDisk && unreadableReason == null) {
-                unreadableReason = bytes.describeUnreadable(SegmentDescriptor.RECORDS_OFFSET, limit - SegmentDescriptor.RECORDS_OFFSET);
-            }
-            throw damageException(index, SegmentDescriptor.RECORDS_OFFSET);
+            final WalException damage = damageException(index, SegmentDescriptor.RECORDS_OFFSET);
+            unpin();
+            throw damage;
         }
         return true;
     }
 
-    private int offsetIn(final Segment found, final long index) {
-        try {
-            final int inMemory = isFromDisk ? -1 : found.offsetOf(index, faultyRanges);
-            if (inMemory >= 0) {
-                return inMemory;
-            }
-            readFromDisk();
-            return found.offsetOf(index, faultyRanges, bytes);
-        } catch (final StorageException failure) {
-            readFailure = failure;
-            return -1;
-        }
-    }
-
     /**
-     * Handles a record that is not the expected entry. Either the log was truncated since this cursor last read the appended position, or the record
-     * is damaged. Returns true if the log was truncated and the read should be retried.
+     * Handles a record that is not the expected entry. Either the log was truncated or reset since this cursor last looked, or the record is damaged.
+     * Returns true if the read should be retried.
      */
     private boolean isTruncatedMeanwhile(final int at) {
         final long before = appendedPosition;
         refreshAppended();
-        if (LogPositions.generation(before) == LogPositions.generation(appendedPosition)) {
+        if (LogPositions.generation(before) == LogPositions.generation(appendedPosition) && !isSegmentDiscarded()) {
             if (log.isMember()) {
                 repairs.suspect(nextIndex);
                 unpin();
@@ -446,16 +455,15 @@ public final class LogCursor implements AutoCloseable {
     }
 
     private WalException damageException(final long index, final int at) {
-        final StorageException failure = readFailure;
+        final StorageException failure = pages.takeReadFailure();
         if (failure != null) {
-            readFailure = null;
             return new WalException(WalException.Kind.IO, failure.getMessage() + "; entry " + index + " cannot be read now: check the disk", failure);
         }
         repairs.onDamagedRead(index);
         return new WalException(
             WalException.Kind.CORRUPT,
             segment.path() + ": offset " + at + ": the record of index " + index +
-                " is damaged" + (unreadableReason == null ? "" : ", " + unreadableReason) +
+                " is damaged" + (pages.unreadableReason() == null ? "" : ", " + pages.unreadableReason()) +
                 "; restore the file from a copy, or the node from a snapshot taken after that index");
     }
 
@@ -485,24 +493,37 @@ public final class LogCursor implements AutoCloseable {
         unpin();
     }
 
-    /** Returns the current entry's type, one of the constants in {@link RecordDescriptor}. */
+    /** Returns the address of the current record. */
+    private long current() {
+        if (offset < 0) {
+            throw noCurrentEntry();
+        }
+        return address + offset;
+    }
+
+    private WalException noCurrentEntry() {
+        checkOpen();
+        return new WalException(WalException.Kind.USAGE, "the cursor has no current entry; call next() first, and check that it returns true");
+    }
+
+    /** Returns the current entry's type, as it was passed to {@link WriteAheadLog#append}. */
     public int type() {
-        return UnsafeApi.getShort(address + offset + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
+        return UnsafeApi.getShort(current() + RecordDescriptor.TYPE_OFFSET) & 0xFFFF;
     }
 
     /** Returns the current entry's 16 flag bits. */
     public int flags() {
-        return UnsafeApi.getShort(address + offset + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
+        return UnsafeApi.getShort(current() + RecordDescriptor.FLAGS_OFFSET) & 0xFFFF;
     }
 
     /** Returns the current entry's index. */
     public long index() {
-        return UnsafeApi.getLong(address + offset + RecordDescriptor.INDEX_OFFSET);
+        return UnsafeApi.getLong(current() + RecordDescriptor.INDEX_OFFSET);
     }
 
     /** Returns the current entry's term. */
     public long term() {
-        return UnsafeApi.getLong(address + offset + RecordDescriptor.TERM_OFFSET);
+        return UnsafeApi.getLong(current() + RecordDescriptor.TERM_OFFSET);
     }
 
     /** Returns {@link WriteAheadLog#termAt} of this cursor's log, without moving. */
@@ -512,37 +533,40 @@ public final class LogCursor implements AutoCloseable {
 
     /** Returns the current entry's timestamp (log time) in milliseconds. */
     public long timestampMs() {
-        return UnsafeApi.getLong(address + offset + RecordDescriptor.TIMESTAMP_OFFSET);
+        return UnsafeApi.getLong(current() + RecordDescriptor.TIMESTAMP_OFFSET);
     }
 
     /** Returns the CRC32C of the current entry's payload, as computed when the command entered the system. */
     public int payloadCrc() {
-        return UnsafeApi.getInt(address + offset + RecordDescriptor.PAYLOAD_CRC_OFFSET);
+        return UnsafeApi.getInt(current() + RecordDescriptor.PAYLOAD_CRC_OFFSET);
     }
 
     /** Returns the chain checksum over the log up to and including the current entry. It is equal on every replica. */
     public int chain() {
-        return RecordDescriptor.chainAt(address + offset, segment.crcState());
+        return RecordDescriptor.chainAt(current(), segment.crcState());
     }
 
-    /** Returns a buffer over the current segment. The current entry's payload starts at {@link #payloadOffset()}. */
+    /**
+     * Returns a buffer over the current segment. The current entry's payload starts at {@link #payloadOffset()}. The buffer follows the cursor. Its
+     * address does not, so another buffer that wraps this one must not be read once the cursor has moved.
+     */
     public DirectBuffer buffer() {
         return buffer;
     }
 
     /** Returns the byte offset of the current entry's payload in {@link #buffer()}. */
     public int payloadOffset() {
-        return offset + RecordDescriptor.HEADER_LENGTH;
+        return (int)(current() - address) + RecordDescriptor.HEADER_LENGTH;
     }
 
     /** Returns the length of the current entry's payload in bytes. */
     public int payloadLength() {
-        return UnsafeApi.getInt(address + offset) - RecordDescriptor.HEADER_LENGTH;
+        return UnsafeApi.getInt(current()) - RecordDescriptor.HEADER_LENGTH;
     }
 
     /** Returns true if the current entry's payload matches its CRC. */
     public boolean verifyPayload() {
-        return RecordDescriptor.isPayloadValid(address + offset);
+        return RecordDescriptor.isPayloadValid(current());
     }
 
     /**
@@ -550,7 +574,7 @@ public final class LogCursor implements AutoCloseable {
      * of recently written segments. A mismatch is reported to {@link WriteAheadLog#repairs()}.
      */
     public boolean verifyRecord() {
-        final boolean isValid = RecordDescriptor.isHeaderValid(address + offset, segment.crcState()) && verifyPayload();
+        final boolean isValid = RecordDescriptor.isHeaderValid(current(), segment.crcState()) && verifyPayload();
         if (!isValid) {
             repairs.onDamagedRead(nextIndex - 1);
         }
@@ -562,6 +586,10 @@ public final class LogCursor implements AutoCloseable {
      * run, and on a cluster member the Syncer examines the first bad entry.
      */
     public boolean verifyRun() {
+        if (runEndIndex != nextIndex) {
+            checkOpen();
+            throw new WalException(WalException.Kind.USAGE, "the cursor has no current run; call nextRun() first, and check that it returns true");
+        }
         final int crcState = segment.crcState();
         long index = nextIndex - runCount;
         for (int at = runOffset; at < runOffset + runLength; index++) {
@@ -605,15 +633,17 @@ public final class LogCursor implements AutoCloseable {
     }
 
     private void unpin() {
+        buffer.wrap(0, 0);
         pinned = null;
         segment = null;
         offset = -1;
+        runEndIndex = -1;
         address = 0;
     }
 
     private void checkOpen() {
         if (closed) {
-            throw new WalException(WalException.Kind.USAGE, "the cursor is closed");
+            throw new WalException(WalException.Kind.USAGE, "the cursor is closed, or its log is; create a new one");
         }
     }
 
@@ -622,9 +652,10 @@ public final class LogCursor implements AutoCloseable {
     public void close() {
         if (!closed) {
             closed = true;
+            isOutdated = true;
             unpin();
             registry.remove(this);
-            bytes.freeBuffer();
+            pages.freeBuffer();
         }
     }
 }

@@ -2,6 +2,8 @@ package io.cairn.wal;
 
 import io.cairn.wal.io.StorageException;
 
+import java.nio.file.Path;
+
 /**
  * Records whether the log may still be written. Thread-safe.
  *
@@ -11,6 +13,8 @@ import io.cairn.wal.io.StorageException;
 final class LogHealth {
     /** Once set, it is never cleared. */
     private volatile boolean failed;
+    /** Implies {@link #failed}, so that writers check only one field. Written before it. */
+    private volatile boolean closed;
 
     boolean isFailed() {
         return failed;
@@ -18,6 +22,17 @@ final class LogHealth {
 
     void fail() {
         failed = true;
+    }
+
+    void onClosed() {
+        closed = true;
+        failed = true;
+    }
+
+    void checkOpen(final Path where) {
+        if (closed) {
+            throw new WalException(WalException.Kind.USAGE, where + ": the log is closed; open it again");
+        }
     }
 
     /** Fails the log after an I/O error, and returns the exception to throw. */

@@ -9,6 +9,7 @@ import java.util.Arrays;
 /**
  * The index of one segment: sparse record offsets, the first entry of each term, and the configuration entries. The Sequencer adds to it while the
  * segment is active. Once the segment is sealed, the footer holds the same data, and the sparse offsets are read from the footer.
+ * The first seek into the segment copies them back, so that later ones need not check the footer's pages.
  *
  * <p>Any thread may read the index, because each element is written before the count that includes it is published.
  */
@@ -21,7 +22,8 @@ final class LogIndex {
     private final int stride;
     private final int sparseMax;
     /**
-     * {@link #sparseCount} pairs of an index, relative to {@link #baseIndex}, and its offset, in ascending order. Null once the segment is sealed.
+     * {@link #sparseCount} pairs of an index, relative to {@link #baseIndex}, and its offset, in ascending order. Null from the sealing of the
+     * segment until {@link #loadSparse}.
      */
     private volatile int[] sparseEntries;
     private volatile int sparseCount;
@@ -111,7 +113,23 @@ final class LogIndex {
         configurationCount = count + 1;
     }
 
-    /** Removes the records after {@code lastIndex} from the index. Allowed only during recovery, with no readers, before the segment is sealed. */
+    /** Returns a copy without the records after {@code lastIndex}. The segment must not be sealed. */
+    LogIndex copyUpTo(final long lastIndex, final int segmentBytes) {
+        final LogIndex copy = new LogIndex(segmentBytes);
+        copy.baseIndex = baseIndex;
+        copy.sparseEntries = sparseEntries.clone();
+        copy.sparseCount = sparseCount;
+        copy.termIndexes = termIndexes.clone();
+        copy.terms = terms.clone();
+        copy.termCount = termCount;
+        copy.configurationIndexes = configurationIndexes.clone();
+        copy.configurationOffsets = configurationOffsets.clone();
+        copy.configurationCount = configurationCount;
+        copy.truncateAfter(lastIndex);
+        return copy;
+    }
+
+    /** Removes the records after {@code lastIndex} from the index. Allowed only while it has no readers, before the segment is sealed. */
     void truncateAfter(final long lastIndex) {
         while (sparseCount > 0 && baseIndex + sparseEntries[2 * sparseCount - 2] > lastIndex) {
             sparseCount--;
@@ -209,6 +227,19 @@ final class LogIndex {
         recordsEnd = end;
         footerAddress = footer;
         sparseEntries = null;
+    }
+
+    boolean isSparseLoaded() {
+        return sparseEntries != null;
+    }
+
+    /** Copies the sparse offsets of a sealed segment from a copy of its footer. Threads that race here store the same values. */
+    void loadSparse(final long footer) {
+        final int[] entries = new int[2 * sparseCount];
+        for (int i = 0; i < entries.length; i++) {
+            entries[i] = UnsafeApi.getInt(footer + SegmentDescriptor.FOOTER_FIXED_LENGTH + 4L * i);
+        }
+        sparseEntries = entries;
     }
 
     int recordsEnd() {

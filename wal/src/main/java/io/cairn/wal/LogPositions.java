@@ -13,6 +13,8 @@ final class LogPositions {
     static final int GENERATION_SHIFT = 48;
     static final int GENERATION_MASK = 0x7FFF;
     static final long INDEX_MASK = (1L << GENERATION_SHIFT) - 1;
+    /** The highest index of an entry. The index after it must fit into a position too. */
+    static final long INDEX_MAX = INDEX_MASK - 1;
 
     private static final int SLOTS_PER_CACHE_LINE = BitUtil.CACHE_LINE_LENGTH / Long.BYTES;
     /** The last published entry. Within a generation it never decreases. */
@@ -24,6 +26,8 @@ final class LogPositions {
 
     /** The first index after the latest reset, or 0. Written before the positions of that reset. */
     private volatile long discardedBelow;
+    /** The number of resets that have ended since the log was opened. Only the Syncer writes it. */
+    private volatile long resetCount;
 
     static long position(final long generation, final long index) {
         return (generation & GENERATION_MASK) << GENERATION_SHIFT | index;
@@ -44,6 +48,14 @@ final class LogPositions {
 
     void discardedBelow(final long index) {
         discardedBelow = index;
+    }
+
+    long resetCount() {
+        return resetCount;
+    }
+
+    void onReset() {
+        resetCount++;
     }
 
     long appended() {

@@ -97,6 +97,7 @@ final class LogSyncer {
 
     void checkUsable() {
         if (health.isFailed()) {
+            health.checkOpen(dir);
             throw new WalException(
                 WalException.Kind.IO, dir + ": an earlier operation failed; nothing more can be made durable until the log is opened again");
         }

@@ -1,10 +1,12 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
+import org.agrona.UnsafeApi;
 
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Truncates a suffix of the log, compacts a prefix, or resets the log. Runs on the Syncer. The Sequencer must be paused during a truncation or a
@@ -13,7 +15,7 @@ import java.util.stream.Stream;
  * <p>Truncating a suffix takes these steps:
  * <ol>
  * <li>Fsync all entries, and scan the segment that holds the truncation point up to that point, so that damage below it is found before anything
- * changes.</li>
+ * changes. In the last segment of a single node, only the last entry that stays is read.</li>
  * <li>Store and fsync the intent: a new generation, and the durable index set to the last entry that stays.</li>
  * <li>Unlink the later segments, newest first, and fsync the directory.</li>
  * <li>Zero the segment from the truncation point on, including its footer and marks, and fsync it.</li>
@@ -26,6 +28,10 @@ import java.util.stream.Stream;
  * files that recovery recycles regardless of their contents.
  */
 final class LogTruncation {
+    /** What stays of the segment that holds the truncation point. Its bytes from {@code writtenUntil} on are zero already. */
+    private record Kept(LogEnd end, LogIndex index, boolean isDamaged, int writtenUntil) {
+    }
+
     private final WalContext context;
     private final LogMetadata metadata;
     private final SegmentAllocator allocator;
@@ -59,7 +65,9 @@ final class LogTruncation {
         for (Segment next = newTail.next(); next != null && next.baseIndex() <= from; next = newTail.next()) {
             newTail = next;
         }
-        final SegmentScan kept = scanUpTo(newTail, from - 1);
+        final LogEnd end = findInActive(newTail, from - 1);
+        final Kept kept = end == null ? scanUpTo(newTail, from - 1) :
+            new Kept(end, newTail.index().copyUpTo(from - 1, newTail.length()), false, appender.untouchedFrom());
         health.check(from - 1 <= LogPositions.index(positions.durable()), "a truncation would record entries as durable before their fsync");
         try {
             metadata.beginTruncation(from);
@@ -67,11 +75,11 @@ final class LogTruncation {
             positions.durable(LogPositions.position(metadata.generation(), from - 1));
             unlinkAfter(newTail);
             newTail.index(kept.index());
-            newTail.indexIncomplete(!kept.ranges().isEmpty() || newTail.isIndexIncomplete());
+            newTail.indexIncomplete(kept.isDamaged() || newTail.isIndexIncomplete());
             faultyRanges.removeFrom(from);
-            zeroFrom(newTail, kept.end().offset());
+            zero(newTail, kept.end().offset(), kept.writtenUntil());
             // If the part that stays is damaged, cursors must keep verifying its headers, even though the segment is appended to again.
-            newTail.setLoadedFromFooter(newTail.isLoadedFromFooter() && !kept.ranges().isEmpty());
+            newTail.setLoadedFromFooter(newTail.isLoadedFromFooter() && kept.isDamaged());
             appender.positionAt(newTail, kept.end().offset(), from, kept.end().term(), (int)kept.end().chain(), metadata.generation());
             syncer.positionAt(newTail, kept.end().offset(), from - 1, kept.end().term(), (int)kept.end().chain(), metadata.generation());
             metadata.endTruncation(from - 1, newTail.baseIndex(), newTail.id());
@@ -86,7 +94,10 @@ final class LogTruncation {
 
     private void unlinkAfter(final Segment newTail) {
         // Unlink the newest first, so that a crash never leaves a gap.
-        final List<Segment> segments = Stream.iterate(newTail, segment -> segment != null, Segment::next).toList();
+        final List<Segment> segments = new ArrayList<>();
+        for (Segment segment = newTail; segment != null; segment = segment.next()) {
+            segments.add(segment);
+        }
         for (int i = segments.size() - 1; i > 0; i--) {
             final Segment last = segments.get(i);
             context.storageIo().delete(last.path());
@@ -100,16 +111,39 @@ final class LogTruncation {
         newTail.lastIndex(Long.MAX_VALUE);
     }
 
-    private void zeroFrom(final Segment newTail, final int offset) {
-        newTail.zero(context.storageIo(), offset, newTail.length());
+    private void zero(final Segment newTail, final int from, final int until) {
+        newTail.zero(context.storageIo(), from, until);
         newTail.zero(context.storageIo(), SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.RECORDS_OFFSET);
         newTail.region().force(0, newTail.length());
         newTail.sealed(false);
         newTail.markSequence(0);
     }
 
+    /**
+     * Finds the last entry that stays without a scan, if it is intact and in the active segment of a single node, and otherwise returns null. Damage
+     * before it makes no difference there: the segment has no footer to lose, and nobody could repair it.
+     */
+    private LogEnd findInActive(final Segment newTail, final long last) {
+        final boolean isActive = context.singleMember() && newTail.next() == null && !newTail.isSealed() && !newTail.isAnyUnreadable();
+        final int offset = isActive && last >= newTail.firstRecordIndex() ? newTail.offsetOf(last, faultyRanges) : -1;
+        if (offset < 0) {
+            return null;
+        }
+        final long record = newTail.address() + offset;
+        final int length = UnsafeApi.getInt(record);
+        if (!newTail.region().tryLoad(offset, length) || !RecordDescriptor.isHeaderValid(record, newTail.crcState()) ||
+            !RecordDescriptor.isPayloadValid(record)) {
+            return null;
+        }
+        return new LogEnd(
+            last,
+            UnsafeApi.getLong(record + RecordDescriptor.TERM_OFFSET),
+            Integer.toUnsignedLong(RecordDescriptor.chainAt(record, newTail.crcState())),
+            offset + RecordDescriptor.alignedLength(length - RecordDescriptor.HEADER_LENGTH));
+    }
+
     /** Scans the segment up to the last entry that stays, which must be intact. Earlier damage is tolerated only in a cluster member's log. */
-    private SegmentScan scanUpTo(final Segment newTail, final long last) {
+    private Kept scanUpTo(final Segment newTail, final long last) {
         final SegmentScan scan = SegmentScan.scanOpenSegment(newTail, metadata.generation(), last);
         final boolean isLastDamaged = scan.end().index() != last || faultyRanges.find(last) != null;
         final boolean hasUnrepairableDamage = !scan.ranges().isEmpty() && context.singleMember();
@@ -119,7 +153,7 @@ final class LogTruncation {
                 describeKeptDamage(newTail, scan) + "; nothing was removed",
                 "restore the file from a copy");
         }
-        return scan;
+        return new Kept(scan.end(), scan.index(), !scan.ranges().isEmpty(), newTail.length());
     }
 
     private static String describeKeptDamage(final Segment newTail, final SegmentScan scan) {
@@ -194,6 +228,12 @@ final class LogTruncation {
      */
     Segment reset(final Segment first, final long index, final long term, final int chain) {
         syncer.checkUsable();
+        if (index < 0 || index > LogPositions.INDEX_MAX || term < 0) {
+            throw new WalException(
+                WalException.Kind.USAGE,
+                context.dir() + ": the log cannot be reset to index " + index + " and term " + term + "; pass an index from 0 to " +
+                    LogPositions.INDEX_MAX + " and a term of at least 0");
+        }
         try {
             final FaultyRange range = faultyRanges.find(index);
             if (range != null && range.term() == FaultyRange.UNKNOWN && index < LogPositions.index(positions.appended())) {
@@ -208,6 +248,9 @@ final class LogTruncation {
             unlinkAfter(first);
             context.storageIo().delete(first.path());
             first.path(null);
+            if (index + 1 < first.baseIndex()) {
+                deleteCompacted();
+            }
             context.storageIo().forceDirectory(context.dir());
             final Segment fresh = createFirstSegment(index + 1, term, chain);
             appender.positionAt(fresh, SegmentDescriptor.RECORDS_OFFSET, index + 1, term, chain, metadata.generation());
@@ -223,6 +266,13 @@ final class LogTruncation {
             health.fail();
             throw failure;
         }
+    }
+
+    /** A compacted segment keeps its name until it is recycled. If the first index goes back, an open would take it for a part of the log. */
+    private void deleteCompacted() {
+        allocator.forgetCompacted();
+        context.storageIo().list(context.dir()).stream().filter(SegmentNames::isActive).map(context.dir()::resolve)
+            .forEach(context.storageIo()::delete);
     }
 
     /** Prepares, initialises and durably names the first segment of a log that has none. */

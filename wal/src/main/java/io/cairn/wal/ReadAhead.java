@@ -24,7 +24,7 @@ final class ReadAhead {
     private static final int OFFSET_BITS = 31;
     private static final long OFFSET_MASK = (1L << OFFSET_BITS) - 1;
 
-    private final boolean isPreparedInline;
+    private final InlinePreparation inline;
     private final int nearLength;
     private final AppendAlarm allocatorAlarm;
     /** The segment id and offset that the cursor will read next, or 0 before its first request. Written by the cursor's thread. */
@@ -40,9 +40,9 @@ final class ReadAhead {
     /** The sum of the touched bytes, stored so that the JIT compiler cannot eliminate the reads. */
     private long touchedSum;
 
-    ReadAhead(final WalContext context, final AppendAlarm allocatorAlarm) {
+    ReadAhead(final WalContext context, final InlinePreparation inline, final AppendAlarm allocatorAlarm) {
         this.allocatorAlarm = allocatorAlarm;
-        isPreparedInline = context.prepareInline();
+        this.inline = inline;
         nearLength = Math.min(NEAR_MAX_LENGTH, context.segmentBytes() / NEAR_SHARE);
     }
 
@@ -54,7 +54,7 @@ final class ReadAhead {
      */
     boolean isNearEnd(final Segment segment, final int from) {
         final Segment following = segment.next();
-        return isPreparedInline || following.next() == null &&
+        return inline.isOn() || following.next() == null &&
             segment.limit() - from + following.publishedEnd() - SegmentDescriptor.RECORDS_OFFSET < nearLength;
     }
 

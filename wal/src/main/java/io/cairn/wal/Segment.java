@@ -529,7 +529,8 @@ final class Segment {
      *     likely to be in memory.
      */
     int offsetOf(final long wanted, final FaultyRanges damaged, final ChunkedFileReader bytes) {
-        final int indexed = bytes == null || bytes.isReadable(limit, length - limit) ? index.offsetBefore(wanted) : firstRecordOffset;
+        final LogIndex current = index;
+        final int indexed = bytes == null || tryLoadSparse(current, bytes) ? current.offsetBefore(wanted) : firstRecordOffset;
         int offset = indexed < SegmentDescriptor.RECORDS_OFFSET ? -1 : findRecordFrom(indexed, wanted, bytes);
         if (offset < 0 && damaged.mayContain(wanted)) {
             for (final FaultyRange range : damaged.all()) {
@@ -540,6 +541,17 @@ final class Segment {
         }
         // Retry from the first record: the sparse index may have come from a footer that a concurrent truncation of later entries is zeroing.
         return offset < 0 && indexed != firstRecordOffset ? findRecordFrom(firstRecordOffset, wanted, bytes) : offset;
+    }
+
+    private boolean tryLoadSparse(final LogIndex current, final ChunkedFileReader bytes) {
+        if (!current.isSparseLoaded()) {
+            final long footer = bytes.addressOf(limit, length - limit);
+            if (!bytes.isReadable(limit, length - limit)) {
+                return false;
+            }
+            current.loadSparse(footer);
+        }
+        return true;
     }
 
     /**
@@ -584,6 +596,7 @@ final class Segment {
             return false;
         }
         if (bytes != null) {
+            bytes.addressOf(offset, RecordDescriptor.HEADER_LENGTH);
             return bytes.isReadable(offset, RecordDescriptor.HEADER_LENGTH);
         }
         final int lastPage = (offset + RecordDescriptor.HEADER_LENGTH - 1) / SegmentDescriptor.PAGE_LENGTH;
@@ -595,11 +608,13 @@ final class Segment {
         int checkedOffset = 0;
         while (isHeaderReadable(offset, checkedOffset, bytes)) {
             checkedOffset = offset;
-            final int recordLength = UnsafeApi.getInt(address + offset);
+            // The copy that was just read is in the processor's cache, and its pages are mapped.
+            final long header = bytes == null ? address + offset : bytes.addressOf(offset, RecordDescriptor.HEADER_LENGTH);
+            final int recordLength = UnsafeApi.getInt(header);
             if (!RecordDescriptor.isLengthPossible(recordLength, limit - offset)) {
                 return -1;
             }
-            final long at = UnsafeApi.getLong(address + offset + RecordDescriptor.INDEX_OFFSET);
+            final long at = UnsafeApi.getLong(header + RecordDescriptor.INDEX_OFFSET);
             if (at == wanted) {
                 return offset;
             }

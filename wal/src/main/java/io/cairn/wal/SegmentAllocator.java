@@ -7,7 +7,6 @@ import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.Agent;
-import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
 
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -52,7 +51,7 @@ public final class SegmentAllocator implements Agent {
     /** The prepared segments. The appender takes them from the head, and the allocator takes oversized ones back. */
     private final Queue<Segment> ready = new ConcurrentLinkedQueue<>();
     /** The segments that have left the log, on their way from the Syncer to {@link #awaitingUnpin}. */
-    private final ManyToOneConcurrentArrayQueue<Segment> retired = new ManyToOneConcurrentArrayQueue<>(RETIRED_CAPACITY);
+    private final Queue<Segment> retired = new ConcurrentLinkedQueue<>();
     /** The retired segments that a cursor may still have pinned, and that therefore stay mapped. */
     private final Deque<Segment> awaitingUnpin = new ArrayDeque<>();
     /** The files that can be recycled. No cursor has one pinned. */
@@ -177,7 +176,7 @@ public final class SegmentAllocator implements Agent {
             removal.unthrottle();
         }
         work += freeDeleted();
-        oversizedTail = findOversizedTail();
+        oversizedTail = isFreeingSpace() ? sizing.oversizedTail(appender.sharedTail(), ready.peek()) : null;
         waitingCycles = isShrinking && !awaitingUnpin.isEmpty() ? Math.min(DISK_FULL_CYCLES_MAX, waitingCycles + 1) : 0;
         isTrimmed = isFreeingSpace() && hasFreedAll();
         final boolean isNothingLeft = diskFull && ready.isEmpty() && !mayRecycle() && retired.isEmpty();
@@ -221,24 +220,6 @@ public final class SegmentAllocator implements Agent {
 
     private boolean isWaitingForReaders() {
         return waitingCycles > 0 && waitingCycles < DISK_FULL_CYCLES_MAX;
-    }
-
-    /**
-     * Returns the active segment if it should be rolled early, or null. Its unused space is lost until it is compacted, so the volume must have that
-     * much free. An empty segment is never rolled, because its successor would have the same base index.
-     */
-    private Segment findOversizedTail() {
-        final Segment tail = appender.sharedTail();
-        final Segment next = ready.peek();
-        if (!isFreeingSpace() || !sizing.exceedsLoad(tail.length())) {
-            return null;
-        }
-        if (next == null || sizing.isOversized(next.length())) {
-            return null;
-        }
-        final boolean hasRecords = tail.publishedEnd() > SegmentDescriptor.RECORDS_OFFSET;
-        final boolean isDue = hasRecords && sizing.availableBytes() >= tail.limit() - tail.publishedEnd();
-        return isDue ? tail : null;
     }
 
     /** Returns the active segment if it should be rolled early, or null. Any thread may call this. */
@@ -483,14 +464,35 @@ public final class SegmentAllocator implements Agent {
         return ready.size();
     }
 
-    ReadAhead newReadAhead() {
-        return new ReadAhead(context, alarm);
-    }
-
     void prepareForRoll() {
         if (ready.isEmpty()) {
             doWork();
         }
+    }
+
+    /** Runs a duty cycle for an append that waits, so a full disk is checked again at once. */
+    synchronized void prepareNow() {
+        diskFullCycles = DISK_FULL_CYCLES_MAX - 1;
+        doWork();
+    }
+
+    /** Frees the retired segments that no cursor reads, except for as many as the next rolls can recycle. */
+    synchronized void freeRetired() {
+        freeRetired(context.segmentsAhead() - ready.size());
+    }
+
+    private void freeRetired(final int keptMax) {
+        collectRetired();
+        while (sparePool.size() > Math.max(0, keptMax)) {
+            delete(sparePool.pollLast());
+            diskFull = false;
+        }
+    }
+
+    /** Deletes the compacted segments. The caller must delete the files of those that a cursor still reads. */
+    synchronized void forgetCompacted() {
+        freeRetired(0);
+        awaitingUnpin.forEach(segment -> segment.path(null));
     }
 
     long clusterId() {
@@ -518,9 +520,9 @@ public final class SegmentAllocator implements Agent {
         return segment;
     }
 
-    /** Returns how many more segments {@link #retire} can accept now. */
+    /** Returns how many more segments a compaction may retire now. A truncation or reset has no such limit. */
     int retireCapacity() {
-        return RETIRED_CAPACITY - retired.size();
+        return Math.max(0, RETIRED_CAPACITY - retired.size());
     }
 
     /**
@@ -529,9 +531,7 @@ public final class SegmentAllocator implements Agent {
      */
     void retire(final Segment segment) {
         segment.retire();
-        if (!retired.offer(segment)) {
-            throw new IllegalStateException("more than " + RETIRED_CAPACITY + " segments wait to be recycled");
-        }
+        retired.add(segment);
         isSpaceExhausted = false;
         isTrimmed = false;
         alarm.wakeWaiter();

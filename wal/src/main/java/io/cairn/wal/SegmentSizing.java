@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.layout.SegmentDescriptor;
 
 /**
  * Chooses the length of the next segment from the write rate, the size of the log and the free space on its volume. A length is either the minimum
@@ -131,6 +132,18 @@ final class SegmentSizing {
      */
     boolean hasSpaceForSpares(final long logDiskBytes) {
         return availableBytes() / OVERSIZE_FACTOR >= logDiskBytes;
+    }
+
+    /**
+     * Returns the active segment if it should be rolled early, or null. Its unused space is lost until it is compacted, so the volume must have that
+     * much free. An empty segment is never rolled, because its successor would have the same base index.
+     */
+    Segment oversizedTail(final Segment tail, final Segment next) {
+        if (!exceedsLoad(tail.length()) || next == null || isOversized(next.length())) {
+            return null;
+        }
+        final boolean hasRecords = tail.publishedEnd() > SegmentDescriptor.RECORDS_OFFSET;
+        return hasRecords && availableBytes() >= tail.limit() - tail.publishedEnd() ? tail : null;
     }
 
     boolean exceedsLoad(final int length) {

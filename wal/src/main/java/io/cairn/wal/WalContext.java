@@ -3,6 +3,7 @@ package io.cairn.wal;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
+import org.agrona.DirectBuffer;
 
 import java.nio.ByteOrder;
 import java.nio.file.Path;
@@ -27,6 +28,8 @@ public final class WalContext {
     private int recycledMax = 8;
     private boolean singleMember = true;
     private boolean prepareInline;
+    private boolean isPreparationChosen;
+    private boolean endsEmptySegments;
     private boolean isPreparationThrottled;
     private boolean pollingWrites;
     private boolean acknowledgesUnforced;
@@ -40,14 +43,15 @@ public final class WalContext {
     /**
      * Validates the settings, fills in computed defaults, and prevents further changes.
      *
-     * @throws WalException of kind {@link WalException.Kind#USAGE} if a setting is invalid. The message names the setting, its value and the valid
-     *     values.
+     * @throws WalException of kind {@link WalException.Kind#USAGE} if a setting is invalid or the JVM lacks a flag. The message names the setting,
+     *     its value and the valid values, or the flag.
      */
     public WalContext conclude() {
         checkOpen();
         if (ByteOrder.nativeOrder() != ByteOrder.LITTLE_ENDIAN) {
             throw new WalException(WalException.Kind.USAGE, "this machine is big-endian; the log's format is little-endian only");
         }
+        checkJvmFlags();
         require(dir != null, "dir", "null", "a directory");
         if (storageIo == null) {
             storageIo = new MappedStorageIo();
@@ -79,6 +83,24 @@ public final class WalContext {
         require(epochClockMs != null, "epochClockMs", "null", "a clock");
         concluded = true;
         return this;
+    }
+
+    private static void checkJvmFlags() {
+        final Module agrona = DirectBuffer.class.getModule();
+        if (!Object.class.getModule().isExported("jdk.internal.misc", agrona)) {
+            throw new WalException(
+                WalException.Kind.USAGE,
+                "the JVM was started without a flag that off-heap access needs: add --add-exports java.base/jdk.internal.misc=" +
+                    (agrona.isNamed() ? agrona.getName() : "ALL-UNNAMED") + " (docs/embedding.md, JVM flags)");
+        }
+    }
+
+    /** Returns a context if a log can be opened with it. */
+    static WalContext requireConcluded(final WalContext context) {
+        if (context == null || !context.concluded) {
+            throw new WalException(WalException.Kind.USAGE, "the settings of the log are not concluded; pass a WalContext after its conclude()");
+        }
+        return context;
     }
 
     private static void require(final boolean condition, final String name, final Object value, final String right) {
@@ -239,15 +261,20 @@ public final class WalContext {
         return this;
     }
 
-    /** Returns true if an append prepares the next segment itself instead of returning {@link WriteAheadLog#NOT_READY}. */
+    /** Returns true if {@link #prepareInline(boolean)} was set to true. */
     public boolean prepareInline() {
         return prepareInline;
     }
 
-    /** Sets whether an append prepares the next segment itself instead of returning {@link WriteAheadLog#NOT_READY}. Off by default. */
+    /**
+     * Sets whether an append prepares the next segment itself instead of returning {@link WriteAheadLog#NOT_READY}. With false, the caller must run
+     * {@link WriteAheadLog#allocator()}. By default appends do so until that method is first called. As long as it is not, a log that prepares its
+     * segments also frees them: a compaction deletes the unused files, except for {@link #segmentsAhead()} that it will recycle.
+     */
     public WalContext prepareInline(final boolean value) {
         checkOpen();
         this.prepareInline = value;
+        isPreparationChosen = true;
         return this;
     }
 
@@ -362,7 +389,8 @@ public final class WalContext {
 
     /**
      * With {@link #sizingByLoad}, sets the payload that every segment must hold. A longer record may have to wait for a segment of its own, which may
-     * exceed {@link #segmentBytes()}. Only for a log that is never repaired from other members.
+     * exceed {@link #segmentBytes()}. Only for a log that is never repaired from other members. The caller must run the allocator, and
+     * vouches for the payload checksums, which an append then does not verify.
      *
      * @hidden
      */
@@ -374,6 +402,25 @@ public final class WalContext {
 
     int usualRecordBytes() {
         return usualRecordBytes;
+    }
+
+    /** Returns true for the log of an engine or a {@link LogStore}, which run the allocator and compute each checksum themselves. */
+    boolean isManaged() {
+        return usualRecordBytes != Integer.MAX_VALUE;
+    }
+
+    boolean preparesInlineByDefault() {
+        return !isPreparationChosen && !isManaged();
+    }
+
+    /** Lets a long record end an empty segment, instead of getting {@link WriteAheadLog#SEGMENT_EMPTY}. That segment must have its final name. */
+    WalContext endEmptySegments() {
+        endsEmptySegments = true;
+        return this;
+    }
+
+    boolean endsEmptySegments() {
+        return endsEmptySegments;
     }
 
     int segmentBytesMin() {

@@ -16,19 +16,21 @@ import java.util.List;
 
 /**
  * A segmented, memory-mapped write-ahead log that durably stores entries by index and term. It is independent of Raft roles, keys and the network.
+ * Most programs should use {@link LogStore}, which is thread-safe and needs no set-up.
  *
  * <p>Threads: the log starts none of its own. One thread, the Sequencer, appends and publishes. One thread, the Syncer, fsyncs, truncates, compacts
- * and writes the {@link StableStore}. The {@link SegmentAllocator} agent prepares segments. Any thread may query positions and read through a
- * {@link LogCursor}. The Sequencer must not append during a truncation or reset.
+ * and writes the {@link StableStore}. These calls also prepare and free segments, unless a third thread runs the {@link #allocator()}. Any thread
+ * may query positions and read through a {@link LogCursor}. The Sequencer must not append during a truncation or reset. One thread may do it all.
  *
  * <p>Errors: {@link #append} reports backpressure and oversized payloads with negative status codes. All other failures throw {@link WalException}. A
- * failed fsync is never retried, because the kernel marks the pages clean; the log must be reopened.
+ * failed fsync is never retried, because the kernel marks the pages clean; the log must be reopened. Misuse throws {@link WalException.Kind#USAGE}
+ * and changes nothing. After {@link #close()}, only positions and sizes can be queried.
  *
  * <p>Sources: Alagappan et al., Protocol-Aware Recovery for Consensus-Based Storage (FAST'18); Rebello et al., Can Applications Recover from fsync
  * Failures? (ATC'20); Pillai et al., All File Systems Are Not Created Equal (OSDI'14). The format and the crash arguments are in docs/formats/wal.md.
  */
 public final class WriteAheadLog implements AutoCloseable {
-    /** Result of {@link #append}: the next segment is not prepared yet. Let the allocator work and try again. */
+    /** Result of {@link #append}: the next segment is not prepared yet. Try again, after the {@link #allocator()} has worked if you run it. */
     public static final long NOT_READY = -1;
 
     /** Result of {@link #append}: the disk is too full for another segment. Appends fail until there is space again, but reads continue. */
@@ -68,6 +70,7 @@ public final class WriteAheadLog implements AutoCloseable {
     private final StableStore stableStore;
     private final LogMetadata metadata;
     private final SegmentAllocator allocator;
+    private final InlinePreparation inline;
     private final LogAppender appender;
     private final LogSyncer syncer;
     private final LogTruncation truncation;
@@ -89,7 +92,7 @@ public final class WriteAheadLog implements AutoCloseable {
      *     open removes no entries that are still needed.
      */
     public WriteAheadLog(final WalContext context) {
-        this.context = context;
+        this.context = WalContext.requireConcluded(context);
         storageIo = context.storageIo();
         dir = context.dir();
         final long startNs = System.nanoTime();
@@ -103,7 +106,8 @@ public final class WriteAheadLog implements AutoCloseable {
             metadata = new LogMetadata(stableFile);
             incarnation = identity.incarnation();
             allocator = new SegmentAllocator(context, clusterId, metadata, cursors, health);
-            appender = new LogAppender(context, allocator, positions, health);
+            inline = new InlinePreparation(context, allocator);
+            appender = new LogAppender(context, allocator, inline, positions, health);
             syncer = new LogSyncer(context, metadata, positions, health, faultyRanges);
             truncation = new LogTruncation(context, metadata, allocator, appender, syncer, positions, health, faultyRanges);
             repair = new LogRepair(context, this::segmentOf, metadata, allocator, syncer, positions, health, faultyRanges);
@@ -214,6 +218,10 @@ public final class WriteAheadLog implements AutoCloseable {
         return metadata;
     }
 
+    LogHealth health() {
+        return health;
+    }
+
     /** Returns true if the directory holds a formatted log, which is the case if its identity file exists. */
     public static boolean isFormatted(final StorageIo storageIo, final Path dir) {
         return storageIo.exists(dir.resolve(LogIdentity.FILE_NAME));
@@ -249,15 +257,16 @@ public final class WriteAheadLog implements AutoCloseable {
     /**
      * Appends an entry, which becomes visible to readers at the next {@link #publish()}. Sequencer only.
      *
-     * @param type the entry's type, from 1 to 32,767; see {@link RecordDescriptor}.
-     * @param flags 16 bits whose meaning depends on the type.
+     * @param type the entry's type, from 1 to 32,767. The log gives a meaning to two. Types 2 and 3 may use the last sixteenth of a segment, at most
+     *     64 KiB, when the disk is full. {@link #configurationAtOrBelow} finds type 3, and the 65th such entry in a segment begins a new one.
+     * @param flags the caller's own. The low 16 bits are stored.
      * @param index the entry's index, which must be the last index plus one.
-     * @param term the entry's term, which must not be lower than the last term.
+     * @param term the entry's term, which must not be lower than the last term. The 65th term in a segment begins a new one.
      * @param timestampMs the entry's log time in milliseconds.
-     * @param payloadCrc the CRC32C of the payload, computed when it entered the system.
+     * @param payloadCrc the CRC32C of the payload, computed when it entered the system. It is verified, because a wrong one looks like damage.
      * @param payload an on-heap or off-heap buffer that holds the payload's {@code length} bytes at {@code offset}.
      * @return the index if the entry was appended, or else {@link #NOT_READY}, {@link #NO_SPACE} or {@link #TOO_LARGE}.
-     * @throws WalException of kind {@link WalException.Kind#USAGE} if the index is not the next one or the term decreases, or of kind
+     * @throws WalException of kind {@link WalException.Kind#USAGE} if an argument is not as described, or of kind
      *     {@link WalException.Kind#IO} if a write or fsync has failed, now or earlier. The log must then be reopened.
      */
     public long append(
@@ -351,6 +360,7 @@ public final class WriteAheadLog implements AutoCloseable {
             return segment.index().termAt(index);
         }
         // The index may lack term starts because records were damaged when it was built. This record is intact now, so read its term directly.
+        health.checkOpen(dir);
         final int offset = segment.offsetOf(index, faultyRanges);
         return offset < 0 ? -1 : UnsafeApi.getLong(segment.address() + offset + RecordDescriptor.TERM_OFFSET);
     }
@@ -365,6 +375,7 @@ public final class WriteAheadLog implements AutoCloseable {
         Segment segment = segmentOf(index);
         while (segment != null) {
             if (segment.isIndexIncomplete()) {
+                health.checkOpen(dir);
                 return segment.termStart(start, faultyRanges);
             }
             start = segment.index().termStart(start);
@@ -424,6 +435,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * @return true if the segment was ended, in which case the Syncer must call {@link #sealShortened}.
      */
     public boolean rollIfOversized() {
+        health.checkOpen(dir);
         return appender.rollEarly();
     }
 
@@ -433,6 +445,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * @return 1 if a segment was sealed, or else 0.
      */
     public int sealShortened(final long releasedBelowIndex) {
+        health.checkOpen(dir);
         if (!appender.hasRolledEarly()) {
             return 0;
         }
@@ -458,6 +471,7 @@ public final class WriteAheadLog implements AutoCloseable {
      * @param fromIndex the first index to remove. Passing {@code lastIndex() + 1} removes nothing.
      */
     public void truncateSuffix(final long fromIndex) {
+        health.checkOpen(dir);
         final long last = lastIndex();
         if (fromIndex == last + 1) {
             return;
@@ -472,16 +486,23 @@ public final class WriteAheadLog implements AutoCloseable {
                 WalException.Kind.USAGE,
                 dir + ": the suffix from index " + fromIndex + " cannot be removed while a cursor is positioned in it; release the cursor first");
         }
-        truncation.truncateSuffix(firstSegment, fromIndex);
+        try {
+            truncation.truncateSuffix(firstSegment, fromIndex);
+        } finally {
+            cursors.onEntriesRemoved();
+        }
+        inline.freeRetired();
     }
 
     /**
-     * Compacts the log by removing entire segments whose entries are all durable and below an index. The allocator recycles them. Syncer only.
+     * Compacts the log by removing entire segments whose entries are all durable and below an index. They are recycled or deleted. Syncer only.
      *
      * @param belowIndex the lowest index that must be kept.
      */
     public void releasePrefix(final long belowIndex) {
-        compactPrefix(belowIndex, false);
+        while (compactPrefix(belowIndex, false) && inline.isOn()) {
+            // One pass removes only as many segments as may wait for the allocator.
+        }
     }
 
     /**
@@ -494,7 +515,7 @@ public final class WriteAheadLog implements AutoCloseable {
         compactPrefix(belowIndex, true);
     }
 
-    private void compactPrefix(final long belowIndex, final boolean isRelief) {
+    private boolean compactPrefix(final long belowIndex, final boolean isRelief) {
         syncer.checkUsable();
         final Segment before = firstSegment;
         final Segment after = truncation.compactPrefix(before, belowIndex, isRelief);
@@ -504,17 +525,24 @@ public final class WriteAheadLog implements AutoCloseable {
             faultyRanges.removeBelow(firstIndex);
             truncation.retireBefore(before, after);
         }
+        inline.freeRetired();
+        return after != before;
     }
 
     /**
      * Discards the entire log after a snapshot has been installed. The arguments are the index, term and chain checksum of the snapshot's last entry,
      * and the next entry is {@code index + 1}. Syncer only. The Sequencer must not append during the call.
+     *
+     * @param index any index from 0 to 2<sup>48</sup> - 2, which is also the highest index of an entry.
      */
     public void reset(final long index, final long term, final int chain) {
         final Segment fresh = truncation.reset(firstSegment, index, term, chain);
         firstIndex = index + 1;
         firstSegment = fresh;
         faultyRanges.removeFrom(0);
+        positions.onReset();
+        cursors.onEntriesRemoved();
+        inline.freeRetired();
     }
 
     /** Returns true if the log belongs to a cluster member, which can repair damaged entries from its peers. */
@@ -531,8 +559,9 @@ public final class WriteAheadLog implements AutoCloseable {
         return repair;
     }
 
-    /** Returns the agent that prepares and recycles this log's segments. */
+    /** Returns the Agrona {@code Agent} that prepares and recycles segments. The caller must then run it; see {@link WalContext#prepareInline}. */
     public SegmentAllocator allocator() {
+        inline.onAllocatorTaken();
         return allocator;
     }
 
@@ -548,7 +577,8 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /** Creates a cursor positioned before the first entry. The caller must close it. Any thread may call this. */
     public LogCursor newCursor() {
-        final LogCursor cursor = new LogCursor(this, cursors, positions);
+        health.checkOpen(dir);
+        final LogCursor cursor = new LogCursor(this, cursors, positions, new ReadAhead(context, inline, allocator.alarm()));
         cursors.add(cursor);
         return cursor;
     }
@@ -617,7 +647,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
     /**
      * Publishes and fsyncs all appended entries, records a clean close with the last index as the durable index, and unlocks the directory. After a
-     * failed write or fsync it only releases resources. No other thread may still be using the log, and open cursors must not be used again.
+     * failed write or fsync it only releases resources. No other thread may still be using the log, and its cursors are closed too.
      */
     @Override
     public void close() {
@@ -625,7 +655,7 @@ public final class WriteAheadLog implements AutoCloseable {
             return;
         }
         closed = true;
-        CloseHelper.closeAll(this::closeCleanly, appender::close, this::closeFiles);
+        CloseHelper.closeAll(this::closeCleanly, cursors::closeAll, appender::close, this::closeFiles, health::onClosed);
     }
 
     /** Closes whatever the constructor has opened. It continues after a failure, so that no lock or mapping leaks. */

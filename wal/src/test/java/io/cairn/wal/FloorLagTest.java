@@ -24,7 +24,9 @@ class FloorLagTest {
         final Segment segment = fixture.log.allocator().take();
         segment.begin(FAR, 1, 0, 0);
         final LogPositions positions = new LogPositions();
-        final LogAppender appender = new LogAppender(fixture.context().conclude(), fixture.log.allocator(), positions, new LogHealth());
+        final WalContext context = fixture.context().conclude();
+        final SegmentAllocator allocator = fixture.log.allocator();
+        final LogAppender appender = new LogAppender(context, allocator, new InlinePreparation(context, allocator), positions, new LogHealth());
         appender.positionAt(segment, SegmentDescriptor.RECORDS_OFFSET, FAR, 1, 0, 0);
         final UnsafeBuffer empty = new UnsafeBuffer(new byte[8]);
         assertEquals(FAR, appender.append(RecordDescriptor.COMMAND, 0, FAR, 1, 0, 0, empty, 0, 0));

@@ -134,6 +134,8 @@ class WalRecoveryTest {
         fixture.open();
         fixture.appendAll(1, 300, 1);
         fixture.log.force();
+        // From here on, compacted segments wait for the allocator.
+        fixture.log.allocator();
         fixture.log.releasePrefix(250);
         fixture.log.close();
         final RecordSummary damaged = damage(300);
