@@ -29,6 +29,8 @@ import java.nio.file.Path;
  * writes are atomic, so an invalid copy means damage and not a crash. One bad copy in a slot is repaired from the other. If both are bad the file is
  * refused, because they may have held the latest term and vote.
  *
+ * <p>{@link StoreValues} keeps a longer file of the same layout.
+ *
  * <p>Thread-safe, because both the Syncer and the allocator thread store records.
  */
 final class StableFile implements AutoCloseable {
@@ -50,27 +52,35 @@ final class StableFile implements AutoCloseable {
     private final UnsafeBuffer page = new UnsafeBuffer(BufferUtil.allocateDirectAligned(PAGE_LENGTH, BitUtil.CACHE_LINE_LENGTH));
     private final ChunkedFileReader bytes = new ChunkedFileReader(PAGE_LENGTH);
     /** The sequence number of the newest durable version of each record. The next version goes to the other slot. */
-    private final long[] sequences = new long[RECORD_COUNT];
+    private final long[] sequences;
     /** Null if the file is open only for reading. */
     private final LogHealth health;
 
-    private StableFile(final StorageFile file, final LogHealth health) {
+    private StableFile(final StorageFile file, final int recordCount, final LogHealth health) {
+        sequences = new long[recordCount];
         this.file = file;
         this.health = health;
     }
 
     /** Creates the file with all copies valid, and fsyncs it. The caller must fsync the directory. */
     static void format(final StorageIo storageIo, final Path dir, final UnsafeBuffer hardState, final UnsafeBuffer metadata) {
-        final Path path = dir.resolve(FILE_NAME);
+        create(storageIo, dir.resolve(FILE_NAME), new UnsafeBuffer[] {hardState, metadata});
+    }
+
+    static void create(final StorageIo storageIo, final Path path, final UnsafeBuffer[] records) {
         try (StorageFile created = storageIo.open(path, OpenMode.CREATE_NEW)) {
-            created.allocate(FILE_LENGTH);
-            final StableFile stable = new StableFile(created, new LogHealth());
-            stable.put(0, hardState, 0);
-            stable.put(0, hardState, 1);
-            stable.put(1, metadata, 0);
-            stable.put(1, metadata, 1);
+            created.allocate(lengthOf(records.length));
+            final StableFile stable = new StableFile(created, records.length, new LogHealth());
+            for (int record = 0; record < records.length; record++) {
+                stable.put(record, records[record], 0);
+                stable.put(record, records[record], 1);
+            }
             created.force();
         }
+    }
+
+    static int lengthOf(final int recordCount) {
+        return recordCount * PAGES_PER_RECORD * PAGE_LENGTH;
     }
 
     /** Returns true if any intact copy shows that the log has been used since it was formatted. */
@@ -98,15 +108,19 @@ final class StableFile implements AutoCloseable {
                     " new one",
                 "restore the file, or move the whole directory aside if you can afford to lose its data");
         }
+        return open(storageIo, path, RECORD_COUNT, health);
+    }
+
+    static StableFile open(final StorageIo storageIo, final Path path, final int recordCount, final LogHealth health) {
         refuseNewer(storageIo, path);
         final StorageFile file = storageIo.open(path, health == null ? OpenMode.READ : OpenMode.READ_WRITE);
-        if (file.size() != FILE_LENGTH) {
+        if (file.size() != lengthOf(recordCount)) {
             final long size = file.size();
             file.close();
             throw new WalException(
-                WalException.Kind.CORRUPT, path + ": has " + size + " bytes instead of " + FILE_LENGTH, "restore the file from a copy");
+                WalException.Kind.CORRUPT, path + ": has " + size + " bytes instead of " + lengthOf(recordCount), "restore the file from a copy");
         }
-        return new StableFile(file, health);
+        return new StableFile(file, recordCount, health);
     }
 
     /** Throws if the file has a newer format version. That must not be reported as damage, or an operator might discard a valid term and vote. */
@@ -128,8 +142,25 @@ final class StableFile implements AutoCloseable {
 
     /** Reads the newest version of a record into {@code dst}. A writer then rewrites all its copies and fsyncs them. */
     synchronized void load(final int record, final UnsafeBuffer dst) {
+        recover(record, dst, "the latest term and vote");
+        if (health != null) {
+            file.force();
+        }
+    }
+
+    /** Like {@link #load}, for all records and with one fsync. */
+    synchronized void loadAll(final UnsafeBuffer[] records) {
+        for (int record = 0; record < records.length; record++) {
+            recover(record, records[record], "its latest value");
+        }
+        if (health != null) {
+            file.force();
+        }
+    }
+
+    private void recover(final int record, final UnsafeBuffer dst, final String contents) {
         long newest = -1;
-        bytes.open(file, FILE_LENGTH);
+        bytes.open(file, lengthOf(sequences.length));
         for (int slot = 0; slot < 2; slot++) {
             final long first = read(record, slot, 0, dst, newest);
             newest = Math.max(newest, first);
@@ -140,7 +171,7 @@ final class StableFile implements AutoCloseable {
                     WalException.Kind.CORRUPT,
                     file.path() + ": both copies of slot " + slot + " of record " + record + " are damaged (offsets " +
                         offset(record, slot, 0) + " and " + offset(record, slot, 1) +
-                        "); the latest term and vote may be lost",
+                        "); " + contents + " may be lost",
                     "restore the file from a copy");
             }
         }
@@ -152,7 +183,6 @@ final class StableFile implements AutoCloseable {
         // newest version to all copies and fsync it before it is used.
         put(record, dst, newest + 1);
         put(record, dst, newest + 2);
-        file.force();
         sequences[record] = newest + 2;
     }
 
@@ -163,6 +193,7 @@ final class StableFile implements AutoCloseable {
     /** Replaces a record and fsyncs it. Once this returns, the new version survives a power loss. */
     synchronized void store(final int record, final UnsafeBuffer src) {
         if (health.isFailed()) {
+            health.checkOpen(file.path());
             throw new WalException(WalException.Kind.IO, file.path() + ": an earlier operation failed; open the log again");
         }
         try {

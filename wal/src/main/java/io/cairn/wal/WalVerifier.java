@@ -13,6 +13,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 
 /**
  * Reads every byte of a stopped log and reports any problem: wrong checksums, breaks in the chain, wrong names or counts, and unused or padding bytes
@@ -53,6 +54,7 @@ public final class WalVerifier {
     private WalVerification run() {
         verifyIdentity();
         verifyStable();
+        verifyValues();
         final List<WalFinding> judged = judge();
         final List<Path> paths = WalInspector.segmentPaths(storageIo, dir);
         for (final Path path : paths) {
@@ -92,27 +94,40 @@ public final class WalVerifier {
         }
     }
 
+    /** Only the directory of a {@link LogStore} has this file. */
+    private void verifyValues() {
+        final Path path = dir.resolve(StoreValues.FILE_NAME);
+        if (storageIo.exists(path)) {
+            verifyCopies(path, StoreValues.RECORD_COUNT, record -> SegmentDescriptor.SECTOR_CRC_OFFSET);
+        }
+    }
+
     private void verifyStable() {
         final Path path = dir.resolve(StableFile.FILE_NAME);
         if (!storageIo.exists(path)) {
             addFinding(path, 0, -1, "the stable store is missing");
             return;
         }
+        verifyCopies(path, StableFile.RECORD_COUNT, record -> record == 0 ? StableStore.USED_LENGTH : LogMetadata.USED_LENGTH);
+    }
+
+    private void verifyCopies(final Path path, final int recordCount, final IntUnaryOperator usedLength) {
         try (StorageFile file = storageIo.open(path, OpenMode.READ)) {
-            if (file.size() != StableFile.FILE_LENGTH) {
-                addFinding(path, 0, -1, "the file has " + file.size() + " bytes instead of " + StableFile.FILE_LENGTH);
+            final int length = StableFile.lengthOf(recordCount);
+            if (file.size() != length) {
+                addFinding(path, 0, -1, "the file has " + file.size() + " bytes instead of " + length);
             }
-            stableReader.open(file, StableFile.FILE_LENGTH);
-            for (int record = 0; record < StableFile.RECORD_COUNT; record++) {
+            stableReader.open(file, length);
+            for (int record = 0; record < recordCount; record++) {
                 for (int slot = 0; slot < 2; slot++) {
-                    verifyCopy(file, record, slot, 0);
-                    verifyCopy(file, record, slot, 1);
+                    verifyCopy(file, record, slot, 0, usedLength.applyAsInt(record));
+                    verifyCopy(file, record, slot, 1, usedLength.applyAsInt(record));
                 }
             }
         }
     }
 
-    private void verifyCopy(final StorageFile file, final int record, final int slot, final int copy) {
+    private void verifyCopy(final StorageFile file, final int record, final int slot, final int copy, final int used) {
         final int offset = StableFile.offset(record, slot, copy);
         page.putBytes(0, new UnsafeBuffer(stableReader.addressOf(offset, StableFile.PAGE_LENGTH), StableFile.PAGE_LENGTH), 0, StableFile.PAGE_LENGTH);
         if (!StableFile.isValid(page, record)) {
@@ -121,7 +136,6 @@ public final class WalVerifier {
                 (unread == null ? "" : ": " + unread));
             return;
         }
-        final int used = record == 0 ? StableStore.USED_LENGTH : LogMetadata.USED_LENGTH;
         verifyZero(file.path(), offset, used, SegmentDescriptor.SECTOR_CRC_OFFSET);
         verifyZero(file.path(), offset, SegmentDescriptor.SECTOR_LENGTH, StableFile.PAGE_LENGTH);
     }
@@ -180,13 +194,14 @@ public final class WalVerifier {
         if (nextIndex < 0) {
             return;
         }
-        if (reader.baseIndex() > nextIndex && reader.baseIndex() <= compactedBelow) {
-            // A gap below the first index is harmless, because compacted segments are recycled in any order.
+        final boolean continuesChain = reader.baseIndex() == nextIndex && reader.prevChain() == chain && reader.prevTerm() == term;
+        if (reader.baseIndex() >= nextIndex && !continuesChain && reader.baseIndex() <= compactedBelow) {
+            // A break below the first index is harmless, because compacted segments are recycled in any order, and may outlast a reset.
             firstIndex = reader.baseIndex();
         } else if (reader.baseIndex() != nextIndex) {
             addFinding(
                 reader.path(), 0, nextIndex, "the segment begins at index " + reader.baseIndex() + ", the one before ends before " + nextIndex);
-        } else if (reader.prevChain() != chain || reader.prevTerm() != term) {
+        } else if (!continuesChain) {
             addFinding(reader.path(), 0, nextIndex, "the segment does not continue the one before");
         }
     }
