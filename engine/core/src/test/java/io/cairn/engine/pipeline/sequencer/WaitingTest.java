@@ -1,0 +1,40 @@
+package io.cairn.engine.pipeline.sequencer;
+
+import io.cairn.engine.pipeline.link.PipelinePositions;
+import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.TimeUnit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+final class WaitingTest {
+    private final PipelinePositions positions = new PipelinePositions(10, 10);
+    private long nowNs;
+    private final Waiting waiting = new Waiting(positions, () -> nowNs);
+
+    private void pollAfter(final long delayMs) {
+        nowNs += TimeUnit.MILLISECONDS.toNanos(delayMs);
+        waiting.poll();
+    }
+
+    @Test
+    void shouldStopBlockingOthersOnceTheEntryIsNoLongerOffered() {
+        waiting.await(1, true, Verdict.AWAIT_SPACE);
+        for (int i = 0; i < 99; i++) {
+            pollAfter(1);
+        }
+        assertTrue(waiting.blocksOthers());
+        pollAfter(1);
+        assertFalse(waiting.blocksOthers());
+        assertEquals(0, positions.stalls.totalNs(), "nobody waited");
+    }
+
+    @Test
+    void shouldKeepTheWaitThroughAPauseOfTheSequencer() {
+        waiting.await(1, true, Verdict.AWAIT_SPACE);
+        pollAfter(5_000);
+        assertTrue(waiting.blocksOthers());
+    }
+}
