@@ -12,7 +12,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class WaitingTest {
     private final PipelinePositions positions = new PipelinePositions(10, 10);
     private long nowNs;
-    private final Waiting waiting = new Waiting(positions, () -> nowNs);
+    private long term = 1;
+    private final Waiting waiting = new Waiting(positions, () -> nowNs, () -> term);
+    private final CommandNeeds needs = new CommandNeeds(null, null);
 
     private void pollAfter(final long delayMs) {
         nowNs += TimeUnit.MILLISECONDS.toNanos(delayMs);
@@ -21,7 +23,7 @@ final class WaitingTest {
 
     @Test
     void shouldStopBlockingOthersOnceTheEntryIsNoLongerOffered() {
-        waiting.await(1, true, Verdict.AWAIT_SPACE);
+        waiting.await(needs, Verdict.AWAIT_SPACE);
         for (int i = 0; i < 99; i++) {
             pollAfter(1);
         }
@@ -33,8 +35,15 @@ final class WaitingTest {
 
     @Test
     void shouldKeepTheWaitThroughAPauseOfTheSequencer() {
-        waiting.await(1, true, Verdict.AWAIT_SPACE);
+        waiting.await(needs, Verdict.AWAIT_SPACE);
         pollAfter(5_000);
         assertTrue(waiting.blocksOthers());
+    }
+
+    @Test
+    void shouldEndTheWaitWithItsTerm() {
+        waiting.await(needs, Verdict.AWAIT_FOOTPRINT);
+        term = 3;
+        assertFalse(waiting.blocksOthers());
     }
 }
