@@ -122,7 +122,7 @@ final class TickSchedule {
 
     /** While a command blocks the others, renewals wait behind it. Ticks would then expire the leases of live clients. */
     private boolean areRenewalsBlocked() {
-        return waiting.blocksOthers() && leaseCount.get() > 0;
+        return leaseCount.get() > 0 && waiting.hasBlockedLately();
     }
 
     /**

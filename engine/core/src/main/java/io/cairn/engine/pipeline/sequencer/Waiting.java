@@ -32,6 +32,8 @@ final class Waiting {
     /** For how long the entry has not been offered, as of {@link #polledNs}. */
     private long absentNs;
     private long polledNs;
+    /** When the last entry that blocked others was decided. */
+    private long unblockedNs;
 
     /**
      * The last wait with a time limit, or null; whether a command that adds data began it; when; and when it was last seen. It outlasts its command,
@@ -47,6 +49,7 @@ final class Waiting {
         this.leadingTerm = leadingTerm;
         demands = positions.space.demands;
         stalls = positions.stalls;
+        unblockedNs = clock.nanoTime() - ABANDONED_NS;
     }
 
     /** Returns what the entry waits for, or null. */
@@ -62,6 +65,11 @@ final class Waiting {
         return verdict != null && blocksOthers;
     }
 
+    /** Also returns true for a moment afterwards, in which the commands that were blocked are offered again. */
+    boolean hasBlockedLately() {
+        return blocksOthers() || clock.nanoTime() - unblockedNs < ABANDONED_NS;
+    }
+
     boolean isFor(final long id) {
         return verdict != null && entryId == id;
     }
@@ -69,7 +77,8 @@ final class Waiting {
     /** Records that an offered entry must wait. Returns false if that wait has reached its time limit. */
     boolean await(final CommandNeeds needs, final Verdict next) {
         record(needs.id, next);
-        return next.waitMaxNs == 0 || isInTime(next, needs.isGrowth());
+        // The entry of a session is not blocked, but must not restart the time limit of the command that blocks.
+        return next.waitMaxNs == 0 || blocksOthers && !isFor(needs.id) || isInTime(next, needs.isGrowth());
     }
 
     /** Records whether a client waits for the {@link CommitWindow}. That is asked before its command is read, so the client identifies the wait. */
@@ -146,6 +155,7 @@ final class Waiting {
     void end(final long id) {
         if (isFor(id)) {
             verdict = null;
+            unblockedNs = blocksOthers ? clock.nanoTime() : unblockedNs;
             demands.footprintRequest = null;
             stalls.onLogging(null, clock);
         }

@@ -41,6 +41,29 @@ final class WaitingTest {
     }
 
     @Test
+    void shouldReachTheTimeLimitBesideASessionThatWaitsForPages() {
+        final CommandNeeds session = new CommandNeeds(null, null);
+        session.id = 7;
+        for (int second = 0; second < 30; second++) {
+            assertTrue(waiting.await(needs, Verdict.AWAIT_SPACE));
+            waiting.await(session, Verdict.AWAIT_FREE_PAGES);
+            pollAfter(1_000);
+        }
+        assertFalse(waiting.await(needs, Verdict.AWAIT_SPACE));
+    }
+
+    @Test
+    void shouldGiveTheBlockedCommandsAMomentToBeLogged() {
+        assertFalse(waiting.hasBlockedLately());
+        waiting.await(needs, Verdict.AWAIT_SPACE);
+        waiting.end(needs.id);
+        pollAfter(99);
+        assertTrue(waiting.hasBlockedLately());
+        pollAfter(1);
+        assertFalse(waiting.hasBlockedLately());
+    }
+
+    @Test
     void shouldEndTheWaitWithItsTerm() {
         waiting.await(needs, Verdict.AWAIT_FOOTPRINT);
         term = 3;
