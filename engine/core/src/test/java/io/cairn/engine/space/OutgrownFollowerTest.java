@@ -1,6 +1,6 @@
 package io.cairn.engine.space;
 
-import io.cairn.engine.EngineAccess;
+import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.VolumeRig;
 import org.junit.jupiter.api.AfterEach;
@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** The state outgrows one follower's volume, while the others keep the whole log. So nothing obliges the leader to send it a snapshot. */
@@ -47,8 +46,9 @@ final class OutgrownFollowerTest {
 
     @Test
     void shouldGetNoSnapshotThatCannotFitAndCatchUpByTheLogOnceSpaceIsAdded() {
-        rig.check = () -> assertFalse(EngineAccess.isReceivingSnapshot(rig.members[small]));
+        rig.await(rig.members[leader].takeSnapshot());
         rig.driveFor(3_000);
+        assertEquals(0, EngineInternals.pipeline(rig.members[leader]).counts().snapshotBytesSent.get());
         rig.disks[small].capacityBytes(1L << 30);
         rig.verify();
     }
