@@ -16,7 +16,6 @@ import io.cairn.engine.fixture.VolumeRig;
 import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.SimulationHooks;
-import io.cairn.fsm.ApplyStatus;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -119,29 +118,36 @@ final class BatchAdmissionTest {
         }
     }
 
-    /** The disk holds the snapshot of the commit's bound, but not a spill file of nearly that size as well. */
     @Test
     @Tag("full")
-    void shouldRefuseACommitThatFitsNeitherTheMemoryNorTheDisk() {
+    void shouldRefuseACommitOnlyIfItsBoundFitsNeitherTheMemoryNorTheDisk() {
         final Memory memory = new Memory();
-        final SimulatedStorageIo disk = new SimulatedStorageIo(1);
+        final SimulatedStorageIo disk = new SimulatedStorageIo(1).countsOpenFiles(true);
         try (Cairn store = Cairn.open(context(VolumeRig.DATA, memory).storageIo(disk).set("wal.segment.size", "4m"))) {
             load(store);
             store.engine().compact().join();
-            disk.capacityBytes(Long.MAX_VALUE / 4);
-            disk.capacityBytes(Long.MAX_VALUE / 4 - disk.usableSpaceBytes(VolumeRig.DATA) + 105 * MIB);
+            leaveFree(disk, 60 * MIB);
 
             final KeyValueException refusal = assertThrows(KeyValueException.class, () -> store.write(puts(0, 7, 1_000)));
-            assertEquals(ApplyStatus.BATCH_TOO_LARGE, refusal.status(), refusal.getMessage());
-            assertTrue(refusal.getMessage().matches(".*\\d+ MiB of pages, but there are only 16 MiB of memory and \\d+ MiB of disk.*"),
+            assertEquals(ReplyStatus.NO_SPACE, refusal.status(), refusal.getMessage());
+            assertTrue(refusal.getMessage().matches(".*\\d+ bytes free.* \\d+ needed; .* do not fit the \\d+ bytes of memory either.*"),
                 refusal.getMessage());
             assertArrayEquals(VALUE, store.get(VolumeRig.key(0)));
 
             // As many neighbouring rows have the same bound, but a small footprint.
             store.write(puts(ROWS, 1, 1_000));
-            disk.capacityBytes(Long.MAX_VALUE / 4);
+
+            // The bound of about 64 MiB now fits once, though not twice.
+            leaveFree(disk, 105 * MIB);
             store.write(puts(0, 7, 1_000));
+            assertTrue(memory.hasSpilled);
+            store.engine().takeSnapshot().join();
         }
+    }
+
+    private static void leaveFree(final SimulatedStorageIo disk, final long freeBytes) {
+        disk.capacityBytes(Long.MAX_VALUE / 4);
+        disk.capacityBytes(Long.MAX_VALUE / 4 - disk.usableSpaceBytes(VolumeRig.DATA) + freeBytes);
     }
 
     @Test

@@ -29,7 +29,7 @@ record GrowthRule(RaftCore core, LogTail tail, PipelinePositions positions, Node
 
     @Override
     public int refuse(final CommandNeeds needs, final Reserved reserved) {
-        positions.space.demands.onRefused(positions.volumeFull.get() == 0 ? 0 : needs.costBytes);
+        positions.space.demands.onRefused(positions.volumeFull.get() == 0 ? 0 : needs.costBytes, 0);
         if (!lacksRoomToGrow(needs)) {
             return ReplyStatus.NO_SPACE;
         }

@@ -49,13 +49,12 @@ final class WriteGate {
         ledger = positions.space;
         demands = ledger.demands;
         mustCopy = path.remote() != null;
-        disk = new DiskRule(ledger);
+        disk = new DiskRule(ledger, new PageRoom(settings, member.storage::cache));
         rules = new WriteRule[] {
             new GrowthRule(member.core, tail, positions, member.storage),
             new SlotRule(path.pending().capacity()),
             new PageRule(path.admission(), demands, counts.stateFullRefusals),
-            disk,
-            new SpillRule(new PageRoom(settings, member.storage::cache), demands)};
+            disk};
     }
 
     /** Returns true if a command need not be examined yet, because it is behind one that blocks it, or its own footprint is still to come. */

@@ -4,14 +4,6 @@ import io.cairn.engine.pipeline.space.SpaceLedger.Request;
 
 /** The part of the {@link SpaceLedger} that says what waits to be logged, and what was refused. Writer: Sequencer. */
 public final class SpaceDemands {
-    /** A batch that was refused because its pages might fit neither the memory nor the disk. */
-    public record MemoryRefusal(int commandLength, long neededBytes, long memoryBytes, long diskBytes) {
-        public String explain() {
-            return "this commit may change " + (neededBytes + (1 << 20) - 1 >> 20) + " MiB of pages, but there are only " + (memoryBytes >> 20) +
-                " MiB of memory and " + (diskBytes >> 20) + " MiB of disk space for them; split it, or add memory or disk space";
-        }
-    }
-
     /** The request of the command that waits for disk space. */
     public volatile Request request = Request.NONE;
     /** The batch that waits for its footprint, or null. */
@@ -21,12 +13,14 @@ public final class SpaceDemands {
 
     /** The cost of the last refused command, or 0 if this volume was not the cause. */
     public volatile long refusedBytes;
+    /** The memory that was left for its pages, if they did not fit that either; otherwise 0. */
+    public volatile long refusedMemoryBytes;
     /** The commands refused for lack of space on this volume. */
     public volatile long refusalCount;
-    public volatile MemoryRefusal memoryRefusal;
 
     /** Records a {@code NO_SPACE} for its message. */
-    public void onRefused(final long costBytes) {
+    public void onRefused(final long costBytes, final long memoryBytes) {
+        refusedMemoryBytes = memoryBytes;
         refusedBytes = costBytes;
         refusalCount += costBytes > 0 ? 1 : 0;
     }
