@@ -145,7 +145,7 @@ public final class LogStore implements AutoCloseable {
         StoreValues values = null;
         boolean isOpen = false;
         try {
-            if (WriteAheadLog.isFormatted(context.storageIo(), dir) && WriteAheadLog.clusterIdOf(context.storageIo(), dir) >>> 32 != ID_PREFIX) {
+            if (WriteAheadLog.isFormatted(context.storageIo(), dir) && !isStore(context.storageIo(), dir)) {
                 throw new WalException(
                     WalException.Kind.FOREIGN, dir + ": holds the log of an engine or a WriteAheadLog, not a LogStore; choose another directory");
             }
@@ -164,6 +164,11 @@ public final class LogStore implements AutoCloseable {
                 CloseHelper.quietCloseAll(values, log);
             }
         }
+    }
+
+    /** Returns true if the log in a directory belongs to a store. Throws if its identity cannot be read. */
+    static boolean isStore(final StorageIo storageIo, final Path dir) {
+        return WriteAheadLog.clusterIdOf(storageIo, dir) >>> 32 == ID_PREFIX;
     }
 
     private static WalContext context(final Path dir, final Options options) {

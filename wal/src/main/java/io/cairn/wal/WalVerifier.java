@@ -99,6 +99,18 @@ public final class WalVerifier {
         final Path path = dir.resolve(StoreValues.FILE_NAME);
         if (storageIo.exists(path)) {
             verifyCopies(path, StoreValues.RECORD_COUNT, record -> SegmentDescriptor.SECTOR_CRC_OFFSET);
+        } else if (hasCreatedValues()) {
+            addFinding(path, 0, -1, "the file with the first index and the named values is missing");
+        }
+    }
+
+    /** A store whose creation was interrupted has term 0, and its next open creates the file. */
+    private boolean hasCreatedValues() {
+        try {
+            return LogStore.isStore(storageIo, dir) && LogFormat.storedTerm(storageIo, dir) > 0;
+        } catch (final WalException | StorageException unreadable) {
+            // The identity or the stable store has a finding of its own.
+            return false;
         }
     }
 

@@ -5,6 +5,7 @@ import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -182,6 +183,55 @@ final class LogStoreTest {
         disk.damageByLoss(file);
         assertFails(WalException.Kind.LOST, this::open);
         assertEquals(0, disk.openHandles());
+    }
+
+    @Test
+    void shouldReportMissingValuesToAVerificationUnlessTheyWereNeverCreated() {
+        final Path file = DIR.resolve(StoreValues.FILE_NAME);
+        disk.faults((number, operation, path) -> String.valueOf(path).endsWith("values.tmp") ? StorageException.Kind.IO : null);
+        assertFails(WalException.Kind.IO, this::open);
+        disk.faults((number, operation, path) -> null);
+        assertFalse(disk.exists(file));
+        assertEquals(List.of(), WalVerifier.verify(disk, DIR).findings());
+        open().close();
+        disk.damageByLoss(file);
+        assertEquals(List.of(file), WalVerifier.verify(disk, DIR).findings().stream().map(WalFinding::file).toList());
+    }
+
+    @Test
+    void shouldRefuseValuesOfALaterVersion() {
+        open().close();
+        try (StableFile file = StableFile.open(disk, DIR.resolve(StoreValues.FILE_NAME), StoreValues.RECORD_COUNT, new LogHealth())) {
+            final UnsafeBuffer record = new UnsafeBuffer(new byte[StableFile.COPY_LENGTH]);
+            file.load(0, record);
+            record.putInt(StableFile.FIELDS_OFFSET, 2);
+            file.store(0, record);
+        }
+        assertFails(WalException.Kind.NEWER_VERSION, this::open);
+    }
+
+    @Test
+    void shouldDeleteNoSuffixThatWouldLeaveADamagedEntryLast() {
+        try (LogStore store = open()) {
+            store.append(List.of(ONE, ONE));
+            disk.damage(disk.files().get(0), SegmentDescriptor.RECORDS_OFFSET + RecordDescriptor.HEADER_LENGTH, (byte)9);
+            assertFails(WalException.Kind.CORRUPT, () -> store.deleteFrom(2));
+            assertArrayEquals(ONE, store.get(2));
+        }
+    }
+
+    @Test
+    void shouldSyncTheEntriesBeforeItStoresAFirstIndexAmongThem() {
+        try (LogStore store = LogStore.open(DIR, options.syncAppends(false))) {
+            store.append(List.of(ONE, ONE, ONE));
+            store.deleteBefore(3);
+            for (int seed = 0; seed < 8; seed++) {
+                try (SimulatedStorageIo after = disk.afterPowerLoss(seed); LogStore reopened = LogStore.open(DIR, options.storageIo(after))) {
+                    assertEquals(3, reopened.firstIndex());
+                    assertArrayEquals(ONE, reopened.get(3));
+                }
+            }
+        }
     }
 
     @Test
