@@ -97,10 +97,12 @@ public final class StoreDirectories {
 
     /**
      * Returns true if the data directory and the snapshots are as old as a log whose serial number is not outdated. A closed log gets ahead only by a
-     * start, which the data directory would have recorded. A former log inside that directory shows that it was not replaced.
+     * start, which the data directory would have recorded. A former log inside that directory shows that it was not replaced. One that has
+     * not been started more often than this log is itself a copy that was put back, and this log is the one that was given up.
      */
     private boolean wasPutBackWhole(final LogSerial recorded, final Path former) {
-        if (!isLogOf(recorded) || io.realPath(former).startsWith(io.realPath(dir))) {
+        if (!isLogOf(recorded) || io.realPath(former).startsWith(io.realPath(dir)) ||
+            LogFormat.serial(io, former) <= LogFormat.serial(io, wal)) {
             return false;
         }
         final long lastIndex = LogFormat.lastIndexAtClose(io, wal);

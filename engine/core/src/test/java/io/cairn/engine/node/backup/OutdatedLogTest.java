@@ -219,6 +219,24 @@ final class OutdatedLogTest {
     }
 
     @Test
+    void shouldRefuseTheLogThatWasGivenUpOnceTheWholeCopyIsAheadOfIt() {
+        final Path saved = Path.of("/saved");
+        final Path savedLog = Path.of("/saved-log");
+        try (Store store = newStore("switch run stop")) {
+            BackupRig.copyTree(store.io, DATA, store.io, saved);
+            BackupRig.copyTree(store.io, FAST, store.io, savedLog);
+            store.play("run stop").remove(DATA);
+            BackupRig.copyTree(store.io, saved, store.io, DATA);
+            store.log = savedLog;
+            store.rows = 1;
+            store.play("run write write stop");
+
+            assertEquals(-1, store.rowsWith(FAST));
+            assertEquals(4, store.rowsWith(savedLog));
+        }
+    }
+
+    @Test
     @Tag("full")
     void shouldOpenAWholeCopyThatHoldsTheFilesOfALinkedLog(@TempDir final Path dir) throws IOException {
         final Path data = Files.createDirectory(dir.resolve("data"));
