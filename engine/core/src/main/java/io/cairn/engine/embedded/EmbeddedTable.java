@@ -339,7 +339,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         // Any query gives a read index. This one needs no rows, which may be lost.
         final CompletableFuture<Long> readIndex = state != null ? CompletableFuture.completedFuture(state.index()) :
             calls.query(isBlocking, followsWrites, out -> out.client().tableByName(out.wrap(KEY, ANY_NAME)), (status, index, answer) -> index);
-        return calls.readBeside(isBlocking, readIndex, blockingView::countFrom);
+        return calls.readBeside(isBlocking, readIndex, blockingView::countFrom, this::queryCount);
     }
 
     /** Counts without the Applier, which would have to look up every expired key that is not evicted yet, while all writes wait. */

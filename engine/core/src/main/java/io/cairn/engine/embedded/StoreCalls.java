@@ -22,6 +22,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * Routes the calls of one store to a connection or, for commands, to the local writer, and turns them into futures. Thread-safe.
@@ -148,10 +149,18 @@ final class StoreCalls {
     /**
      * Runs a read that may take long, once the index that it must include is known. It runs on this thread if the caller blocks and needs no
      * timeout for the disk, and otherwise on the group's thread for such reads.
+     *
+     * @param query reads through the pipeline instead, if a thread cannot start.
      */
-    <T> CompletableFuture<T> readBeside(final boolean isBlocking, final CompletableFuture<Long> readIndex, final LongFunction<T> read) {
+    <T> CompletableFuture<T> readBeside(
+        final boolean isBlocking, final CompletableFuture<Long> readIndex, final LongFunction<T> read, final Supplier<CompletableFuture<T>> query) {
         if (isBlocking && (timeoutNs == 0 || commands.isRemote())) {
             return CompletableFuture.completedFuture(read.apply(await(readIndex)));
+        }
+        if (isBlocking) {
+            final long index = await(readIndex);
+            final CompletableFuture<T> beside = group.longReads.trySubmit(() -> read.apply(index));
+            return beside != null ? awaitWithinTimeout(beside) : query.get();
         }
         if (readIndex.isCompletedExceptionally()) {
             return readIndex.thenApply(read::apply);
@@ -162,8 +171,26 @@ final class StoreCalls {
         }
         commands.reserve();
         openCalls.increment();
-        readIndex.thenApplyAsync(index -> result.future.isDone() ? null : read.apply(index), group.longReads).whenComplete(result);
+        readIndex.thenCompose(index -> {
+            final CompletableFuture<T> beside = group.longReads.trySubmit(() -> result.future.isDone() ? null : read.apply(index));
+            return beside != null ? beside : query.get();
+        }).whenComplete(result);
         return result.future;
+    }
+
+    /** Returns the future once it is done, or has been failed. It needs neither a timer nor a callback thread. */
+    private <T> CompletableFuture<T> awaitWithinTimeout(final CompletableFuture<T> future) {
+        final CallDeadline deadline = CallDeadline.after(timeoutNs);
+        final Thread caller = Thread.currentThread();
+        future.whenComplete((value, failure) -> LockSupport.unpark(caller));
+        while (!future.isDone()) {
+            if (caller.isInterrupted() || deadline.leftNs() <= 0) {
+                future.completeExceptionally(caller.isInterrupted() ? interruptedError() : deadline.failure());
+            } else {
+                LockSupport.parkNanos(this, deadline.leftNs());
+            }
+        }
+        return future;
     }
 
     /** Returns what ends a wait behind other callers, given its length, once the cluster has answered nobody for a timeout. Null if embedded. */

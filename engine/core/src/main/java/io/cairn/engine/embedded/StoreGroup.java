@@ -11,17 +11,12 @@ import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.transaction.TransactionGroup;
 import io.cairn.engine.versions.Version;
-import io.cairn.threads.Threads;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -41,9 +36,7 @@ public final class StoreGroup implements AutoCloseable {
     final PutCalls putCalls = new PutCalls();
     final PinnedStores pinnedStores = new PinnedStores();
 
-    /** Runs the long reads that their callers cannot. They stay off the callback threads, which must not get stuck on a hung disk. */
-    final Executor longReads =
-        new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Threads.daemon(task, "cairn-counts"));
+    final LongReads longReads = new LongReads();
     private final CallbackExecutor callbacks = new CallbackExecutor();
     private final AtomicInteger sessionUsers = new AtomicInteger();
     private final Supplier<EmbeddedClient> clients;

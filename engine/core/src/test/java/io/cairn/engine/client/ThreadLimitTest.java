@@ -103,6 +103,18 @@ final class ThreadLimitTest {
     }
 
     @Test
+    void shouldCountWithoutANewThread() {
+        try (KeyValueStore store = members.engine(0).keyValueStore()) {
+            final KeyValueStore limited = store.withTimeout(Duration.ofMinutes(1));
+            store.putAsync(KEY, KEY).join();
+            isAtLimit = true;
+
+            assertEquals(1, store.countAsync().join());
+            assertEquals(1, limited.count());
+        }
+    }
+
+    @Test
     void shouldRefuseOnlyTheDigestThatFindsNoThread() {
         final DigestMailbox mailbox = new DigestMailbox();
         final BlockingQueue<DigestMailbox.Result> results = new LinkedBlockingQueue<>();

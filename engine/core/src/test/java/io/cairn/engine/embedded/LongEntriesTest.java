@@ -15,6 +15,7 @@ import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.storage.NodeState;
+import io.cairn.fsm.LiveState;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.trace.WriteListener;
 import org.agrona.CloseHelper;
@@ -180,6 +181,37 @@ final class LongEntriesTest {
         assertArrayEquals(NEW, limited.get(key(2)));
         assertNull(limited.get(key(-1)));
         assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> limited.scan(KeyRange.all())).status());
+    }
+
+    @Test
+    void shouldNotFindACachedKeyThatHasExpiredButIsNotEvicted() {
+        open();
+        store.put(key(1), NEW, Duration.ofDays(1));
+        final LiveState live = ((EmbeddedTable)store).group().newStoreCalls().localReads().state();
+        for (final int days : new int[] {0, 2}) {
+            final long timeMs = live.logTimeMs() + TimeUnit.DAYS.toMillis(days);
+            byte[] value = LocalReads.DECLINED;
+            while (value == LocalReads.DECLINED) {
+                final long version = live.version();
+                value = version < 0 ? value : LiveValues.findIfCached(live.tree(store.id()), version, key(1), timeMs);
+            }
+            assertArrayEquals(days == 0 ? NEW : null, value);
+        }
+    }
+
+    @Test
+    void shouldFailACountAtItsTimeoutWhileAnotherLongReadRuns() {
+        open();
+        final CompletableFuture<Void> finished = new CompletableFuture<>();
+        final StoreGroup group = ((EmbeddedTable)store).group();
+        final StoreCalls limited = new StoreCalls(group.newStoreCalls(), TimeUnit.MILLISECONDS.toNanos(20));
+        group.longReads.trySubmit(finished::join);
+        try {
+            final CompletableFuture<Long> count = limited.readBeside(true, CompletableFuture.completedFuture(1L), index -> index, null);
+            assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> store.await(count)).status());
+        } finally {
+            finished.complete(null);
+        }
     }
 
     @Test
