@@ -21,8 +21,8 @@ final class ModelNode {
     private static final double FREED_BYTES_MAX = 330 * MIB;
 
     final WriteLimit writeLimit = new WriteLimit();
-    final Planner planner = new Planner(
-        new PlanLimits(0, 4096 * MIB, 400, 64 * MIB, 0, REPLAY_LIMIT_NS, 4 * MIB, FallbackMode.NONE, true, SECOND, SECOND), writeLimit);
+    final PlanLimits limits = new PlanLimits(0, 4096 * MIB, 400, 64 * MIB, 0, REPLAY_LIMIT_NS, 4 * MIB, FallbackMode.NONE, true, SECOND, SECOND);
+    final Planner planner = new Planner(limits, writeLimit);
 
     double putsPerSecond = 20_000;
     double applyNs = 5_000;

@@ -197,6 +197,37 @@ final class SnapshotPaceTest {
         assertFalse(paced.planner.plan.isUnthrottled, "snapshot.rate still applies");
     }
 
+    @Test
+    void shouldLiftTheRateOfAnAwaitedSnapshotThatUsesARoomOfMemory() {
+        final Measurements input = paced.planner.input;
+        runToMidSnapshot(paced);
+        input.isAwaited = true;
+        input.cacheShare = 0.05;
+        paced.planner.plan();
+        assertTrue(paced.planner.plan.isUnthrottled);
+
+        input.cacheShare = -1;
+        input.oldVersionBytes = 0;
+        paced.planner.plan();
+        assertTrue(paced.planner.plan.isUnthrottled, "slowing it again would only cause more copies");
+    }
+
+    @Test
+    void shouldFreeFilesSoonerAsTheDiskFills() {
+        runToMidSnapshot(paced);
+        final Planner planner = paced.planner;
+        final SpaceTerms space = planner.budget.terms;
+        final SnapshotPace pace = new SnapshotPace(paced.limits, planner.input, planner.budget, planner.plan);
+        pace.decide(0, false);
+        final long roomyNs = planner.plan.freeWithinNs;
+
+        space.writableHeadroom = (long)(1.5 * SpaceTerms.SHORT_MARGINS * space.tighterMargin);
+        pace.decide(0, false);
+
+        assertTrue(roomyNs > SECOND);
+        assertEquals(0.5, (double)planner.plan.freeWithinNs / roomyNs, 0.01);
+    }
+
     private void runBoth(final Consumer<ModelNode> load) {
         load.accept(paced);
         load.accept(eager);
