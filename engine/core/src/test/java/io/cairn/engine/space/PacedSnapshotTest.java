@@ -24,6 +24,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A snapshot that is due every five seconds of virtual time takes four, unless somebody waits for it. At its rate it takes a tenth of a second. */
@@ -184,6 +185,31 @@ final class PacedSnapshotTest {
         }
 
         rig.verify();
+    }
+
+    @Test
+    @Timeout(60)
+    void shouldNotRefuseAWriteForPagesThatOnlyThePaceKeeps(@TempDir final Path dir) {
+        final AtomicLong nowNs = new AtomicLong();
+        final EngineContext context = new EngineContext().dataDirectory(dir).clocks(System::currentTimeMillis, () -> nowNs.addAndGet(1_000))
+            .profile("small").set("threading.mode", "invoker").set("durability", "os").set("snapshot.trigger.idle", "0")
+            .set("snapshot.trigger.interval", "50s").set("state.memory.max", "2m").set("snapshot.close.timeout", "0");
+        try (StorageEngine engine = StorageEngine.launch(context); KeyValueStore store = engine.keyValueStore()) {
+            IntStream.range(0, 100).forEach(key -> store.put(VolumeRig.key(key), new byte[12_000]));
+            nowNs.addAndGet(TimeUnit.SECONDS.toNanos(50));
+            while (EngineAccess.snapshots(engine).upkeep().writtenBytes() == 0) {
+                engine.doWork();
+            }
+            IntStream.range(0, 100).forEach(key -> store.delete(VolumeRig.key(key)));
+            IntStream.range(0, 1_000).forEach(cycle -> engine.doWork());
+            assertEquals(0, EngineAccess.snapshots(engine).newestIndex());
+
+            store.put(VolumeRig.key(0), new byte[900_000]);
+
+            assertTrue(EngineAccess.snapshots(engine).newestIndex() > 0, "the write needed the snapshot's pages");
+            IntStream.range(0, 1_000).forEach(cycle -> engine.doWork());
+            assertFalse(EngineInternals.positions(engine).isFreeingPages, "a full state refuses at once again");
+        }
     }
 
     /** Applying an entry takes 10 ms, in the replay too, and the limit is 4 s. */

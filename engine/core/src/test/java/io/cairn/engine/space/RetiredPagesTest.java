@@ -54,6 +54,25 @@ final class RetiredPagesTest {
     }
 
     @Test
+    void shouldLetAWriteWaitForThePagesOfAClosedPin(@TempDir final Path dir) {
+        final EngineContext context = new EngineContext().dataDirectory(dir).profile("small").set("threading.mode", "invoker")
+            .set("durability", "os").set("state.memory.max", "2m");
+        final byte[] value = new byte[700_000];
+        try (StorageEngine engine = StorageEngine.launch(context); KeyValueStore store = engine.keyValueStore()) {
+            store.put(bytes("a"), value);
+            try (KeyValueStore pinned = store.pin()) {
+                store.put(bytes("a"), value);
+                assertEquals(value.length, pinned.get(bytes("a")).length);
+            }
+            engine.doWork();
+
+            store.put(bytes("b"), value);
+
+            assertEquals(2, store.count());
+        }
+    }
+
+    @Test
     void shouldFreeThePagesOfAClosedIteratorWhileDeletesKeepTheApplierBusy(@TempDir final Path dir) {
         final EngineContext context = new EngineContext().dataDirectory(dir).profile("small").set("threading.mode", "invoker")
             .set("durability", "os");

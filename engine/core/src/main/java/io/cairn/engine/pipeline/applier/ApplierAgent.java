@@ -323,10 +323,16 @@ public final class ApplierAgent implements Agent {
     }
 
     private int freePages(final int stepsMax, final boolean mayRead) {
+        // Read before the slice, because a snapshot that ends during it leaves pages that the slice has not seen.
+        final boolean isFrozen = handover.isCaptured();
         // Freeing a dropped subtree reads it.
         final int work = state.hasLostPages ? 0 : state.tables.arena().reclaim(stepsMax, mayRead);
         if (work > 0) {
             counts.livePages.set(state.tables.arena().livePages());
+        }
+        final boolean hasMore = work > 0 && work >= stepsMax;
+        if (hasMore != positions.isFreeingPages && (hasMore || !isFrozen)) {
+            positions.isFreeingPages = hasMore;
         }
         return work;
     }

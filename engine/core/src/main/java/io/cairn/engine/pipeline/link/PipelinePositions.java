@@ -50,6 +50,11 @@ public final class PipelinePositions {
     public final Position rebuiltIndex = new Position(-1);
     /** 1 if the last snapshot failed. Writer: Snapshotter. */
     public final Position snapshotsFailing = new Position(0);
+    /**
+     * True while old page versions are kept only by a pace: that of a snapshot, or of their freeing. The Snapshotter sets it only while it
+     * has a frozen state, and the Applier clears it only while it has none.
+     */
+    public volatile boolean isFreeingPages;
     /** 1 while the volume is too full for commands that may grow the state. Writer: Snapshotter. */
     public final Position volumeFull = new Position(0);
     /** Why, and for how long, writes have been held back. */

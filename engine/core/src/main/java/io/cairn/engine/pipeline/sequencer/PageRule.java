@@ -1,12 +1,13 @@
 package io.cairn.engine.pipeline.sequencer;
 
+import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.signal.Position;
 import io.cairn.engine.pipeline.space.SpaceDemands;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.StateAdmission;
 
 /** Keeps the state within its limit, because applying a logged entry must never run out of pages. */
-record PageRule(StateAdmission state, SpaceDemands demands, Position refusalCount) implements WriteRule {
+record PageRule(StateAdmission state, SpaceDemands demands, PipelinePositions positions, Position refusalCount) implements WriteRule {
     @Override
     public Verdict check(final CommandNeeds needs, final Reserved reserved) {
         if (needs.isTick()) {
@@ -20,7 +21,8 @@ record PageRule(StateAdmission state, SpaceDemands demands, Position refusalCoun
         if (!state.isFull(needs.pages, growth)) {
             return Verdict.AWAIT_RESERVED_PAGES;
         }
-        return state.isFreeing() || needs.isTimerDue ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;
+        demands.pageShortages++;
+        return state.isFreeing() || positions.isFreeingPages || needs.isTimerDue ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;
     }
 
     @Override

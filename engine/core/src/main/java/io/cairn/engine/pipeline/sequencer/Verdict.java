@@ -10,7 +10,7 @@ enum Verdict {
     AWAIT_SLOT(StallCause.BACKLOG),
     /** Earlier commands have reserved the room. They will use less than that. */
     AWAIT_RESERVED_PAGES(StallCause.PAGES), AWAIT_RESERVED_SPACE(StallCause.SPACE),
-    /** Expired keys or dropped pages are being freed. */
+    /** Expired keys, dropped pages or old page versions are being freed. */
     AWAIT_FREE_PAGES(StallCause.PAGES, false, 1),
     /** The Applier is asked to count the state's pages, or those that the batch reaches, because that may lower the bound. */
     AWAIT_CENSUS(StallCause.SPACE), AWAIT_FOOTPRINT(StallCause.FOOTPRINT, true, 0),

@@ -53,7 +53,7 @@ final class WriteGate {
         rules = new WriteRule[] {
             new GrowthRule(member.core, tail, positions, member.storage),
             new SlotRule(path.pending().capacity()),
-            new PageRule(path.admission(), demands, counts.stateFullRefusals),
+            new PageRule(path.admission(), demands, positions, counts.stateFullRefusals),
             disk};
     }
 

@@ -75,6 +75,7 @@ final class LocalSnapshots {
     /** The memory held by old page versions before the capture. Those are kept for read views, and do not count against this snapshot. */
     private long retiredBytesBefore;
     private long sparePagesBefore;
+    private long pageShortagesBefore;
     /** True if the snapshot in progress was requested, or has been found to be in somebody's way. */
     private boolean isAwaited;
     /** For how long the snapshot has waited because it was ahead, up to {@link #measuredNs}, and whether it was ahead then. */
@@ -147,7 +148,8 @@ final class LocalSnapshots {
 
     /** Returns true if something waits for the snapshot in progress. A new request does too, because the next snapshot answers it. */
     boolean isAwaited() {
-        return isAwaited || requests.isWaiting() || requests.hasQueued();
+        final boolean keepsNeededPages = isActive() && positions.space.demands.pageShortages != pageShortagesBefore;
+        return isAwaited || keepsNeededPages || requests.isWaiting() || requests.hasQueued();
     }
 
     /** Returns true while the snapshot in progress is ahead of its schedule, and waits. */
@@ -175,6 +177,9 @@ final class LocalSnapshots {
             writer.limitProgress(progressMax);
         }
         wasAhead = isAhead();
+        if (wasAhead && !positions.isFreeingPages) {
+            positions.isFreeingPages = true;
+        }
     }
 
     /** Returns how many pages may be allocated before commands are refused. An old version keeps its page until the snapshot ends. */
@@ -190,6 +195,7 @@ final class LocalSnapshots {
         history.onStarted();
         retiredBytesBefore = retiredBytes();
         sparePagesBefore = sparePages();
+        pageShortagesBefore = positions.space.demands.pageShortages;
         isAwaited = plan.reason == Reason.ON_DEMAND;
         heldNs = 0;
         begunNs = nowNs;
@@ -320,6 +326,9 @@ final class LocalSnapshots {
         writer = null;
         isAwaited = false;
         handover.finish();
+        if (positions.isFreeingPages) {
+            applier.wakeup().signal();
+        }
         state = State.IDLE;
     }
 

@@ -10,6 +10,8 @@ public final class SpaceDemands {
     public volatile FootprintRequest footprintRequest;
     /** For how long timers have been late, because their ticks add data and there is no room; 0 if they are not. */
     public volatile long timersWaitedMs;
+    /** Grows whenever a command finds too few free pages in the state. */
+    public volatile long pageShortages;
 
     /** The cost of the last refused command, or 0 if this volume was not the cause. */
     public volatile long refusedBytes;
