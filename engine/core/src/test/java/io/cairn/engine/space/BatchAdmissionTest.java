@@ -13,6 +13,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.SimulationHooks;
@@ -126,7 +127,10 @@ final class BatchAdmissionTest {
         try (Cairn store = Cairn.open(context(VolumeRig.DATA, memory).storageIo(disk).set("wal.segment.size", "4m"))) {
             load(store);
             store.engine().compact().join();
-            leaveFree(disk, 60 * MIB);
+            leaveFree(disk, 50 * MIB);
+            final SpaceLedger ledger = EngineInternals.positions(store.engine()).space;
+            // An idle node does not measure its volume.
+            Members.await(() -> store.put(VolumeRig.key(1), VALUE) > 0 && ledger.grants.growthLimit < ledger.charges.totalBytes.get() + 50 * MIB);
 
             final KeyValueException refusal = assertThrows(KeyValueException.class, () -> store.write(puts(0, 7, 1_000)));
             assertEquals(ReplyStatus.NO_SPACE, refusal.status(), refusal.getMessage());
