@@ -230,6 +230,7 @@ final class ReadWorkTest {
         return null;
     }
 
+    @SuppressWarnings("deprecation") // Thread.threadId() requires JDK 19.
     private long longestWorkMs(final Callable<?> read) {
         final long applier = Thread.getAllStackTraces().entrySet().stream()
             .filter(thread -> thread.getKey().getName().matches("cairn-.*(sequencer|shared|applier).*")).findFirst().orElseThrow().getKey().getId();
