@@ -181,7 +181,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("freeze-the-trees-without-the-buffered-puts", "fsm:io/cairn/fsm/ReadViews.java",
                 "flush();\n        final long epoch", "final long epoch", 60,
                 // Only puts without a time to live are buffered, and on a single node only while its state exceeds the cache.
-                mix -> mix.members() > 1 && mix.variant().isPermanentKeys() && !mix.variant().isUpgrade()).withVariants().startingAt(30),
+                mix -> mix.members() > 1 && mix.variant().isPermanentKeys() && !mix.variant().isUpgrade()).withVariants().startingAt(42),
             new Defect("skip-the-log-after-a-rebuild", PIPELINE + "applier/StateReplacement.java", "state.use(next, next.index());",
                 "state.use(next, Math.max(state.index, next.index()));", 60, FaultMix::hasPageDamage).startingAt(182));
     }
@@ -291,10 +291,10 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             ofLeaseClient("count-a-lease-from-the-reply", "Lease", "onRenewal(sentNs, answer, failure)",
                 "onRenewal(failure == null ? scheduler.nanoTime() : sentNs, answer, failure)", 4),
             ofLeaseClient("give-up-a-failed-unlock", "LocksTable", "deleteLater(entry, ex);", "", 3_022),
-            ofLeaseClient("take-the-entry-of-another-waiter", "LockWaiter", "!entry.isFirstOf(keys)", "keys.isEmpty()", 22_669),
-            ofLeaseClient("acquire-a-lock-while-in-doubt", "LockWaiter", "lock.state() == Lease.State.VALID", "!lease.isLost()", 190),
+            ofLeaseClient("take-the-entry-of-another-waiter", "LockWaiter", "!entry.isFirstOf(keys)", "keys.isEmpty()", 22_729),
+            ofLeaseClient("acquire-a-lock-while-in-doubt", "LockWaiter", "lock.state() == Lease.State.VALID", "!lease.isLost()", 218),
             ofLeaseClient("call-a-lagging-cache-current", "PrefixFollower", ".index() > appliedIndex", ".index() < 0", 4),
-            ofLeaseClient("hide-a-broken-lock-from-its-holder", "FencedLock", " && entry.isFirstOf(QueueRequests.keysOf(answer))", "", 13));
+            ofLeaseClient("hide-a-broken-lock-from-its-holder", "FencedLock", " && entry.isFirstOf(QueueRequests.keysOf(answer))", "", 139));
     }
 
     private static Defect ofLeaseClient(final String name, final String type, final String from, final String to, final int firstSeed) {
