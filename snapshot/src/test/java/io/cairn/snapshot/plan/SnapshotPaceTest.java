@@ -39,12 +39,15 @@ final class SnapshotPaceTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"125, 5000, 0", "400, 20000, 0", "125, 20000, 250", "250, 20000, 250"})
-    void shouldCatchUpWhenTheLoadJumpsTenfoldInMidSnapshot(final int diskMib, final int putsPerSecond, final long extraStallMs) {
+    @CsvSource({
+        "125, 5000, 0.5, 0", "400, 20000, 0.5, 0", "125, 5000, 0.2, 0", "400, 20000, 0.2, 0",
+        "125, 20000, 0.5, 250", "250, 20000, 0.5, 250", "125, 10000, 0.2, 550"})
+    void shouldCatchUpWhenTheLoadJumpsTenfoldInMidSnapshot(
+        final int diskMib, final int putsPerSecond, final double progress, final long extraStallMs) {
         runBoth(node -> {
             node.diskBytesPerSecond = diskMib * MIB;
             node.putsPerSecond = putsPerSecond;
-            runToMidSnapshot(node);
+            runToProgress(node, progress);
             node.putsPerSecond *= 10;
             node.runFor(RUN_NS / 2);
         });
@@ -242,9 +245,13 @@ final class SnapshotPaceTest {
         }
     }
 
-    /** The paced node must be run first. The other one is then run up to the same time. */
     private void runToMidSnapshot(final ModelNode node) {
-        while (node == paced ? node.progress() < 0.5 : node.nowNs < midSnapshotNs) {
+        runToProgress(node, 0.5);
+    }
+
+    /** The paced node must be run first. The other one is then run up to the same time. */
+    private void runToProgress(final ModelNode node, final double progress) {
+        while (node == paced ? node.progress() < progress : node.nowNs < midSnapshotNs) {
             node.tick();
         }
         midSnapshotNs = node.nowNs;
