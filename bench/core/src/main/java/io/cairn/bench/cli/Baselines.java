@@ -13,6 +13,7 @@ import org.agrona.concurrent.SystemNanoClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,8 @@ public final class Baselines implements AutoCloseable {
     private final FsyncBaseline fsync;
     private final ConcurrentFsync concurrentFsync;
     private final GroupCommits groupCommits;
+    /** The slices of each baseline by its name, and of each method of fsync, because the fastest is known only at the end. */
+    private final Map<String, BaselineRuns> slices = new HashMap<>();
     private final long sliceMaxNs;
     private long rate;
 
@@ -57,6 +60,7 @@ public final class Baselines implements AutoCloseable {
         if (ratePerSecond <= RATE_MAX) {
             rate = ratePerSecond;
             ring.measureAtRate(ratePerSecond, Math.min(RATE_SLICE_NS, sliceMaxNs));
+            slices(Baseline.RING_AT_RATE).endRun(ring.histogramAtRate());
         }
     }
 
@@ -72,13 +76,23 @@ public final class Baselines implements AutoCloseable {
             fsync.measure(FSYNCS_PER_SLICE);
             if (concurrentFsync != null) {
                 concurrentFsync.measure(fsync.fastest(), FSYNCS_PER_SLICE);
+                slices(Baseline.CONCURRENT_FSYNC).endRun(concurrentFsync.histogram());
             }
         } catch (final IOException ex) {
             throw new BenchException("the disk baseline cannot be measured: " + Failures.reason(ex), ex);
         }
+        slices(Baseline.RING_ROUND_TRIP).endRun(ring.histogram());
+        slices(Baseline.JITTER).endRun(jitter.histogram());
+        for (final FsyncBaseline.Method method : FsyncBaseline.Method.values()) {
+            slices(name(method)).endRun(fsync.histogram(method));
+        }
     }
 
-    /** Returns the baselines, each aggregated over all slices. */
+    private BaselineRuns slices(final String name) {
+        return slices.computeIfAbsent(name, ignored -> new BaselineRuns());
+    }
+
+    /** Returns the baselines, each aggregated over all slices, and with each slice as a run. */
     public List<Baseline> results() {
         final Map<String, Object> methods = new LinkedHashMap<>();
         for (final FsyncBaseline.Method method : FsyncBaseline.Method.values()) {
@@ -96,8 +110,9 @@ public final class Baselines implements AutoCloseable {
             baselines.add(
                 Baseline.of(Baseline.CONCURRENT_FSYNC, concurrentFsync.histogram(), "threads", concurrentFsync.threads(), "method", fastest));
         }
+        baselines.replaceAll(baseline -> slices(Baseline.FSYNC.equals(baseline.name()) ? fastest : baseline.name()).addTo(baseline));
         baselines.addAll(groupCommits.results());
-        baselines.add(jitter(Baseline.JITTER, jitter));
+        baselines.add(slices(Baseline.JITTER).addTo(jitter(Baseline.JITTER, jitter)));
         return baselines;
     }
 

@@ -49,6 +49,7 @@ final class Bench implements AutoCloseable {
     private final LoadSession session;
     private final JitterMeter jitter;
     private Histogram jitterBefore = LatencyRecorder.newHistogram();
+    private BaselineRuns jitterRuns = new BaselineRuns();
     private double loadRate;
 
     Bench(final EmbeddedEngine engine, final DataOptions data, final Progress progress, final int batchSize) {
@@ -74,6 +75,14 @@ final class Bench implements AutoCloseable {
         if (jitter != null) {
             jitter.reset();
             jitterBefore.reset();
+            jitterRuns = new BaselineRuns();
+        }
+    }
+
+    /** Keeps the jitter since the last call or {@link #resetJitter} as that of one run. */
+    void endRun() {
+        if (jitter != null) {
+            jitterRuns.endRun(jitter.histogram());
         }
     }
 
@@ -154,7 +163,7 @@ final class Bench implements AutoCloseable {
         more.put("warnings", engine.engine().warnings());
         final List<Baseline> machine = new ArrayList<>(baselines);
         if (jitter != null) {
-            machine.add(Baselines.jitter(Baseline.JITTER_UNDER_LOAD, jitter));
+            machine.add(jitterRuns.addTo(Baselines.jitter(Baseline.JITTER_UNDER_LOAD, jitter)));
         }
         return new Document(
             command, engine.profile(), Figures.name(engine.durability()), all, MachineFacts.collect(directory.path()),

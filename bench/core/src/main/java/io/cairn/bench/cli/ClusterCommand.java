@@ -198,6 +198,7 @@ final class ClusterCommand extends DirectoryCommand {
         final List<Baseline> baselines = new ArrayList<>();
         final EmbeddedTarget target = newTarget(rig);
         final Histogram aeronRoundTrips = LatencyRecorder.newHistogram();
+        final BaselineRuns aeronRuns = new BaselineRuns();
         try (Baselines meter = new Baselines(directory.path(), Bench.recordBytes(cluster.data().bytes()),
             cluster.durability == Durability.GROUP ? (int) cluster.members : 1, durationNs)) {
             final LoadSession session = load(rig, target);
@@ -209,6 +210,7 @@ final class ClusterCommand extends DirectoryCommand {
                 meter.groupCommits().measureAtRatesOf(
                     series.stream().map(Series::result).toList(), Figures.name(cluster.durability), durationNs);
                 measureAeron(aeronRoundTrips);
+                aeronRuns.endRun(aeronRoundTrips);
                 rig.resume();
                 final List<Result> results = new ArrayList<>();
                 for (final int operation : operations) {
@@ -218,8 +220,8 @@ final class ClusterCommand extends DirectoryCommand {
                 }
                 byRun.add(results);
             }
-            baselines.add(Baseline.of(
-                Baseline.AERON_ROUND_TRIP, aeronRoundTrips, "messageBytes", MESSAGE_BYTES, "transport", Figures.name(cluster.transport)));
+            baselines.add(aeronRuns.addTo(Baseline.of(
+                Baseline.AERON_ROUND_TRIP, aeronRoundTrips, "messageBytes", MESSAGE_BYTES, "transport", Figures.name(cluster.transport))));
             baselines.addAll(meter.results());
         }
         target.close();

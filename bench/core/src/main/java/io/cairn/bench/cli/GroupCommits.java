@@ -77,10 +77,10 @@ public final class GroupCommits implements AutoCloseable {
         final List<Baseline> baselines = new ArrayList<>();
         byRate.forEach((ratePerSecond, groupCommit) -> {
             final Latency all = Latency.merge(groupCommit.runs);
-            final Map<String, Object> more = Json.object(
-                "count", all.histogram().getTotalCount(), "rate", ratePerSecond, "runs", groupCommit.runs.stream().map(Latency::toJson).toList());
+            final Map<String, Object> more = Json.object("count", all.histogram().getTotalCount(), "rate", ratePerSecond);
             final boolean isFirst = baselines.stream().noneMatch(baseline -> Baseline.GROUP_COMMIT.equals(baseline.name()));
-            baselines.add(new Baseline(Baseline.GROUP_COMMIT + (ratePerSecond == null ? "Closed" : isFirst ? "" : "At" + ratePerSecond), all, more));
+            final String name = Baseline.GROUP_COMMIT + (ratePerSecond == null ? "Closed" : isFirst ? "" : "At" + ratePerSecond);
+            baselines.add(new Baseline(name, all, more).withRuns(groupCommit.runs));
         });
         return baselines;
     }

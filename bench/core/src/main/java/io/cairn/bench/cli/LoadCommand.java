@@ -132,6 +132,7 @@ abstract class LoadCommand extends DirectoryCommand {
                 phase.series().forEach(series -> results.add(series.add(outcome, jitter)));
             }
             byRun.add(results);
+            bench.endRun();
             if (beforeRun == null) {
                 measureGroupCommit(bench, results);
             }

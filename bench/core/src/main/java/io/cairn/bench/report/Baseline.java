@@ -31,11 +31,24 @@ public record Baseline(String name, Latency latency, Map<String, Object> extraFi
     /** Stalls of the generator thread while it generates load. */
     public static final String JITTER_UNDER_LOAD = "jitterUnderLoad";
 
+    private static final long SAMPLES_IF_UNKNOWN = 10_000;
+
     /** Summarizes a histogram. The JSON fields are its count, followed by the given names and values. */
     public static Baseline of(final String name, final Histogram histogram, final Object... namesAndValues) {
         final Map<String, Object> fields = Json.object("count", histogram.getTotalCount());
         fields.putAll(Json.object(namesAndValues));
         return new Baseline(name, Latency.fromHistogram(histogram), fields);
+    }
+
+    /** Returns a copy that also lists each run, with its count and curve. The histograms of the runs must be known. */
+    public Baseline withRuns(final List<Latency> runs) {
+        final Map<String, Object> fields = new LinkedHashMap<>(extraFields);
+        fields.put("runs", runs.stream().map(run -> {
+            final Map<String, Object> json = run.toJson();
+            json.putAll(Json.object("count", run.histogram().getTotalCount(), "curve", run.curve()));
+            return json;
+        }).toList());
+        return new Baseline(name, latency, fields);
     }
 
     /** Returns the display name for tables and charts. */
@@ -93,7 +106,21 @@ public record Baseline(String name, Latency latency, Map<String, Object> extraFi
     }
 
     List<Latency> runs() {
-        return Json.objects(extraFields.get("runs")).map(run -> Latency.fromJson(run, null)).toList();
+        return Json.objects(extraFields.get("runs")).map(run -> Latency.fromJson(run, run.get("curve"))).toList();
+    }
+
+    /** Returns the median of the {@link #runs} at every percentile, as {@link Document#medianLatency} does for a series. */
+    Latency medianLatency() {
+        final List<Latency> runs = runs();
+        return runs.size() < 2 ? latency : Latency.median(runs);
+    }
+
+    /** Returns the fewest samples of any run, which is where the curve of {@link #medianLatency} ends. Older files have only the total. */
+    long fewestSamples() {
+        final long total = extraFields.get("count") instanceof final Number count ? count.longValue() : SAMPLES_IF_UNKNOWN;
+        final List<Map<String, Object>> runs = Json.objects(extraFields.get("runs")).toList();
+        return runs.stream().mapToLong(run -> run.get("count") instanceof final Number count ? count.longValue() : total / runs.size())
+            .min().orElse(total);
     }
 
     public Map<String, Object> toJson() {

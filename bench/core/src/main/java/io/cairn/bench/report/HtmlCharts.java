@@ -2,7 +2,7 @@ package io.cairn.bench.report;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Renders latency by percentile, with one chart for each operation. A product has the same colour in every chart, and a file the same line style.
@@ -10,7 +10,7 @@ import java.util.Set;
  */
 final class HtmlCharts {
     private static final List<String> LINE_STYLES = List.of("", " dotted", " dash-dot", " thin");
-    private static final Set<String> DISK_BASELINES = Set.of(Baseline.FSYNC, Baseline.CONCURRENT_FSYNC);
+    private static final int BASELINES_MAX = 2;
 
     private final List<Document> documents;
     private final List<String> names;
@@ -40,7 +40,7 @@ final class HtmlCharts {
         measured.stream().map(this::chartName).distinct().forEach(name -> out.append(chart(name)));
         return out.isEmpty() ? "" : Html.panel("Latency by percentile", "<p class=\"note\">Each curve is the median of the runs, as in the "
             + "headlines. Each step to the right is ten times rarer; the time axis is logarithmic. Dashed and grey: baselines of "
-            + "the machine, with all runs together, measured in "
+            + "the machine, measured in "
             + (documents.size() > 1 ? Html.escape(names.get(0)) : "the same run") + ".</p>\n" + out);
     }
 
@@ -58,9 +58,10 @@ final class HtmlCharts {
             }
         }
         for (final Baseline baseline : baselines(measured.stream().filter(result -> chartName(result).equals(name)).toList())) {
-            final long count = baseline.extraFields().get("count") instanceof final Number number ? number.longValue() : 10_000;
+            // Files of earlier releases do not have the runs of every baseline.
+            final String label = baseline.label() + (baseline.runs().isEmpty() && documents.get(0).runs().size() > 1 ? ", all runs together" : "");
             final String style = "s" + curves.size() + " floor f-" + baseline.name().replaceAll("[^A-Za-z0-9]", "-");
-            curves.add(new PercentileChart.Series(baseline.label(), style, baseline.latency(), count));
+            curves.add(new PercentileChart.Series(label, style, baseline.medianLatency(), baseline.fewestSamples()));
         }
         final StringBuilder out = new StringBuilder("<div class=\"percentiles\"><h3>" + Html.escape(name) + "</h3><div class=\"legend\">");
         for (int i = 0; i < curves.size(); i++) {
@@ -73,17 +74,25 @@ final class HtmlCharts {
             .append(Json.writeCompact(curves.stream().map(one -> one.latency().points()).toList())).append("</script></div>\n").toString();
     }
 
-    /** The disk's baselines belong beside fsynced writes. The others would crowd a chart of several products, so only the table has them there. */
+    /**
+     * Returns the baselines that are nearest to what the series do: the disk's for fsynced writes, a message's round trip for other writes, and the
+     * jitter for reads. A chart of several products has only the disk's. The tables have all of them.
+     */
     private List<Baseline> baselines(final List<Result> results) {
         final Document document = documents.get(0);
-        final boolean isSynced = results.stream().anyMatch(result -> result.waitsForFsync(document.durability()));
         final List<Baseline> groupCommits =
             results.stream().flatMap(result -> Baseline.groupCommit(document.baselines(), result, document.durability()).stream()).toList();
-        return document.baselines().stream().filter(baseline -> {
-            if (baseline.isGroupCommit()) {
-                return groupCommits.contains(baseline);
-            }
-            return DISK_BASELINES.contains(baseline.name()) ? isSynced && (!hasVariants || groupCommits.isEmpty()) : !hasVariants;
-        }).toList();
+        final List<String> others = new ArrayList<>();
+        if (results.stream().anyMatch(result -> result.waitsForFsync(document.durability())) && (!hasVariants || groupCommits.isEmpty())) {
+            others.addAll(List.of(Baseline.CONCURRENT_FSYNC, Baseline.FSYNC));
+        }
+        if (!hasVariants) {
+            others.add(Baseline.AERON_ROUND_TRIP);
+            results.stream().filter(result -> !result.isRead())
+                .forEach(result -> others.add(result.rate() == null ? Baseline.RING_ROUND_TRIP : Baseline.RING_AT_RATE));
+            others.addAll(List.of(Baseline.JITTER_UNDER_LOAD, Baseline.JITTER));
+        }
+        final Stream<Baseline> named = others.stream().flatMap(name -> document.baselines().stream().filter(one -> one.name().equals(name)));
+        return Stream.concat(groupCommits.stream(), named).distinct().limit(BASELINES_MAX).toList();
     }
 }

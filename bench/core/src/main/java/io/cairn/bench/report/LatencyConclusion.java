@@ -79,6 +79,6 @@ final class LatencyConclusion {
     }
 
     private static double median(final Baseline baseline, final String key) {
-        return baseline.runs().isEmpty() ? baseline.latency().percentile(key) : baseline.spread(key).median();
+        return baseline.medianLatency().percentile(key);
     }
 }

@@ -84,6 +84,12 @@ final class EmbeddedRunTest {
         for (final String floor : List.of(Baseline.RING_ROUND_TRIP, Baseline.FSYNC, Baseline.JITTER)) {
             assertTrue(baseline(document, floor).latency().max() > 0, floor);
         }
+        for (final Baseline baseline : document.baselines()) {
+            final List<Long> counts = ((List<?>) baseline.extraFields().get("runs")).stream()
+                .map(run -> (Long) ((Map<?, ?>) run).get("count")).toList();
+            assertEquals(baseline.extraFields().get("count"), counts.stream().mapToLong(Long::longValue).sum(), baseline.name());
+            assertTrue(counts.size() == 2 || Baseline.JITTER_UNDER_LOAD.equals(baseline.name()), baseline.name());
+        }
         assertTrue(Files.readString(directory.resolve("out.html")).contains("put, open 2,000/s"));
         assertTrue(Files.readString(directory.resolve("out.hgrm")).contains("TotalCount"));
         assertTrue(out.toString().contains("survives power loss"));
