@@ -128,6 +128,7 @@ public final class CommandLines {
         addPeersCommand(commandLine, "BookCommand", "Measures an order book with timers, events and snapshots, in turns with Aeron Cluster.", "book");
         for (final CommandLine subcommand : commandLine.getSubcommands().values()) {
             subcommand.getCommandSpec().mixinStandardHelpOptions(!(subcommand.getCommand() instanceof HelpCommand));
+            MethodHelp.addTo(subcommand);
         }
         return commandLine
             .setExecutionStrategy(CommandLines::execute)
