@@ -119,7 +119,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "a force of the log takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
+          summary: "an fsync of the log takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
       - alert: CairnClockOff
         expr: abs(cairn_clock_offset_seconds) > 1
         for: 5m
