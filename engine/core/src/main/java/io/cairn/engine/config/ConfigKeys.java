@@ -5,7 +5,10 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The registry of all configuration keys, in the order in which they are documented. */
+/**
+ * The registry of all configuration keys, in the order in which they are documented. {@code cairn profile explain} prints each key's whole text. The
+ * manual shows only its first clause, which must therefore make sense alone.
+ */
 public final class ConfigKeys {
     private static final Map<String, ConfigKey> BY_NAME = new LinkedHashMap<>();
 
@@ -28,9 +31,9 @@ public final class ConfigKeys {
 
     /** The maximum group commit delay if one thread both accepts commands and fsyncs. */
     public static final ConfigKey DURABILITY_GATHER = register(ConfigKey.duration("durability.gather", "300us").between("1us", "100ms").zeroIsOff()
-        .doc("Maximum group commit delay when one thread both accepts commands and fsyncs. An fsync waits for as many entries as the previous one "
-            + "covered, but at most this long after it and at most three times the duration of an fsync. If eight or more commands queued up during "
-            + "the previous fsync, it waits only until those are appended. "
+        .doc("How long an fsync may wait for more writes to share it. This group commit delay applies when one thread both accepts commands and "
+            + "fsyncs. An fsync waits for as many entries as the previous one covered, but at most this long after it and at most three times the "
+            + "duration of an fsync. If eight or more commands queued up during the previous fsync, it waits only until those are appended. "
             + "In callers mode it first waits for callers that the previous fsync answered and that are still waking up.")
         .cost("Longer fsyncs less often and saves CPU; when the load drops, a command waits up to this long, "
             + "or 1 to 2 ms if callers that are waking up get no core."));
@@ -44,7 +47,7 @@ public final class ConfigKeys {
     public static final ConfigKey IDLE_SEQUENCER = register(ConfigKey.choice("idle.sequencer", IdleKind.class, IdleKind.BACKOFF)
         .doc("Idle strategy of the Sequencer; in shared mode, of the thread that runs the Sequencer and the Applier. Under a light load, "
             + "backoff parks immediately.")
-        .cost("busy-spin takes a whole core; park adds up to a tenth of a millisecond to a write that finds it idle, and page reads do not poll."));
+        .cost("busy-spin takes a whole core; park adds up to a tenth of a millisecond to a write that finds it idle."));
 
     /** The Syncer's idle strategy; see {@link IdleKind}. */
     public static final ConfigKey IDLE_SYNCER = register(ConfigKey.choice("idle.syncer", IdleKind.class, IdleKind.BACKOFF)
@@ -140,8 +143,8 @@ public final class ConfigKeys {
     /** The limit on the estimated log replay time after a crash, which snapshots keep the node below. */
     public static final ConfigKey SNAPSHOT_TRIGGER_REPLAY = register(
         ConfigKey.duration("snapshot.trigger.replay", "9s").between("10ms", "1000000s").zeroIsOff()
-            .auto().doc("Bounds the estimated replay after a crash. Snapshots start early enough to stay below it, and a leader or single node "
-                + "slows writers if they cannot keep up. auto is 9s, or off if snapshot.trigger.ratio is 0.")
+            .auto().doc("Limit on the estimated time to replay the log after a crash. Snapshots start early enough to stay below it, and a leader "
+                + "or single node slows writers if they cannot keep up. auto is 9s, or off if snapshot.trigger.ratio is 0.")
             .cost("Shorter writes changed pages more often and lowers the highest write rate; longer delays the start after a crash."));
 
     /** The time with almost no writes after which the node takes a snapshot and frees disk space. */
@@ -167,7 +170,7 @@ public final class ConfigKeys {
 
     /** The number of snapshots to retain. */
     public static final ConfigKey SNAPSHOT_RETAIN = register(ConfigKey.integer("snapshot.retain", "2").between("2", "1000")
-        .doc("Number of snapshots to keep, with the older files that they need. 2 keeps only the newest, unless snapshot.fallback is on. "
+        .doc("Number of snapshots to keep, but 2 keeps only the newest unless snapshot.fallback is on. Each keeps the older files that it needs. "
             + "The fallback is kept in addition. A node that is short of disk space keeps only the newest and the fallback.")
         .cost("Each takes up to the size of the state on disk, and delays the removal of old files."));
 
@@ -178,9 +181,9 @@ public final class ConfigKeys {
 
     /** The maximum number of older snapshots that an incremental snapshot may depend on. */
     public static final ConfigKey SNAPSHOT_CHAIN_MAX = register(ConfigKey.integer("snapshot.chain.max", "64").between("0", "1000")
-        .auto().doc("The most older snapshots that a snapshot needs; it copies the live pages of any further ones, if the disk has room. "
-            + "With 0 every snapshot is a full one. Dead pages are removed regardless of this setting. auto is 64, or one for each 16m of stored "
-            + "state, up to 512 and an eighth of the limit on open files.")
+        .auto().doc("Maximum number of older snapshots that a snapshot depends on; it copies the live pages of any further ones, if the disk has "
+            + "room. With 0 every snapshot is a full one. Dead pages are removed regardless of this setting. auto is 64, or one for each 16m of "
+            + "stored state, up to 512 and an eighth of the limit on open files.")
         .cost("Longer chains take longer to open; shorter ones copy a large state more often."));
 
     /** The rate limit for writing snapshots, in bytes per second. */
@@ -204,7 +207,7 @@ public final class ConfigKeys {
 
     /** The number of entries kept before the log's compaction point, for slow followers and subscribers. */
     public static final ConfigKey LOG_TRAILING_ENTRIES = register(ConfigKey.integer("log.trailing.entries", "1000000").between("0", "1000000000000")
-        .auto().doc("Entries kept before the log's compaction point, for slow followers and subscribers. auto is 1000000; a number also turns off "
+        .auto().doc("Entries kept although a snapshot covers them, for slow followers and subscribers. auto is 1000000; a number also turns off "
             + "log.trailing.bytes.max while that is auto. If all three log.trailing keys are auto, an idle or closing node keeps the newest "
             + "16 MiB and what a follower or an open subscriber still needs; a compaction that you request keeps only the latter. "
             + "A node that is short of disk space keeps none.")
@@ -219,7 +222,7 @@ public final class ConfigKeys {
 
     /** The bytes of log kept before the log's compaction point, for slow followers and subscribers. */
     public static final ConfigKey LOG_TRAILING_BYTES = register(ConfigKey.size("log.trailing.bytes", "0").between("64k", "1024g").zeroIsOff()
-        .auto().doc("Bytes of log, in whole segments, kept before the log's compaction point, for slow followers and subscribers. Size it for the "
+        .auto().doc("Bytes of log, in whole segments, kept although a snapshot covers them, for slow followers and subscribers. Size it for the "
             + "writes that a member misses while it is down. Whichever of this and log.trailing.entries keeps more applies; 0 uses "
             + "log.trailing.entries alone. auto is 0.")
         .cost("Takes disk."));
@@ -391,8 +394,8 @@ public final class ConfigKeys {
 
     /** Selects how the Aeron media driver is run; see {@link DriverMode}. */
     public static final ConfigKey CLUSTER_DRIVER = register(ConfigKey.choice("cluster.driver", DriverMode.class, DriverMode.AUTO)
-        .doc("Which Aeron media driver a member uses: an embedded one on the Sequencer's thread (invoker), on one thread (shared) or on three "
-            + "(dedicated), or one that is already running (external). auto means shared with threading.mode=invoker, or with "
+        .doc("Which Aeron media driver does a member's network I/O. It is an embedded one on the Sequencer's thread (invoker), on one thread "
+            + "(shared) or on three (dedicated), or one that is already running (external). auto means shared with threading.mode=invoker, or with "
             + "threading.mode=dedicated on four or more cores; otherwise invoker.")
         .cost("invoker saves a thread switch but uses the Sequencer's time; dedicated needs three cores."));
 
@@ -403,7 +406,7 @@ public final class ConfigKeys {
 
     /** The maximum number of connections per member with one certificate subject. */
     public static final ConfigKey CLIENTS_IDENTITY_MAX = register(ConfigKey.integer("clients.identity.max", "0").between("0", "200")
-        .doc("Maximum number of connections per member whose certificates have the same subject; 0 for no limit.")
+        .doc("Maximum number of connections per member whose certificates have the same subject, or 0 for no limit.")
         .cost("Keeps one service from taking all of clients.max, but counts all processes that share a certificate."));
 
     /** The time without a message after which a remote client is considered dead. */
@@ -419,7 +422,7 @@ public final class ConfigKeys {
 
     /** Whether members authenticate each other; see {@link MembersProof}. */
     public static final ConfigKey CLUSTER_MEMBERS_PROOF = register(ConfigKey.choice("cluster.members.proof", MembersProof.class, MembersProof.AUTO)
-        .doc("Whether members with a secret authenticate each other: require ignores unauthenticated peers, accept allows them too (for a rolling "
+        .doc("Whether members with a secret authenticate each other. require ignores unauthenticated peers, accept allows them too (for a rolling "
             + "upgrade), off disables authentication. auto means require, or accept if an older version created the data directory. A member that "
             + "was once started with require keeps it under auto.")
         .cost("A MAC on each message; without it, anyone who can reach a member's ports can impersonate another member."));
@@ -431,8 +434,9 @@ public final class ConfigKeys {
 
     /** Whether a member requires, accepts or disables TLS; see {@link TlsMode}. */
     public static final ConfigKey TLS_MODE = register(ConfigKey.choice("tls.mode", TlsMode.class, TlsMode.AUTO)
-        .doc("require accepts only TLS from members and clients, accept allows clear text too (for a migration), off disables TLS. auto means " +
-            "off without certificates; with them require, or accept on an existing data directory that was not last started with require.")
+        .doc("Whether members and clients must use TLS. require accepts only TLS, accept allows clear text too (for a migration), off disables TLS. "
+            + "auto means off without certificates; with them require, or accept on an existing data directory that was not last started with "
+            + "require.")
         .cost("A few microseconds and about 1.3 KB of garbage for each message that is sent or received."));
 
     /** The rate limit for sending a snapshot to another member, in bytes per second. */

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Properties;
+import java.util.regex.Pattern;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,6 +18,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 class TuningPageTest {
     private static final String BEGIN = "<!-- keys -->\n";
     private static final String END = "<!-- /keys -->\n";
+    /** Ends the part of a key's text that the table shows. What an empty default means stays in. */
+    private static final Pattern CLAUSE_END = Pattern.compile("\\.( |$)|; (?!empty means)");
 
     @Test
     void shouldDescribeEveryKeyOfEveryProfile() throws IOException {
@@ -45,14 +48,23 @@ class TuningPageTest {
                 .map(key -> "`" + key.name() + "=" + profile.text(key) + "`").toList();
             text.append("| `").append(Profile.names().get(i)).append("` | ").append(String.join(", ", differences)).append(" |\n");
         }
-        text.append("\n## Keys\n\nEach key appears with its default (`balanced`) and, unless boolean or free text, its accepted values. ");
-        text.append("The cost is in italics.\n\n");
+        text.append("\n## Keys\n\n| key | default | range | meaning |\n|---|---|---|---|\n");
         for (final ConfigKey key : ConfigKeys.all()) {
-            final String allowed = key.allowed().replace(" to ", "\u2013").replace("0 = off", "0=off").replace("a power", "power");
-            text.append("* **`").append(key.name()).append('=').append(key.isAuto("auto") ? "auto" : balanced.text(key)).append("`**");
-            text.append(List.of("true|false", "a text").contains(allowed) ? "" : " (" + allowed.replace('|', '/') + ")");
-            text.append("<br>\n  ").append(key.doc()).append("None.".equals(key.cost()) ? "" : "<br>\n  *" + key.cost() + "*").append('\n');
+            final String meaning = CLAUSE_END.split(key.doc())[0];
+            text.append("| `" + key.name() + "` | " + defaultOf(key, balanced) + " | " + rangeOf(key) + " | " + meaning + ". |\n");
         }
         return text.append('\n').toString();
+    }
+
+    private static String defaultOf(final ConfigKey key, final EffectiveConfiguration balanced) {
+        if (key.isAuto("auto")) {
+            return "0".equals(key.defaultValue()) ? "`auto`" : "`auto` (" + key.defaultValue() + ")";
+        }
+        return balanced.text(key).isEmpty() ? "" : "`" + balanced.text(key) + "`";
+    }
+
+    private static String rangeOf(final ConfigKey key) {
+        return List.of("true|false", "a text").contains(key.allowed()) ? "" :
+            key.allowed().replace(" to ", "\u2013").replace("0 = off", "0=off").replace("a power", "power").replace("|", ", ");
     }
 }
