@@ -18,11 +18,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadFactory;
+import javax.tools.ToolProvider;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-/** Runs the recipes of docs/tuning.md for pinning threads, on two cores that this process may use. */
+/** Runs the commands of docs/tuning.md and the example that pin threads, on two cores that this process may use. */
 @Tag("full")
 @Timeout(180)
 @EnabledOnOs(OS.LINUX)
@@ -51,7 +52,9 @@ final class PinningTest {
 
     @Test
     void shouldPinTheThreadsOfAnEmbeddedEngine() throws Exception {
-        assertEquals(List.of(), new Snippets(page).compile(dir));
+        final String example = Page.root().resolve("docs/examples/PinnedThreads.java").toString();
+        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null,
+            "-proc:none", "-Xlint:all,-path,-options", "-Werror", "--release", "17", "-d", dir.toString(), example));
         try (URLClassLoader loader = new URLClassLoader(new URL[] {dir.toUri().toURL()})) {
             final int core = Integer.parseInt(ownCore);
             final ThreadFactory factory = (ThreadFactory)loader.loadClass("PinnedThreads").getConstructor(Map.class)
@@ -74,8 +77,7 @@ final class PinningTest {
         final String member = "127.0.0.1:" + OrderBookExampleTest.freePorts();
         final String cairn = "'" + Page.root().resolve("engine/bin/cairn") + "'";
         final String start = page.commented("start for pinning").text().replace("-c 0,1", "-c " + sharedCore)
-            .replace("$M", "0=" + member).replace("/var/lib/cairn", "data")
-            .replace("--secret-file /etc/cairn.secret", "--bootstrap >>out 2>&1")
+            .replace("127.0.0.1:24000", member).replace("/tmp/cairn-pinned", "data >>out 2>&1")
             .replace("engine/bin/cairn", cairn);
         final String pin = page.commented("pin").text().replaceAll("(?m) \\d$", " " + ownCore + " >/dev/null");
         final String read = """
