@@ -9,6 +9,13 @@ import io.cairn.wal.layout.SegmentDescriptor;
  *
  * <p>The rate is measured with the wall clock, because that is the clock that the simulator controls. A clock step only makes a few segments shorter
  * or longer.
+ *
+ * <p>The minimum holds one record of {@code wal.record.max}, which makes 2 MiB by default. A single node keeps that minimum with a higher limit; see
+ * {@link LongSegments}. A segment holds the recent writes, because a roll costs several fsyncs. The upper bounds, 1/16 of the space that the log may
+ * take and of what has been logged, override the write rate and the size of the log.
+ *
+ * <p>A spare is deleted once it is over four times what the recent peak needs, or over an eighth of the free space. An idle node, a nearly full
+ * volume and a compaction end an oversized last segment early, so that it can be compacted.
  */
 final class SegmentSizing {
     /** A segment is sized to hold the bytes that are written in this many milliseconds. */

@@ -8,6 +8,10 @@ package io.cairn.fsm.page;
  * <p>A queued chain never changes. If the writer runs out of pages, it may take a chain that has not been read yet, and the reader may then see any
  * pages and slots. Its result carries the chain's sequence number, and the writer looks at a result only before it takes the chain of that number. So
  * every result that is used was read entirely while its chain was intact.
+ *
+ * <p>These are the chains from before the last start. The arena keeps the links of those that it has written, in a field that a live page does not
+ * otherwise use. The writer still reads a chain itself if the state has three quarters of its maximum size, if 4,096 chains or 65,536 pages already
+ * wait, and in Kafka Streams stores. While any key has a time to live, it also reads the first page, which holds the expiry time.
  */
 final class DroppedOverflowChains {
     private static final int CAPACITY = 4096;

@@ -14,6 +14,9 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_OVERFLOW;
  *
  * <p>A long chain takes runs of consecutive ids. A snapshot stores pages in the order of their ids, which lets {@link #readAhead} fetch a run
  * with one read.
+ *
+ * <p>If a bounded search finds too few consecutive free ids, the chain takes new ids while less than a sixteenth of all ids are free, and otherwise
+ * the longest runs found. So a write needs no more pages or disk space, and at worst a get takes one read for each page.
  */
 final class OverflowPages {
     /** The first and largest window of {@link #readAhead}, in pages. */

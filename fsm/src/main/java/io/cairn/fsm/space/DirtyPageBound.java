@@ -29,7 +29,22 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <p>A delete changes one leaf: if that leaf merges or becomes empty, a neighbour changes in its place. A put changes at most two, by a shift or a
  * split. Either may repack one shared overflow page, remove one row of the expiry index, and change two paths of branches. With a
- * {@link BatchFootprint}, rows that share a leaf pay for it once; docs/decisions/disk-space.md has the argument.
+ * {@link BatchFootprint}, rows that share a leaf pay for it once.
+ *
+ * <p>The bound for a batch with a footprint charges:
+ * <ul>
+ * <li>Each leaf that a row reaches, and each branch above those leaves, twice. Such a page changes once, and its first split needs hardly any new
+ * bytes. A merge frees a page for the one that it changes.
+ * <li>Two neighbours on each side, because rows shift no further unless new rows fill the pages between.
+ * <li>Twice the rows' bytes, and branches for them, because further splits need new bytes.
+ * <li>The shared overflow pages that these leaves can have, because a page is shared only within one leaf.
+ * <li>Range deletes, sessions and places in the expiry index by rows, as without a footprint.
+ * </ul>
+ *
+ * <p>That bound does not depend on how full a page is, on its id, or on whether it is dirty, so a freeze or a snapshot cannot outdate it. The Applier
+ * finds the footprint once it has applied the whole log, and no other command is logged until the batch is decided. Ticks and session entries may
+ * come between, but they only remove rows from these trees. That merges leaves and never splits one, so the batch reaches no more of them. A new term
+ * discards the footprint.
  */
 public final class DirtyPageBound {
     /** The session table's rows that a command changes: its session, its reply, its deadline and the acknowledged replies. */

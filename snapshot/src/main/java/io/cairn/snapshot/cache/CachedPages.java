@@ -48,6 +48,14 @@ import static io.cairn.snapshot.cache.PageLocations.EXTENT_SHIFT;
  *
  * <p>The arena's writer changes page states. The snapshot store's thread marks pages clean and owns {@link PageLocations}. Any thread may read and
  * evict.
+ *
+ * <p>Two rules keep the cached pages equal to the files:
+ * <ol>
+ * <li>A page becomes evictable only after its snapshot is published. It is marked while it is still pinned, and any change clears the mark. A retired
+ * page, which no later snapshot needs, is evictable after the fsync, and keeps the file open if the snapshot fails.
+ * <li>Every read is checked against the page's checksum and id. A read that races with a move to another file or with the reuse of the id fails that
+ * check or its compare-and-set, and is repeated.
+ * </ol>
  */
 public final class CachedPages implements PageMemory, MissTimes {
     /** The number of page ids by which the table grows at a time. */

@@ -13,6 +13,10 @@ import java.util.function.BooleanSupplier;
  * needs processor time for each page, so on a busy machine misses would go to the device for seconds.
  *
  * <p>This changes neither a file nor the cache. The store's thread requests and claims it, and any one thread then runs it.
+ *
+ * <p>It needs Linux, native code, background threads and live pages that fit in the cache. Files and pages together must fit in the available memory
+ * of both the machine and the control group. The open does not wait for it. A read-only open does not prefetch, nor does a single command on a
+ * directory, such as {@code cairn kv put}.
  */
 final class FilePrefetch {
     /** Linux cuts a request down to the device's read-ahead size, which is this by default. */

@@ -16,6 +16,10 @@ import java.util.function.BooleanSupplier;
  *
  * <p>One waiter polls, and the others queue on this object's monitor. Unlike a {@code java.util.concurrent} lock, a monitor is released even if the
  * thread's stack overflows. Thread-safe.
+ *
+ * <p>The pool is short while three quarters of its reserve are in a grace period. The reserve is a sixteenth of the cache, at most 8,192 pages.
+ * Application reads and Kafka Streams stores then wait, and a virtual thread keeps its carrier meanwhile. The Applier and the allocation-free client
+ * never wait.
  */
 final class MissThrottle {
     /** The maximum wait. After it the cache grows instead, so that one stalled read cannot block all others. */

@@ -8,6 +8,10 @@ import static io.cairn.snapshot.cache.PageEntry.ADDRESS;
 /**
  * Moves changed pages to a {@link SpillFile} when the process is about to run out of memory. Only the arena's writer does that, between two of its
  * operations, so no page is being changed. A page keeps its state, and any thread that needs it brings it back. See docs/decisions/page-cache.md.
+ *
+ * <p>A page leaves memory only after an fsync, stays dirty, and is read back against its checksum. If that fails, the state is rebuilt. Its frame is
+ * reused after a grace period, so a tree then looks up again the addresses that it remembers from its last put. Recovery never needs the file,
+ * because the log holds every change that no snapshot does.
  */
 final class PageSpill {
     /** Pages are spilled, and the memory is checked, in steps of this size or of this share of a smaller cache. */

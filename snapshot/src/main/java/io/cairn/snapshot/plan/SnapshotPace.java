@@ -8,6 +8,30 @@ package io.cairn.snapshot.plan;
  * make it late, which lifts {@code snapshot.rate}. The others speed it up as far as those limits.
  *
  * <p>It does no I/O and allocates nothing. Owned by the Snapshotter.
+ *
+ * <pre>
+ * room                            from                                  to                                      lifts snapshot.rate
+ * replay time                     65 % of the limit: a snapshot is due  85 %: writers are slowed                yes
+ * cache that cannot be evicted    3/8: a snapshot is due                1/2: writers are slowed                 yes
+ * memory of old page versions     a fifth of the state                  twice that                              if it is auto, except under group
+ * new log                         none                                  snapshot.trigger.bytes                  yes
+ * new log                         none                                  as much as the snapshot replaces, but   no
+ *                                                                       at most a fifth of the disk in use
+ * disk                            twice the headroom of a short volume  a short volume                          once the volume is short
+ * pages under state.memory.max    those free at the snapshot's start    half of them                            no
+ * time                            the snapshot's start                  the pause before it, at most a minute   no
+ * </pre>
+ *
+ * <p>Each fifth counts as at least 64 MiB. A snapshot that is behind keeps its small writes. One that is late runs at full speed until it has caught
+ * up.
+ *
+ * <p>A snapshot is not paced while something waits for it: a request, a backup, a checkpoint, a compaction, a close, another member, a start, the
+ * handling of damage, or a write that finds too few free pages. It then goes at {@code snapshot.rate}, and faster if it is late or uses a room of
+ * memory. Nor is it paced on an idle node, with {@code snapshot.rate=0}, or if the machine has its own files, which follow the pages and may take any
+ * time.
+ *
+ * <p>Deleted snapshots and segments are freed within 80 % of the last snapshot's room of time, at 10 to 330 MiB a second. That time shrinks with the
+ * room on the disk, and is zero whenever a snapshot would not be paced.
  */
 final class SnapshotPace {
     /** A snapshot aims to end when this share of a room is used. */

@@ -1,8 +1,8 @@
 package io.cairn.snapshot.plan;
 
 /**
- * The quantities in which the {@link DiskBudget} reasons; docs/decisions/disk-space.md has their table. {@link #derive} assigns each field once, from
- * the measurements, the previous state and the fields above it. They are fields so that planning allocates nothing. Owned by the Snapshotter.
+ * The quantities in which the {@link DiskBudget} reasons. {@link #derive} assigns each field once, from the measurements, the previous state and the
+ * fields above it. They are fields so that planning allocates nothing. Owned by the Snapshotter.
  *
  * <pre>
  * needed   = next snapshot + cleaning
@@ -16,6 +16,22 @@ package io.cairn.snapshot.plan;
  *
  * capacity left  = free once everything is reclaimed - max(room to clean, room to delete)
  * </pre>
+ *
+ * <ul>
+ * <li><i>Free</i> is the volume's free space, and at most what {@code disk.max} or a quota leaves. The <i>capacity</i> is that plus what the node
+ * takes. Snapshot files count with their parity.
+ * <li><i>Needed</i> covers one step of cleaning, or a whole cycle with {@code snapshot.fallback=true}. That setting also raises the <i>weight</i> of
+ * a written byte from 1 to 2, because it is copied before anything is freed.
+ * <li><i>Growth</i> is the part of the writers' grant for commands that may add data. The <i>margin</i> is what it leaves for deletes: 1/32 of the
+ * capacity, between 8 and 256 MiB, and at most an eighth of it.
+ * <li>Space is <i>awaited</i> if a command or an entry waits for space that reclaiming could provide.
+ * <li>A node is <i>at capacity</i> if, even with everything reclaimed, the state would not leave room for deletes and an eighth of its size.
+ * <li>It is <i>short</i> below 4 margins of headroom, or if it is tight or at capacity. Every state but {@code AMPLE} is short.
+ * <li>It is <i>tight</i> below 2 margins, if the log is full, or if space is awaited. It is <i>low</i> below a quarter of a margin.
+ * <li>It is <i>exhausted</i> if it is low, the log is full, or space is awaited while nothing is being reclaimed.
+ * <li>It is <i>full</i> if it is at capacity, or low with nothing left to reclaim.
+ * <li>The counter {@code volume-headroom} is what writers may add before the node is low or at capacity.
+ * </ul>
  */
 final class SpaceTerms {
     /** A volume is short below this many margins of headroom, and tight below half as many. */

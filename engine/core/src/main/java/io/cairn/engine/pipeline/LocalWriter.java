@@ -15,11 +15,30 @@ import java.util.function.IntSupplier;
 
 /**
  * Runs a store's write on its caller's thread: take the writer's lock, admit, append and, unless the commit needs an fsync, apply. Whatever cannot be
- * done at once is left to the {@link DutyCycle}, and the caller waits for it outside the lock. Thread-safe; docs/decisions/pipeline.md argues why
- * interrupts, a full stack or heap, and closing are safe.
+ * done at once is left to the {@link DutyCycle}, and the caller waits for it outside the lock. Thread-safe.
  *
  * <p>Crash argument: a write is finished only by the Applier, which applies only committed entries, and under {@code group} the commit index follows
  * the fsynced position. These are the same steps as for a command from the ring; only the thread differs.
+ *
+ * <p>Other events are safe too:
+ * <ul>
+ * <li>The interrupt flag is cleared while a thread runs engine code. An interrupted waiter gets {@code UNKNOWN}, and leaves its write and its buffer
+ * to the engine.
+ * <li>A caller probes its stack first. If that is short, another thread does the write. If it is shorter still, the call overflows before anything
+ * has changed.
+ * <li>All that a write needs is allocated before the engine accepts it, and the lock and the lists allocate nothing, so a full heap loses no write.
+ * <li>An error in the engine is recorded before the lock is released, and checked by the next holder. Logged writes end as {@code UNKNOWN}, and the
+ * others as {@code CLOSED}.
+ * <li>A virtual thread queues its write and parks. It enters the monitors of the page cache and the callbacks pinned.
+ * <li>A close waits for the accepted writes, and then marks the end under the lock, before any memory is unmapped.
+ * <li>A read or {@code sync()} after asynchronous writes goes through the ring, whose requests are admitted after the writes that were queued before
+ * them.
+ * <li>Change streams read the same log and outcomes as for any other command.
+ * </ul>
+ *
+ * <p>A write that needs room or a segment is queued, and later writes queue behind it. One that waits for an fsync or the throttle is already logged.
+ * A caller waits for the lock only if other callers hold it and the commit needs no fsync. Otherwise it leaves its write for the next holder to
+ * append.
  */
 public final class LocalWriter implements StoreWriter {
     private static final long WINDOW_POLL_NS = TimeUnit.MILLISECONDS.toNanos(2);

@@ -14,7 +14,25 @@ import org.agrona.DirectBuffer;
 
 /**
  * Keeps the published state frozen while a long entry is applied, so that reads on other threads do not wait for that entry.
- * docs/decisions/pages.md argues why they stay linearizable. Owner: the Applier.
+ * Owner: the Applier.
+ *
+ * <p>An entry is long if it has over 4,096 rows or 1 MiB, or its ranges span more than a few leaves. A medium batch has more rows than a short one,
+ * or a narrow range. Copies would slow it noticeably, so it gets a freeze only while reads overlap such batches. The first of those reads may wait
+ * for one batch. Short entries change pages in place, because the copies would cost more than the wait.
+ *
+ * <p>After a freeze the entry copies each page that it changes, so no page of the published version gets a new stamp. Each tree remembers its root
+ * and size from before the entry, and readers start there. They take no pin and validate as always, so a read that outlasts the entry retries once
+ * its pages are reused. A new read view pins the frozen state without asking the Applier. These reads are linearizable:
+ * <ol>
+ * <li>The frozen state is the published version, which has every acknowledged write. The long entry is answered only after it is published.
+ * <li>A reader gets an old root only while the state is frozen at the reader's own version. That ends before anything of the entry is published, so a
+ * read that starts after another has seen the entry sees it too.
+ * <li>A reader loads the log time before the root, and the entry's time is stored after the freeze ends. So old rows never expire by a later time, at
+ * which the entry may have renewed them. The entry's own evictions come after the freeze.
+ * <li>The write buffer is flushed before the freeze, which publishes newer versions. A reader from before the flush gets no old root, and retries.
+ * <li>A member reads only once its read index is applied. If that includes the long entry, the read must wait, because another member may already
+ * have shown the entry.
+ * </ol>
  */
 final class LongEntries {
     /** A batch of this many rows takes a few milliseconds at most: in memory, and if each row reads its leaf from disk. */

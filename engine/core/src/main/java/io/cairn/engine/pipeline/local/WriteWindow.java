@@ -7,6 +7,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Limits, by number and by bytes, the local writes that no thread waits for: asynchronous ones, and blocking ones that their callers have abandoned.
  * The others are limited by the number of threads. Thread-safe.
+ *
+ * <p>The limits are {@code client.inflight.max} and {@code ingress.ring.size}. A blocking write waits only if abandoned ones fill the window.
  */
 public final class WriteWindow {
     private static final long RETRY_MAX_MS = 128;

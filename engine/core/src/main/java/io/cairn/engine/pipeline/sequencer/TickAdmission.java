@@ -14,11 +14,11 @@ import io.cairn.wal.layout.RecordDescriptor;
  * Appends the ticks that {@link TickSchedule} asks for. One that may fire a custom machine's timers reserves room like a command that adds data.
  *
  * <p>Only running a callback shows whether it needs room or frees some. So without room, ticks are logged one at a time, as trials, until together
- * they have added a small part of what is reserved for deletes. That cap rises by a sixteenth whenever the shortage has lasted twice as long.
- * Otherwise recurring timers would use it up at once, and a later one that frees room would never fire.
+ * they have added a small part of what is reserved for deletes, at most 1 MiB. That cap rises by a sixteenth whenever the shortage has lasted twice
+ * as long. Otherwise recurring timers would use it up at once, and a later one that frees room would never fire.
  *
- * <p>Nothing here is stored, and members apply whatever was logged. So each term has its own cap, which is 0 once much of the
- * reserve is gone. Owner: the Sequencer.
+ * <p>Nothing here is stored, and members apply whatever was logged. So each term has its own cap, which is 0 once half of the room for deletes is
+ * gone. Owner: the Sequencer.
  */
 final class TickAdmission {
     private static final long ASK_INTERVAL_MS = 1_000;

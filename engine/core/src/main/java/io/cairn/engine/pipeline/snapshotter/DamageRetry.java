@@ -12,6 +12,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Keeps reading a damaged snapshot while the node has no other that its log continues, because no timeout can tell a bad sector from a read error
  * that will pass. Once the snapshot verifies, the state is rebuilt from it. Runs on the Snapshotter.
+ *
+ * <p>It pauses while a snapshot is being written or received. Each attempt continues at the page that failed, after a pause that doubles.
  */
 final class DamageRetry implements AutoCloseable {
     private static final long PAUSE_MIN_NS = TimeUnit.SECONDS.toNanos(1);

@@ -24,7 +24,13 @@ import java.util.stream.Stream;
 
 import static io.cairn.snapshot.plan.DiskUse.withParity;
 
-/** Measures the files of a node, and who holds them, into the {@link DiskUse}. It knows nothing of the budget's state. Runs on the Snapshotter. */
+/**
+ * Measures the files of a node, and who holds them, into the {@link DiskUse}. It knows nothing of the budget's state. Runs on the Snapshotter.
+ *
+ * <p>It uses the sizes that the log and the store track, so it works on a simulated disk, and counts spill files and the deleted files that a view or
+ * a backup holds. From the metrics' walk of the directories it takes only the size of all other files. It samples every 2 ms while a nearly full node
+ * writes, and in every duty cycle while a command waits.
+ */
 final class DiskMeter {
     private static final long SAMPLE_AMPLE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long SAMPLE_TIGHT_NS = TimeUnit.MILLISECONDS.toNanos(2);

@@ -33,6 +33,17 @@ import static io.cairn.snapshot.plan.DiskUse.withoutParity;
  *
  * <p>Crash safety: a usable fallback is dropped only after every byte of the newest snapshot has been verified. The node then behaves as with
  * {@code snapshot.fallback=false}. This decision is not persisted, so after a restart the node keeps a fallback until space is short again.
+ *
+ * <p>On a leader that is short of space, the log is kept for followers that are up to 10 s behind, and writers are slowed meanwhile, unless the log
+ * itself has no room. The log for a member that is catching up is given up once it exceeds the headroom, a command or an entry waits for space, or
+ * the leader is exhausted. That member then gets a snapshot.
+ *
+ * <p>A follower stops applying before it would lose the room to clean. It compacts, waits for space, and asks the leader for a snapshot that fits
+ * into what is free. The leader sends its newest once that is small enough, even if it still has the follower's entries, because those may pass
+ * through a state that the follower cannot hold. A member refuses an incremental snapshot whose file or pages would take its reserve. The leader then
+ * offers a full one, and alternates between the two until one fits.
+ *
+ * <p>If another program has taken the reserve, a snapshot that failed is retried as soon as it fits, before the log can take that room.
  */
 final class DiskSpace {
     private static final long VERIFY_RETRY_NS = TimeUnit.SECONDS.toNanos(1);
