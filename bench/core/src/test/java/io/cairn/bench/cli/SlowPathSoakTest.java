@@ -41,6 +41,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /**
  * A slow path must make bulk work slower, and do nothing else. Three processes with default settings run in real time, so this needs an idle machine.
  * {@code -Dsoak.seconds} sets the length of the load.
+ *
+ * <p>A load at full speed, backups and a lock run for two minutes by default, and then a member is added. The test fails on an election, a lock in
+ * doubt, a failed write or backup, different digests or a second transfer. To run it on one path:
+ * <pre>
+ * mvn -B test -pl bench/core -am -DexcludedGroups=none -Dsurefire.failIfNoSpecifiedTests=false -Dtest='SlowPathSoakTest#*Lossy*'
+ * </pre>
  */
 @Tag("soak")
 @Timeout(value = 2, unit = TimeUnit.HOURS)

@@ -42,6 +42,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * table, a transaction that conflicts with nobody must commit at once, and outdated entries must go.
  * The index functions interrupt their callers with the steps of others, so that races repeat with the seed.
  * {@code -Dcairn.index.seeds=500} runs more seeds, and {@code -Dcairn.index.seed} names the first.
+ *
+ * <p>Real engines run on simulated disks and a virtual clock. A seed mixes every kind of command, transactions that look up and write, imports and
+ * expiry. A lookup may throw instead of answering, but not after the faults have ended.
  */
 @Tag("full")
 @Timeout(120)

@@ -48,6 +48,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /**
  * Makes single sectors unreadable in a block device below real ext4 and XFS. The store has the default settings, and no log that could stand in for
  * its snapshot. {@code -Dcairn.sectors.seeds=N} tries N places of each kind on each file system, and {@code -Dcairn.sectors.types} names these.
+ *
+ * <p>With the sector in a snapshot, a running store, a start, a backup and a restore must yield every row. With it in the log or a small file, a
+ * start must yield every row, or be refused so that a salvage works. The file system's own metadata is never damaged, and ZFS is not tested. The test
+ * needs root, {@code /dev/fuse}, loop devices and {@code xfs_io}.
  */
 @Tag("full")
 @Timeout(300)

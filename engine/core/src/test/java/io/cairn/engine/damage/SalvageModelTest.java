@@ -36,7 +36,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Salvages stores after seeded damage beyond the parity. {@code -Dsalvage.stores} and {@code -Dsalvage.first} choose other seeds. */
+/**
+ * Salvages stores after seeded damage beyond the parity. {@code -Dsalvage.stores} and {@code -Dsalvage.first} choose other seeds.
+ *
+ * <p>Each store has up to 10,000 rows in three tables, and half of the stores have a log to replay. Every exported row must equal the model's at the
+ * reported entry, and every missing one must lie in a named range. The test prints the share of rows saved for each kind of damage.
+ */
 @Tag("full")
 final class SalvageModelTest {
     @TempDir

@@ -5,6 +5,10 @@ import java.util.List;
 /**
  * One decoder, or several that belong together, under arbitrary bytes. A public class with a public constructor without parameters, since the guided
  * run makes it by its name. One thread.
+ *
+ * <p>For any input, a decoder must throw only its documented exception, in bounded time and memory, and leak no file. Accepted input must mean the
+ * same when it is encoded again, a byte changed under a checksum must be refused or harmless, and replicas must stay equal. Some inputs get corrected
+ * checksums, because few mutations would pass them.
  */
 public interface FuzzTarget extends AutoCloseable {
     /** Heap that any input may take, whatever it says: what is loaded on the way, and buffers of fixed lengths. */

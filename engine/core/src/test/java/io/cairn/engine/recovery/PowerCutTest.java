@@ -29,6 +29,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 /**
  * Power cuts on a real ext4, on a loop device of this test's own. A cut kills the writing process and shuts the file system down without flushing
  * its journal ({@code EXT4_IOC_SHUTDOWN}), so whatever is only in the page cache is lost. The device itself loses and reorders nothing.
+ *
+ * <p>Four threads write with {@code durability=group}, and every acknowledged put must be there after each of four cuts. The test needs root, loop
+ * devices and {@code xfs_io}.
  */
 @Tag("full")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

@@ -8,6 +8,9 @@ import java.util.stream.Stream;
  * A deliberate bug for mutation testing of the simulator: one piece of production source is replaced by another. The simulator must detect every
  * defect within a limited number of seeds, which shows that its faults and checks cover that code.
  *
+ * <p>Most defects must be caught within 60 seeds. Those that need several rare events get up to 400 seeds that favour them. A change to the product
+ * can give the first seed a different run, so when the output shows more than one seed tried, record the new one with {@link #startingAt}.
+ *
  * @param name      the name of the bug, which describes the wrong behaviour.
  * @param source    the file to change, as {@code module:path}, with the path relative to the module's {@code src/main/java}.
  * @param from      the text to replace, which must occur exactly once in the file.

@@ -22,6 +22,10 @@ import java.util.function.BooleanSupplier;
  * <li>An empty member joins with one transfer, although it then needs more than a minute to catch up.</li>
  * </ul>
  * Single-threaded.
+ *
+ * <p>Two to five members run on links of 64 to 256 KiB/s, with a round trip of 2 to 50 ms. The load must get at least half of the bandwidth. The
+ * {@link Defect}s {@code let-heartbeats-wait-behind-entries}, {@code log-commands-without-a-bound} and
+ * {@code keep-the-log-for-a-minute-after-a-transfer} show that each of the three checks can fail.
  */
 final class SlowPathScenario {
     private static final long SECOND_NS = 1_000 * Timeline.MS;

@@ -6,6 +6,10 @@ import java.util.SplittableRandom;
  * How a run differs from a cluster with fixed settings. The variant is drawn last in a {@link FaultMix}, and each option uses its own random numbers.
  * A seed run without variants ({@link Reduction#WITHOUT_VARIANTS}) is therefore unaffected by new options. Add new options at the end.
  *
+ * <p>About seven seeds in ten draw their settings, and two in five have permanent keys. About half each have an application, moving members and a
+ * bandwidth, which is from 256 KiB/s to 32 MiB/s. One in five runs a single node, one in five sick disks, one in eight an upgrade, one in nine a
+ * large state, one in sixteen a volume of 1.5 to 2 MiB, and one in seventeen a slow path.
+ *
  * @param isSingleNode whether the run uses one node without a cluster configuration.
  * @param isLargeState whether the {@link Application} loads hundreds of pages; on a single node, enough to overflow a cache that uses 2Q eviction.
  * @param isApplication whether an {@link Application} uses the blocking store.

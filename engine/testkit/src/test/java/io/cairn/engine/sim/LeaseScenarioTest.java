@@ -10,6 +10,10 @@ import java.util.stream.LongStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+/**
+ * Runs only seeds that have a {@link LeaseScenario}, which about one in sixteen does. {@code -Dcairn.lock.seeds=1000} runs more of them, and
+ * {@code -Dcairn.lock.first} chooses where the search for them begins.
+ */
 @Tag("full")
 final class LeaseScenarioTest {
     private static final long FIRST_SEED = Long.getLong("cairn.lock.first", 13);

@@ -21,6 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * Reads on the caller's thread are linearizable beside batches, transactions and snapshots, and the check notices when they are not.
+ * Four threads use one store while its pages split, merge and are evicted.
  */
 @Tag("full")
 @Tag("c2")

@@ -28,7 +28,20 @@ import java.util.function.Function;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Makes random calls on one table, and records what an application would learn from each. For one thread. */
+/**
+ * Makes random calls on one table, and records what an application would learn from each. For one thread.
+ *
+ * <p>The outcomes enter the history as follows:
+ * <ul>
+ * <li>A commit counts as its reads and writes, at one time during the call. A scan also reads the absent keys that it passes.</li>
+ * <li>An exception of the body, and a rollback or conflict after {@code begin()}, count as their reads.</li>
+ * <li>A write that bypasses the transaction counts as a read of the value that it carried out. In a speculative body it must throw.</li>
+ * <li>Any attempt of an ordinary update of the hot key, or of a function given to {@code asMap()}, counts as a read of that key, even if the attempt
+ * is discarded.</li>
+ * <li>{@code UNKNOWN} counts as a commit at any time after the call began, or as none.</li>
+ * <li>Any other failure, such as {@code NO_SPACE}, counts as nothing, so nobody may read its values.</li>
+ * </ul>
+ */
 final class TransactionCaller {
     private static final int KEYS = 12;
     private static final int HOT = 0;

@@ -10,7 +10,20 @@ import java.nio.file.Path;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Transactions of all forms are strictly serializable under faults, and the check notices when they are not. */
+/**
+ * Transactions of all forms are strictly serializable under faults, and the check notices when they are not.
+ *
+ * <p>Nine threads work on twelve keys, one of them hot. They mix {@code transaction}, {@code speculativeTransaction}, {@code asMap()},
+ * {@code begin()}, scans, iterators, plain writes and pinned versions. {@link TransactionCaller} records what they saw, and
+ * {@link SerializabilityChecker} searches for an order that explains it.
+ *
+ * <p>The test runs on a single node with default settings, and on three members with embedded and remote callers. Threads and network are real, and
+ * the disks are simulated. The disks fill up, and the leader is killed and restarts from what a crash or power loss leaves. A run goes on until every
+ * kind of call, outcome and fault has occurred, and prints the counts.
+ *
+ * <p>{@code -Dcairn.transaction.seeds=N} makes more runs. A seed fixes the random choices but not the threads' timing, so a failure prints the
+ * transactions that no order explains.
+ */
 @Tag("full")
 final class TransactionHistoryTest {
     private static final String SOURCES = "engine/core:io/cairn/engine/transaction/";

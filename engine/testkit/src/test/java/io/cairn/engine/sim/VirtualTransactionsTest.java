@@ -15,7 +15,16 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Contended transactions are strictly serializable on virtual time, where a seed repeats a failure. */
+/**
+ * Contended transactions are strictly serializable on virtual time, where a seed repeats a failure.
+ *
+ * <p>It runs the callers and the checker of {@link TransactionHistoryTest} against a single node. A group of callers reads and writes either on the
+ * caller's thread or through the rings, and some groups cannot pin versions. In each run the engine stalls for up to three seconds, crashes or loses
+ * power, and fills its disk. There is no failover, and calls do not time out. Threads switch only where they wait or read, so races within the queues
+ * are left to the real threads of that other test.
+ *
+ * <p>{@code -Dcairn.transaction.virtual.seeds=N} runs more seeds, and {@code -Dcairn.transaction.virtual.first} chooses the first.
+ */
 @Tag("full")
 final class VirtualTransactionsTest {
     private static final int SEEDS_MIN = 8;

@@ -15,6 +15,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /**
  * Plays an operator's months against a model. Every listed restore point must give exactly the model's rows, a backup that reports health must
  * restore, and nothing that is done to a copy may change its source. {@code -Dcairn.backup.seeds=1..500} chooses the seeds.
+ *
+ * <p>Real engines run on simulated disks and a virtual clock. A seed mixes backups, followers, retention, checkpoints, restores, rollbacks,
+ * failovers, deleted files, failing deletions, wrong clocks, full volumes and kills. Restore points are chosen by name, index or time. Retention must
+ * delete nothing early, and leave nothing that it could delete.
  */
 @Tag("full")
 final class BackupModelTest {
