@@ -8,6 +8,9 @@ package io.cairn.engine.raft;
  * after it has recovered. A sick member still campaigns eventually, because it may be the only one whose log can win.
  *
  * <p>Safety does not depend on this class: a member may transfer leadership, or not campaign, at any time.
+ *
+ * <p>A leader whose volume is full transfers leadership at once if it would have to refuse a write. A member with a full volume still takes over from
+ * a stalled leader if no healthy voter can.
  */
 final class SickMember {
     /** How long a member remains unfit to lead after it has recovered, in maximum election timeouts. */

@@ -2,7 +2,12 @@ package io.cairn.engine.transaction;
 
 import java.util.concurrent.TimeUnit;
 
-/** Decides how far the commits on one key may run ahead, and when they pause for writers outside the queue. Guarded by its {@link CommitChains}. */
+/**
+ * Decides how far the commits on one key may run ahead, and when they pause for writers outside the queue. Guarded by its {@link CommitChains}.
+ *
+ * <p>The failed batches of other writers leave gaps between the chain's log indexes. If there was a gap within {@link #GAP_MEMORY_NS}, the chain
+ * drains after {@link #ROUNDS_PER_PAUSE} commit latencies, and leaves the key alone for a third of that time.
+ */
 final class CommitChainPace {
     private static final int ROUNDS_PER_PAUSE = 8;
     /** The pause lasts nearly three rounds, so that it holds a whole attempt of another writer. */

@@ -18,6 +18,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * The batches that the transactions of one engine or client have in flight, by key, and the keys that they changed lately. All of it is advice for
  * {@link Guesses}: a missing or wrong record only causes a retry. See docs/decisions/hot-keys.md. Thread-safe; nothing waits inside the monitor.
+ *
+ * <p>Recording starts when a speculative transaction has to queue, and ends after {@link #UNCONTENDED_COMMITS_MAX} commits for which none had to. A
+ * transaction that writes more than {@link #KEYS_PER_COMMIT_MAX} keys keeps its turn until its commit.
  */
 final class CommitChains {
     static final int KEYS_PER_COMMIT_MAX = 1024;

@@ -24,6 +24,11 @@ import java.util.function.Function;
  * <p>Reads go to the live state. One that sees a later version is returned only if the {@link ReadValidation} finds a version in which it
  * and all earlier reads hold; the transaction then <i>moves</i> there. A move costs as much as the earlier reads did, so a large transaction moves to
  * a pinned version, and stays there for ten times as long as the move took. Its total cost therefore stays linear beside any writer.
+ *
+ * <p>Up to {@link #LIVE_CONDITIONS_MAX} conditions are validated without a pin: an embedded transaction reads them again or sends them as a query,
+ * and a remote one sends one query that includes the new read. A larger transaction does the same if it cannot pin, because the member is in invoker
+ * mode or all versions of the client are in use and too old. If its reads are too many for a query, it reads them again, then waits for a version,
+ * and at last fails with {@code UNAVAILABLE}.
  */
 final class ConsistentReads implements ReadSource {
     private static final int LIVE_CONDITIONS_MAX = 32;

@@ -23,6 +23,9 @@ import java.util.function.LongConsumer;
  * <p>A transaction acquires all its keys at once, when each is free and no older transaction is waiting for it. It holds no key while it waits, which
  * prevents deadlock. It keeps its age across attempts, which prevents starvation. A holder whose turn expires loses its keys to the waiters.
  * A waiter can be {@linkplain Locker#allowOvertaking overtaken} a bounded number of times.
+ *
+ * <p>While commits are chained, an embedded transaction yields up to {@link #YIELDS_MAX} times before it queues, because a turn is then shorter than
+ * a wake-up. A remote one gains nothing by that.
  */
 final class KeyQueues {
     private static final long TURN_FIRST_NS = TimeUnit.SECONDS.toNanos(1);

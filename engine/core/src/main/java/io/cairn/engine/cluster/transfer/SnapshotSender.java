@@ -18,6 +18,10 @@ import org.agrona.concurrent.UnsafeBuffer;
  *
  * <p>After a lost connection the offer is repeated, and the transfer resumes at the acknowledged position. Owned by the Snapshotter's thread, which
  * passes in the time.
+ *
+ * <p>The messages are defined in {@code transfer-messages.xml}. Before the first OFFER, the leader asks for the base of an incremental snapshot (ASK,
+ * BASE). Each snapshot is then streamed (CHUNK) within the receiver's window (ACK), until the receiver has published it (DONE). The sender keeps to
+ * {@code cluster.snapshot.rate}, and the receiver restores at four times that rate.
  */
 public final class SnapshotSender implements AutoCloseable {
     /** The phase of an outgoing transfer. */

@@ -13,6 +13,10 @@ import java.util.concurrent.TimeUnit;
  * <li>Heavy loss shrinks it too, because a queue may overflow before it causes that delay. Light loss does not.
  * </ul>
  *
+ * <p>A delay counts as a queue only if it behaves like one. It must persist for {@link #STANDING_NS}, or for one round trip if it comes with loss and
+ * without jitter. It must have grown gradually, since sudden rises count as jitter. And the stream must have at least half of the smallest window in
+ * flight.
+ *
  * <p>Owned by the driver's receiver thread.
  */
 final class AdaptiveWindow {

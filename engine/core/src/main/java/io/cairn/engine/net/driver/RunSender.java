@@ -17,6 +17,8 @@ import java.nio.channels.DatagramChannel;
  * there, and fit the receiver's window, are sent with it, and are skipped when Aeron offers them. So no datagram waits or is copied, and a failed
  * call loses nothing. Retransmissions are sent singly.
  *
+ * <p>Runs use {@code UDP_SEGMENT}. A socket that fails one with {@code EIO}, {@code EINVAL} or {@code EMSGSIZE} sends singly from then on.
+ *
  * <p>Owned by the driver's sender thread.
  */
 final class RunSender {

@@ -7,6 +7,8 @@ import org.agrona.concurrent.NanoClock;
  * Measures the time spent applying entries, for the counters and the estimate of the replay time. Two clock reads cost as much as a small command, so
  * small batches are sampled, and untimed entries are charged at the rate of the latest sample. A longer average would lag a change of workload, such
  * as from a bulk load to single puts. Owner: the Applier.
+ *
+ * <p>A batch is small if it has fewer than {@link PipelineCounts#APPLY_SAMPLE} entries, and one in that many small batches is timed.
  */
 final class ApplyTimer {
     /**

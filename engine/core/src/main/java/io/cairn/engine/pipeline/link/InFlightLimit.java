@@ -11,6 +11,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A narrow path delivers steadily, one message after another. Group commit delivers a batch after a pause, and would deliver a larger one in the
  * same time, so its rate is only what the limit has let it have. The limit therefore also has room for {@link #BATCHES} such batches.
+ *
+ * <p>A wait of over {@link #QUEUE_NS} that neither a queue nor a narrow path explains opens the limit at once, to {@link #BYTES_MIN} for each 100 ms,
+ * because growing from the minimum would take many such waits.
  */
 public final class InFlightLimit {
     private static final long BYTES_MIN = 128 << 10;

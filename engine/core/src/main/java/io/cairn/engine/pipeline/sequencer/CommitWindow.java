@@ -8,6 +8,10 @@ import io.cairn.engine.pipeline.link.InFlightLimit;
  * window {@linkplain ClientTurns in turn}. Owner: the Sequencer.
  *
  * <p>A client with very little uncommitted never waits. Lease time advances with the log even while nothing commits, so renewals must be logged.
+ *
+ * <p>The window is an {@link InFlightLimit}, so it grows by up to 4 MiB within several fsyncs if those are slow. If only the followers' fsyncs take
+ * over about 200 ms, entries above 256 KiB may commit one at a time. An entry that is longer than the whole window leaves the path idle for a round
+ * trip, and for about 100 ms more if other clients have had to wait.
  */
 final class CommitWindow {
     private static final int EXEMPT_BYTES = 4 << 10;

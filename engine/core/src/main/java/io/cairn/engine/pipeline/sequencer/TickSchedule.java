@@ -15,6 +15,9 @@ import io.cairn.fsm.StateAdmission;
  * <li>A custom machine may fire its timers only in ticks, so it gets them even while commands arrive.</li>
  * </ul>
  * All times are log time. Owner: the Sequencer.
+ *
+ * <p>For the key-value machine, a burst has up to 16 ticks, and a batch is followed by one tick for every 64 of its puts with a time to live. Ticks
+ * also drive the sweep of the expiry index after a range delete or a dropped table.
  */
 final class TickSchedule {
     /** The least time between ticks for expiry. Keys that expire close together share a tick; otherwise an idle node would write constantly. */

@@ -15,6 +15,10 @@ import java.util.concurrent.TimeUnit;
  * Decides whether a peer that could catch up from the log gets a snapshot, because that is cheaper. Replication continues beside the transfer, so a
  * failed one loses nothing. Each transfer replaces several times its size in entries, so transfers repeat only while the peer is slower than the
  * writes. Nothing here is durable. Owned by the Snapshotter.
+ *
+ * <p>A peer is slow if it ends two rounds of a second in a row lacking more than twice what it received in the round. A slow peer gets a snapshot if
+ * the entries that it lacks exceed four times the state, plus {@link #IN_FLIGHT_BYTES}. Within the trailing log, it gets one only if commits have
+ * waited for a whole round.
  */
 final class CatchUpChoice {
     private static final long ROUND_NS = TimeUnit.SECONDS.toNanos(1);

@@ -9,6 +9,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * Manages all watches of one client. It assigns each to a member, moves it if that member cannot serve it, and divides the buffer memory among them.
  * Owned by the client's network thread.
+ *
+ * <p>The watches get equal shares of the buffer, of at most {@link #BUFFER_BYTES_MAX}. A member holds two replies for each client, of 256 KiB or one
+ * entry each. On a bulk connection, a reply has up to 2 MiB, and a watch buffers up to twice its share.
  */
 final class Watches {
     private static final long TOTAL_BUFFER_BYTES = 32 << 20;
