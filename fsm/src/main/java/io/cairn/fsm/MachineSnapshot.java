@@ -11,7 +11,12 @@ public interface MachineSnapshot extends AutoCloseable {
     /** Returns true if the entire state is in the tables, as for {@link #IN_TABLES}, so that {@link #writeTo} has nothing to write. */
     boolean inTables();
 
-    /** Writes the state that is kept outside the tables to the sink, as named files. Called at most once. */
+    /**
+     * Writes the state that is kept outside the tables to the sink, as named files. Called at most once.
+     *
+     * <p>Closing the node, or receiving another member's snapshot, cancels this call and waits for it to end. The next {@link SnapshotSink#write}
+     * then throws. Code that runs for long without writing should check {@link SnapshotSink#isCancelled}.
+     */
     void writeTo(SnapshotSink sink);
 
     /** Releases the resources that this snapshot holds. */

@@ -351,7 +351,10 @@ public final class Cairn implements KeyValueStore {
         return store.await(future);
     }
 
-    /** Waits for requests in flight, then closes the engine. */
+    /**
+     * Waits for requests in flight, then closes the engine. A closed store keeps under a mebibyte of heap for as long as the application refers to it
+     * or to its tables.
+     */
     @Override
     public void close() {
         CloseHelper.closeAll(store, engine, () -> delete(temporaryDirectory), this::removeExitHook);

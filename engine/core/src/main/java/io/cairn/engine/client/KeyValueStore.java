@@ -25,6 +25,41 @@ import java.util.function.Function;
  * expired session automatically. In the threading mode {@code callers}, the default of a single node, stores need no session.
  *
  * <p>Errors are described in {@link KeyValueTable}. Once the engine is closed or has failed, every operation fails with {@link ReplyStatus#CLOSED}.
+ *
+ * <h2>When a read waits</h2>
+ *
+ * <p>In an embedded store, gets, {@link #multiGet}, scans and {@link #count} run on the caller's thread, without a lock, and do not wait for the
+ * fsyncs of other threads. On a cluster member they first ask the leader what is committed. A read can wait in three cases.
+ *
+ * <p><b>After an asynchronous write of the same store.</b> A read sees such writes from any thread, so it waits for those that may change its result.
+ * To avoid that, read through a second store of the same engine or {@code CairnClient}.
+ * <ul>
+ * <li>A write of one key, or a batch, delays gets and {@code multiGet} of its keys. It also delays scans, iterators, {@code count} and
+ *     {@code estimateSize} of its tables.</li>
+ * <li>A range delete, or a batch of more than about 250 keys, delays all reads of its tables.</li>
+ * <li>Creating or dropping a table delays all reads.</li>
+ * <li>Any write delays exports, reads of secondary indexes, and a transaction or {@code multiGet} that pins a version.</li>
+ * </ul>
+ *
+ * <p><b>In the engine's queue.</b> These reads are queued with the writes, and so can wait for an fsync or a large batch:
+ * <ul>
+ * <li>those that wait for an asynchronous write;</li>
+ * <li>{@code estimateSize}, and the lookup of a table by its name;</li>
+ * <li>asynchronous reads on a cluster member, and all reads in invoker mode;</li>
+ * <li>reads through {@link #withTimeout} that may need the disk. While the state exceeds the cache, or the cache warms up, that is every read
+ *     except a get of a cached value of up to one page;</li>
+ * <li>reads that keep conflicting with writes.</li>
+ * </ul>
+ *
+ * <p><b>During a large batch or range delete.</b> While it is applied, reads, index lookups, iterators and {@link #pin} normally answer at once, from
+ * the state before it. These are the exceptions:
+ * <ul>
+ * <li>An iterator, a pin or a read view that is opened while the batch is checked and logged waits until that is done. For the largest batches this
+ *     takes seconds.</li>
+ * <li>All reads may wait if the memory or {@code state.memory.max} has no room for a copy of the changed pages.</li>
+ * <li>On a cluster member, a read waits for a batch that is already committed.</li>
+ * <li>The first read after a time without reads may wait for one batch of a few thousand rows.</li>
+ * </ul>
  */
 public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     /** The name of the default table, which always exists. */

@@ -81,7 +81,11 @@ public interface KeyValueTable {
      */
     int id();
 
-    /** Returns the exact number of keys, excluding expired ones. */
+    /**
+     * Returns the exact number of keys, excluding expired ones. Expired keys that are not evicted yet are looked up on a pinned version. An
+     * asynchronous count, and an embedded one with a timeout, do that on the thread {@code cairn-counts}. A remote count always pins a version,
+     * because the client cannot know whether keys have expired.
+     */
     default long count() {
         return call(KeyValueTable::countAsync);
     }
@@ -92,8 +96,8 @@ public interface KeyValueTable {
     }
 
     /**
-     * Estimates the size of a range from a sample of at most 100 pages. Expired keys count until they are evicted. If a few pages hold most of the
-     * rows or bytes, the sample may miss them, or give them too much weight.
+     * Estimates the size of a range from a sample of at most 100 pages. Expired keys count until they are evicted. The estimate is usually within
+     * 25 %. But if a few pages hold most of the rows or bytes, the sample may miss them, or give them too much weight.
      *
      * @throws KeyValueException with {@code UNSUPPORTED} if the member that answers runs a release without estimates.
      */
@@ -178,7 +182,8 @@ public interface KeyValueTable {
 
     /**
      * Reads many keys. Each group of 1,024 keys, or 32 KiB of keys, is read from one version of the state, regardless of the size of the values. If
-     * the values exceed one reply while the state is changing, the read pins a version, as {@link #iterate} does.
+     * the values exceed one reply while the state is changing, the read pins a version, as {@link #iterate} does. A read that an embedded store runs
+     * on the caller's thread takes all its keys from one version.
      *
      * @param keys the keys, in any order; duplicates are allowed.
      * @return a value for each key, in the same order; null for an absent key.

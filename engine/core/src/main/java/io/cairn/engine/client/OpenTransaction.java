@@ -6,6 +6,11 @@ package io.cairn.engine.client;
  *
  * <p>Its reads, except {@linkplain #unchecked() unchecked} ones, all agree with one committed state, which is no older than the transaction. A read
  * that cannot agree with the earlier ones throws {@link TransactionConflictException}. So what it has read is valid even without a commit.
+ *
+ * <p>Its reads and writes are kept on the heap. If it is never closed, it holds nothing else after a minute at most.
+ *
+ * <p>On a {@code CairnClient} that has many large transactions beside a busy writer, a read may wait up to the client's timeout. If it then fails
+ * with {@code UNAVAILABLE}, it can be repeated. On a closed store, a commit with writes fails with {@code CLOSED}.
  */
 public interface OpenTransaction extends Transaction, AutoCloseable {
     /**
