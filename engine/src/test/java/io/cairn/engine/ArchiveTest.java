@@ -8,6 +8,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,6 +32,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 final class ArchiveTest {
     private static final Path SERVICE = Path.of("cli/src/archive/service");
     private static final Pattern METRIC = Pattern.compile("cairn_[a-z_]+");
+    private static final Pattern PAGE = Pattern.compile("docs/[\\w/-]+\\.md");
     private static final Pattern ARTIFACT = Pattern.compile("<artifactId>([^<]+)</artifactId>");
 
     @TempDir
@@ -65,8 +70,36 @@ final class ArchiveTest {
         assertEquals("Turin\n", run(home, "bin/cairn", "kv", "get", "city", "--data-dir", "data", "--profile", "small"));
         assertTrue(run(home, "engine/bin/cairn", "doctor").contains(", flags present\n"));
         assertTrue(Files.exists(home.resolve("service/cairn.service")));
-        for (final String page : List.of("README.md", "docs/configuration.md", "docs/kubernetes.md", "docs/formats/wal.md", "docs/latency.svg")) {
+        for (final String page : List.of("README.md", "docs/configuration.md", "docs/kubernetes.md", "docs/latency.svg")) {
             assertTrue(Files.exists(home.resolve(page)), page);
+        }
+        for (final String internal : List.of("architecture.md", "contributing.md", "decisions", "formats", "proof.md", "raft.md")) {
+            assertTrue(Files.notExists(home.resolve("docs").resolve(internal)), internal);
+        }
+        final Set<String> cited = citedPages(home);
+        assertTrue(cited.containsAll(List.of("docs/embedding.md", "docs/kubernetes.md")), cited::toString);
+        cited.forEach(page -> assertTrue(Files.exists(home.resolve(page)), page + " is cited, but not in the archive"));
+    }
+
+    /** Returns the pages that the service files and the messages in Cairn's classes name. */
+    private static Set<String> citedPages(final Path home) throws IOException {
+        final Set<String> pages = new TreeSet<>();
+        addCitedPages(home.resolve("service"), "", pages);
+        try (DirectoryStream<Path> jars = Files.newDirectoryStream(home.resolve("lib"), "cairn-*.jar")) {
+            for (final Path jar : jars) {
+                try (FileSystem classes = FileSystems.newFileSystem(jar)) {
+                    addCitedPages(classes.getPath("/"), ".class", pages);
+                }
+            }
+        }
+        return pages;
+    }
+
+    private static void addCitedPages(final Path directory, final String suffix, final Set<String> pages) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (final Path file : files.filter(each -> Files.isRegularFile(each) && each.toString().endsWith(suffix)).toList()) {
+                PAGE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1)).results().forEach(found -> pages.add(found.group()));
+            }
         }
     }
 
