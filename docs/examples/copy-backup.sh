@@ -1,5 +1,11 @@
 #!/bin/sh
 # Copies a backup, which may be written meanwhile, to a directory of its own that rsync can reach. See docs/backup.md.
+#
+# After exit code 0, the copy has everything that the backup had at the start, except what retention deleted meanwhile. All other files in the
+# destination are deleted, so it must be new, empty, or an earlier copy of the same history, which has the file .copy-of-HISTORY.
+#
+# What is new is sent from a verified temporary directory of hard links, beside the backup. STAGING names another place for that directory. On
+# another file system, it needs room for the whole backup. CAIRN names the program, if it is not on the PATH.
 set -eu
 [ $# = 2 ] && [ -n "$1" ] && [ -n "${2##*:}" ] || { echo "usage: $0 BACKUP [HOST:]DIRECTORY" >&2; exit 2; }
 backup=$(cd "$1" && pwd -P)

@@ -23,6 +23,9 @@ import java.util.stream.Stream;
  * file is copied from that open file, without a pause, and a manifest is written from memory. A snapshot that lacks anything else is damaged, and the
  * store's owner takes a full one of the state. Runs on the store's thread, except for {@link #isAny}.
  *
+ * <p>The volume and {@code disk.max} must have room for the copies, or for the full snapshot. A close waits for this work as long as it advances, and
+ * throws if a single node cannot save its state.
+ *
  * <p>Crash safety: the new file is fsynced in a temporary directory and then renamed, so a crash leaves it missing or whole.
  */
 final class MissingFiles {

@@ -45,7 +45,7 @@ final class EventTypes {
 
     @Name("io.cairn.WriteStall")
     @Label("Write Stall")
-    @Description("Writes were held back for a snapshot or for a log segment")
+    @Description("Writes were held back; the detail names the cause")
     static final class WriteStall extends OperationEvent {
     }
 

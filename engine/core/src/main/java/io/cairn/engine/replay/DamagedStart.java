@@ -12,6 +12,14 @@ import java.util.function.Predicate;
 /**
  * A snapshot with lost pages, from which a replay starts because no intact one will do.
  *
+ * <p>A damaged leaf or large value loses its rows, unless the log has replaced them. A damaged branch usually loses none, although the report may
+ * list key ranges that held no rows. Rows are lost if two tables have lost branches in the same key range. A damaged page index loses nothing, unless
+ * the pages that its damaged part lists are damaged too.
+ *
+ * <p>Without the list of tables, the writes in the log are lost. An older snapshot is read if there is one of similar size, and otherwise the tables
+ * are named {@code unnamed-1} and so on. If a branch is lost as well, each part of its table becomes a table, so keys that are reported as lost may
+ * be in another part. If there are too many parts, the smallest share tables named {@code mixed-1} and so on.
+ *
  * @param isContinued false if the log cannot be applied to it.
  */
 record DamagedStart(SnapshotManifest manifest, StoredTrees trees, boolean isContinued) {

@@ -19,6 +19,10 @@ import org.agrona.CloseHelper;
  * Restores a state for reads from a damaged snapshot, on a node that has no other snapshot and no peer. The key-value machine then knows which keys
  * are lost. A custom machine runs on the snapshot as it is, until a command needs a lost page.
  *
+ * <p>Meanwhile an iterator or export that reaches a lost page throws an exception that names the keys, and digests and {@code ReadView.scan} fail. A
+ * write that was under way gets {@code UNKNOWN}. Once the node has recovered, the views that were opened meanwhile fail, and a change stream that
+ * resumes from an earlier entry can get {@code COMPACTED}.
+ *
  * <p>Crash argument: such a node logs no command, and neither writes nor deletes a snapshot or a part of the log. So a restart finds the same
  * damage, a salvage finds every entry, and the store is whole again if the files are brought back.
  */

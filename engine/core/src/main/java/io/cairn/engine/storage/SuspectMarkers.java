@@ -11,6 +11,9 @@ import java.util.List;
  * The empty files {@code cairn.suspect-NAME} in a data directory, with which a reader in another process tells the running node of damage. The name
  * is that of a snapshot, or {@link #LOG}. A marker only causes a check or a snapshot, so it need not be durable or true. A simulated disk has no
  * other process, and so no markers.
+ *
+ * <p>The node repairs the file, or writes a new snapshot if it still has the pages in memory. A single node also replaces a damaged log entry with a
+ * snapshot. A close finishes these repairs first.
  */
 public record SuspectMarkers(StorageIo io, Path dir) {
     /** Stands for the log after the newest snapshot. */

@@ -48,7 +48,9 @@ import java.util.stream.Stream;
         "--list, --verify, --repair and --prune take no backup and need no source: cairn backup --verify --to BACKUP.",
         "",
         "With --follow, a line (or JSON document) with the last entry and the lag is printed every 10 s. SIGINT or SIGTERM copies the last "
-            + "writes and stops; after a kill, the same command continues."
+            + "writes and stops; after a kill, the same command continues.",
+        "",
+        "The fields of --json include name, index (the last entry), takenMs, snapshot, current, gaps and damaged (the number of findings)."
     })
 public final class BackupCommand extends DirectoryCommand implements Runnable {
     private static final Pattern AGE = Pattern.compile("0*([1-9]\\d{0,8})\\h*(s|secs?|seconds?|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?)");

@@ -32,7 +32,9 @@ import java.util.List;
     footer = {
         "",
         "To undo a mistake at entry N, restore --until N-1 from a backup taken with --log. TIME is local unless it names a zone:",
-        "'2026-03-14 09:30:00', 2026-03-14T08:30:00Z, 09:30, 'yesterday 17:00 UTC', '10 minutes ago'."
+        "'2026-03-14 09:30:00', 2026-03-14T08:30:00Z, 09:30, 'yesterday 17:00 UTC', '10 minutes ago',",
+        "'5:30 pm Europe/Rome', or @ and seconds or milliseconds since 1970. Ambiguous times are refused: a date alone,",
+        "03/04/2026, a zone such as CST, or an hour that a clock change repeats."
     })
 public final class RestoreCommand extends Subcommand implements Runnable {
     @Parameters(paramLabel = "BACKUP", description = "Directory that cairn backup wrote.")

@@ -7,6 +7,9 @@ import java.util.regex.Pattern;
 /**
  * The name of a backup: that of its snapshot, followed by {@code +INDEX} if log entries follow. Several backups can start from one snapshot.
  *
+ * <p>Without the suffix, a restore gives only the snapshot, and warns. The empty snapshot of a young store cannot be restored alone, nor can an old
+ * snapshot that is kept only for the pages that newer ones need.
+ *
  * @param index the last entry.
  */
 public record BackupName(String snapshot, long index) {

@@ -13,6 +13,8 @@ import java.util.function.Consumer;
  * Keeps a new copy from being readable by users who cannot read its source. It restricts the copy's top directory before any data is written, which
  * covers every file below it. It does nothing on a file system without Unix modes.
  *
+ * <p>A backup that comes over the network is for its owner alone. Later runs leave the permissions as the owner has set them.
+ *
  * @param mode the permission bits that a copy may have.
  * @param group the id of the group that those bits refer to, or null.
  */

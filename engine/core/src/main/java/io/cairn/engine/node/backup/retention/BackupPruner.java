@@ -34,6 +34,10 @@ import java.util.stream.Stream;
 /**
  * Deletes the backups that {@link Retention} gives up, and the files that only they need. The caller holds the writer's lock. Not thread-safe.
  *
+ * <p>One snapshot that shares no file with the newest is kept too, for {@code restore --snapshot}, unless the volume is full. Backups of a directory
+ * share the node's own snapshots, so deleting one frees those files only once the node has taken a newer snapshot. If a file cannot be deleted, each
+ * backup warns and tries again, and {@code --prune} fails.
+ *
  * <p>Crash safety: the catalogue withdraws a promise before its files go, and a snapshot goes before its base. A crash leaves only unused files,
  * which the next run deletes. If the volume has no room even for the catalogue, the files go first. A crash then makes the next run report as lost
  * what was to be deleted anyway.

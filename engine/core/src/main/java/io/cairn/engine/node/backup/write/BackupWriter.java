@@ -43,6 +43,9 @@ import java.util.TreeMap;
 /**
  * Performs one backup run. Not thread-safe.
  *
+ * <p>A damaged snapshot file is repaired from its parity. Any other damaged file is renamed to {@code NAME.damaged}, and copied again if the source
+ * has it.
+ *
  * <p>Crash safety: every file is fsynced and verified, then published by an atomic rename. The order is:
  * <ol>
  * <li>{@code backup.info} records the source's history id, before any file of that history exists. The catalogue records from
