@@ -6,6 +6,8 @@ import io.cairn.wal.layout.SegmentDescriptor;
 /**
  * Checks the pages of a segment before a cursor accesses them through the mapping, where an unreadable sector would crash the process. It checks
  * little after a seek, and twice as much each time while the cursor reads on. Used by the cursor's thread.
+ *
+ * <p>{@link LogStore} takes an entry of a sealed segment from the copy that checked it, and so does not fault its page into the mapping.
  */
 final class PageCheck {
     private static final int WINDOW_LENGTH_MIN = 8 << 10;

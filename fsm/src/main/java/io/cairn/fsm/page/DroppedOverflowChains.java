@@ -10,8 +10,8 @@ package io.cairn.fsm.page;
  * every result that is used was read entirely while its chain was intact.
  *
  * <p>These are the chains from before the last start. The arena keeps the links of those that it has written, in a field that a live page does not
- * otherwise use. The writer still reads a chain itself if the state has three quarters of its maximum size, if 4,096 chains or 65,536 pages already
- * wait, and in Kafka Streams stores. While any key has a time to live, it also reads the first page, which holds the expiry time.
+ * otherwise use. The writer still reads a chain itself if the state has three quarters of its maximum size, if this queue is full, and in Kafka
+ * Streams stores. While any key has a time to live, it also reads the first page, which holds the expiry time.
  */
 final class DroppedOverflowChains {
     private static final int CAPACITY = 4096;

@@ -16,6 +16,9 @@ import java.util.concurrent.TimeUnit;
  * least twice what it writes. If there are too many files, it also empties the smallest. Scratch files are subject to the same rules.
  *
  * <p>Runs on the snapshot store's thread.
+ *
+ * <p>A copy comes on top of that bound, and takes at most half of the free space. Since it frees more than it writes, {@code snapshot.rate} does not
+ * apply.
  */
 public final class RemovedFiles {
     public static final int FILES_MAX = 16;

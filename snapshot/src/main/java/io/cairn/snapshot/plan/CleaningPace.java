@@ -11,6 +11,10 @@ import java.util.Arrays;
  * copied while the waste is below the allowance. Above it, the bytes copied per byte written grow with the waste, and the chain settles at about
  * twice its live bytes.
  *
+ * <p>More space would save little. If overwrites are uniform and the chain is {@code c} times its live bytes, a fraction {@code u = exp(-x)} of a
+ * cleaned file is live, where {@code c = x / (1 - exp(-x))}. Each changed byte then costs {@code 1 / (1 - u)} bytes of writing: 1.7 if {@code c} is
+ * 1.5, 1.26 if it is 2, and 1.06 if it is 3. Real files hold more live bytes than this, because pages with few keys change less often.
+ *
  * @param storedBytes the stored bytes of each snapshot in the chain, oldest first.
  * @param liveBytes the bytes that the new snapshot still needs from each snapshot in the chain, oldest first.
  * @param changedBytes the estimated stored size of the changed pages.

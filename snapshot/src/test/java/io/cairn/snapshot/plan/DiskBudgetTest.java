@@ -152,7 +152,7 @@ final class DiskBudgetTest {
         check(use.commandBytes == 0 || isGranted || plan.refusesCommand || isSpaceComing || use.isLargestDeleteGuessed, "nobody waits in vain");
     }
 
-    /** The definitions of docs/decisions/disk-space.md. */
+    /** The definitions in {@link SpaceTerms}. */
     private void checkTerms() {
         final SpaceTerms terms = planner.budget.terms;
         check(terms.margin <= Math.max(2 * limits.unitBytes(), (use.roomBytes() + use.usedBytes) / 32), "the margin is 1/32 of a large volume");

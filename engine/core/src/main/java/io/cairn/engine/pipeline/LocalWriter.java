@@ -39,6 +39,9 @@ import java.util.function.IntSupplier;
  * <p>A write that needs room or a segment is queued, and later writes queue behind it. One that waits for an fsync or the throttle is already logged.
  * A caller waits for the lock only if other callers hold it and the commit needs no fsync. Otherwise it leaves its write for the next holder to
  * append.
+ *
+ * <p>A custom machine's reply that is longer than the command's buffer gets a new array, or {@code RESULT_DROPPED} if the heap is full. The machine
+ * sees what it would behind a ring and a session: requests in native memory, and ticks for {@code session.timeout} after each command.
  */
 public final class LocalWriter implements StoreWriter {
     private static final long WINDOW_POLL_NS = TimeUnit.MILLISECONDS.toNanos(2);

@@ -33,6 +33,8 @@ import org.agrona.DirectBuffer;
  * <li>A member reads only once its read index is applied. If that includes the long entry, the read must wait, because another member may already
  * have shown the entry.
  * </ol>
+ *
+ * <p>Nothing stored depends on the freeze, so each member decides alone.
  */
 final class LongEntries {
     /** A batch of this many rows takes a few milliseconds at most: in memory, and if each row reads its leaf from disk. */
