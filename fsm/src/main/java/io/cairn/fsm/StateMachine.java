@@ -13,9 +13,18 @@ import org.agrona.DirectBuffer;
  * {@link #ticksBound} and {@link #featureLevel}. These methods run concurrently with the others and must not access the machine's mutable state. The
  * Applier thread calls all other methods. With {@code threading.mode=callers}, application threads take turns as the Applier, one at a time.
  *
- * <p>An exception from {@code apply}, {@code tick}, {@code upgrade} or {@code restore} stops the node, because its state may have diverged.
- * One from a method that only reads, such as {@code query} or {@code validate}, fails at most that request. So does an {@link AssertionError},
- * {@link LinkageError}, {@link StackOverflowError} or {@link OutOfMemoryError}.
+ * <p>What an exception does depends on the method that throws it:
+ * <ul>
+ * <li>{@code apply}, {@code tick}, {@code upgrade} and {@code restore}: the node stops, because its state may have diverged.</li>
+ * <li>{@code query} and the methods that the Sequencer calls: that request fails with {@code MACHINE_FAILED}.</li>
+ * <li>{@code isLookingAhead}, {@code expect} and {@code prepare}: the commands are applied without prefetching.</li>
+ * <li>{@code hasTimers}, {@code nextTimerMs}, {@code ticksDue} and {@code timerPagesBound}: the machine gets a tick every
+ *     {@code log.tick.interval}.</li>
+ * <li>{@code snapshot}, and its result's {@code writeTo} and {@code close}: that snapshot fails.</li>
+ * </ul>
+ *
+ * <p>The same holds for an {@link AssertionError}, {@link LinkageError}, {@link StackOverflowError} or {@link OutOfMemoryError}. Any other
+ * {@link Error} stops the node.
  */
 public interface StateMachine extends AutoCloseable {
 

@@ -191,6 +191,10 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * <p>The body must get all stored data through its {@link Transaction}, and must hand nothing that it reads to another thread, cache or system.
      * Those may not yet have the rows to which such a value refers, and Cairn cannot detect that.
      *
+     * <p>Only {@code get}, {@code getRow}, {@code multiGet} and {@code increment} gain from this. A body is no faster than an ordinary one if it
+     * scans, iterates, looks up an index, writes to a table with a unique index, or reads through {@link Transaction#unchecked} or the store itself.
+     * Open tables beforehand, and look up indexes only through {@link TableIndex#in}, because a lookup without it throws.
+     *
      * @throws IllegalStateException if the body's thread writes to any store past the transaction, or runs another body. That call has no effect.
      */
     default <T> T speculativeTransaction(final Function<Transaction, T> body) {

@@ -57,7 +57,8 @@ public interface Transaction {
     /**
      * Returns an iterator that reads a range on demand. It sees the transaction's writes ahead of its position, also those made while it is open.
      * The transaction conflicts with a change to the rows that {@code hasNext} or {@code next} has reached, including their expiry, and with an
-     * insertion among them. What a seek skips is not read.
+     * insertion among them. Once the iterator has reached its end, that includes the rest of the range. A later row causes no conflict, even if it
+     * was prefetched, and neither does one that a seek skips.
      *
      * <p>The iterator pins nothing, can seek until it is closed, and ends with the transaction. It does not support {@link RowIterator#index}.
      */
@@ -70,6 +71,8 @@ public interface Transaction {
      * transaction's own writes, and otherwise committed data that is no older than the transaction. Two reads, or two rows of a range, may be from
      * different states. Writes through the view are ordinary writes: what they read, to keep an expiry or an index, is checked. So are a
      * lock's fence, and the range that an index deletes.
+     *
+     * <p>These reads may miss a row that another writer adds to a range whose rows this transaction has all deleted.
      */
     default Transaction unchecked() {
         throw new UnsupportedOperationException("this transaction has no unchecked reads");
