@@ -74,7 +74,7 @@ final class ClusterCommand extends DirectoryCommand {
         description = "Time of each phase (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
-    @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "2s", converter = Converters.DurationNs.class,
+    @Option(names = {"--warm-up", "--warmup"}, paramLabel = "TIME", defaultValue = "2s", converter = Converters.DurationNs.class,
         description = "Time of each phase before the first run, not recorded (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 

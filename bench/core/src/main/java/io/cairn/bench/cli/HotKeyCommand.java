@@ -37,7 +37,7 @@ final class HotKeyCommand extends DirectoryCommand {
         description = "Length of a turn (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
-    @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "6s", converter = Converters.DurationNs.class,
+    @Option(names = {"--warm-up", "--warmup"}, paramLabel = "TIME", defaultValue = "6s", converter = Converters.DurationNs.class,
         description = "Unmeasured time of each series before the first turn (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 

@@ -76,7 +76,7 @@ final class LatencyCommand extends LoadCommand {
         description = "Time of each phase: put and get, open and closed (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
-    @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "2s", converter = Converters.DurationNs.class,
+    @Option(names = {"--warm-up", "--warmup"}, paramLabel = "TIME", defaultValue = "2s", converter = Converters.DurationNs.class,
         description = "Unrecorded time of each phase, repeated until compilation has settled (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 

@@ -46,7 +46,7 @@ final class SnapshotCommand extends LoadCommand {
         description = "Time of each phase (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
-    @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "3s", converter = Converters.DurationNs.class,
+    @Option(names = {"--warm-up", "--warmup"}, paramLabel = "TIME", defaultValue = "3s", converter = Converters.DurationNs.class,
         description = "Time of load before the first run, not recorded (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 

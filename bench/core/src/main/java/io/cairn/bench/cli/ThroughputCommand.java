@@ -45,7 +45,7 @@ final class ThroughputCommand extends LoadCommand {
         description = "Time of each phase (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
-    @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "3s", converter = Converters.DurationNs.class,
+    @Option(names = {"--warm-up", "--warmup"}, paramLabel = "TIME", defaultValue = "3s", converter = Converters.DurationNs.class,
         description = "Unrecorded time of each operation, repeated until compilation has settled (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 

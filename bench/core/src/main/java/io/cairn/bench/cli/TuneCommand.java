@@ -1,6 +1,7 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.tune.Decision;
 import io.cairn.bench.tune.EngineTurns;
 import io.cairn.bench.tune.Tunable;
@@ -27,6 +28,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** {@code cairn-bench tune}: benchmarks the important settings on this machine and disk, and writes the faster values to a configuration file. */
 @Command(
@@ -208,14 +210,22 @@ final class TuneCommand extends DirectoryCommand {
         final long startNs = System.nanoTime();
         final List<Decision> decisions = new TuneRun(plan.runs(), report.recording(turns)).decide(
             tunables, () -> !isQuick || System.nanoTime() - startNs < QUICK_NS);
-        final String command = "cairn-bench " + String.join(" ", spec.commandLine().getParseResult().originalArgs());
-        final String text = report.file(command, file, decisions);
+        final String command = TunedFile.command(spec.commandLine().getParseResult().originalArgs());
+        final List<String> usage = TunedFile.usage(file.toString(), benchmark(plan, level));
+        final String text = report.file(command, usage, decisions);
         output.write(out(), report.document(decisions));
         out().println();
         OutputOptions.write(out(), file, () -> text);
         out().println("To use it:");
-        TunedFile.usage(file.toString()).forEach(line -> out().println("  " + line));
+        usage.forEach(line -> out().println("  " + line));
         out().flush();
         return 0;
+    }
+
+    /** Returns the arguments that measure the tuned load again. They name the durability, because a workload's own would replace the file's. */
+    private List<String> benchmark(final TunePlan plan, final Durability level) {
+        final Stream<String> command = workload == null ? Stream.of("latency") : Stream.of("run", workloadName == null ? "put" : workloadName,
+            "--threads", workload.threads().get(0).toString(), "--durability", Figures.name(level));
+        return Stream.concat(command, Stream.of("--rate", String.valueOf(plan.rate()), "--keys", String.valueOf(plan.keys()))).toList();
     }
 }

@@ -19,7 +19,6 @@ import io.cairn.engine.config.EffectiveConfiguration;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -82,11 +81,11 @@ final class TuneReport {
     }
 
     /** Returns the text of the tuned configuration file. */
-    String file(final String command, final Path file, final List<Decision> decisions) throws IOException {
+    String file(final String command, final List<String> usage, final List<Decision> decisions) throws IOException {
         final Map<String, Object> machine = MachineFacts.collect(directory.path());
         final List<String> head = new ArrayList<>();
         head.add("Written by cairn-bench tune. To use it:");
-        TunedFile.usage(file.toString()).forEach(line -> head.add("  " + line));
+        usage.forEach(line -> head.add("  " + line));
         head.add("machine:    " + machine.get("cores") + " cores, " + machine.get("processor") + ", " + machine.get("memory") + ", "
             + machine.get("system"));
         head.add("disk:       " + Files.getFileStore(directory.path()).name() + ", " + machine.get("fileSystem"));

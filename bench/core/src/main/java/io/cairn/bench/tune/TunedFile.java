@@ -3,6 +3,7 @@ package io.cairn.bench.tune;
 import io.cairn.engine.config.ConfigKeys;
 
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * Renders the configuration file that {@code tune} writes: a header that describes the environment, then each setting with the measurements of every
@@ -14,13 +15,31 @@ public final class TunedFile {
     private TunedFile() {
     }
 
-    /** Returns one line for each way to apply the file. */
+    /** Returns one line for each way to apply the file, with a placeholder for the workload. */
     public static List<String> usage(final String file) {
-        final String word = file.matches("[\\w./=+-]+") ? file : "'" + file.replace("'", "'\\''") + "'";
+        return usage(file, List.of("run", "WORKLOAD"));
+    }
+
+    /**
+     * Returns one line for each way to apply the file.
+     *
+     * @param benchmark the arguments of {@code cairn-bench} that measure the load for which the file was tuned.
+     */
+    public static List<String> usage(final String file, final List<String> benchmark) {
+        final String option = " --config " + quote(file);
         return List.of(
-            "a node:       cairn node --data-dir DIR --config " + word,
+            "a node:       cairn node --id 0 --members 0=127.0.0.1:24000 --bootstrap --data-dir DIR" + option,
             "in Java:      new EngineContext().configurationFile(Path.of(\"" + file.replaceAll("[\\\\\"]", "\\\\$0") + "\"))",
-            "to measure:   cairn-bench run WORKLOAD --config " + word);
+            "to measure:   " + command(benchmark) + option);
+    }
+
+    /** Returns a command line of {@code cairn-bench} from which a POSIX shell reads exactly these arguments. */
+    public static String command(final List<String> arguments) {
+        return arguments.stream().map(TunedFile::quote).collect(Collectors.joining(" ", "cairn-bench ", ""));
+    }
+
+    private static String quote(final String word) {
+        return word.matches("[\\w./=+,:-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 
     /**

@@ -56,7 +56,7 @@ final class BookCommand extends DirectoryCommand {
         description = "Least length of the phase with a snapshot; the one without takes half (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
-    @Option(names = "--warmup", paramLabel = "TIME", defaultValue = "30s", converter = Converters.DurationNs.class,
+    @Option(names = {"--warm-up", "--warmup"}, paramLabel = "TIME", defaultValue = "30s", converter = Converters.DurationNs.class,
         description = "Unmeasured orders on each product, during its first snapshot (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 

@@ -83,7 +83,7 @@ final class CapacityCommand extends BenchCommand {
         description = "open: time of the puts before the kill; several runs are killed between half of it and all (default: ${DEFAULT-VALUE}).")
     private long steadyNs;
 
-    @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "60s", converter = Converters.DurationNs.class,
+    @Option(names = {"--warm-up", "--warmup"}, paramLabel = "TIME", defaultValue = "60s", converter = Converters.DurationNs.class,
         description = "steady: time of the puts between the load and the recorded ones (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 

@@ -36,7 +36,7 @@ final class LocksCommand extends DirectoryCommand {
         description = "Length of a turn (default: ${DEFAULT-VALUE}).")
     private long durationNs;
 
-    @Option(names = "--warm-up", paramLabel = "TIME", defaultValue = "25s", converter = Converters.DurationNs.class,
+    @Option(names = {"--warm-up", "--warmup"}, paramLabel = "TIME", defaultValue = "25s", converter = Converters.DurationNs.class,
         description = "Unmeasured time of each product before the first turn (default: ${DEFAULT-VALUE}).")
     private long warmUpNs;
 

@@ -92,7 +92,7 @@ final class RunCommand extends DirectoryCommand {
     @Option(names = "--duration", paramLabel = "TIME", description = "Override its recorded time in each turn.")
     private String duration;
 
-    @Option(names = "--warmup", paramLabel = "TIME", description = "Override its unrecorded time in each turn.")
+    @Option(names = {"--warm-up", "--warmup"}, paramLabel = "TIME", description = "Override its unrecorded time in each turn.")
     private String warmUp;
 
     @Option(names = "--durability", paramLabel = "LEVEL", description = "Override its durability: group, os or interval.")
