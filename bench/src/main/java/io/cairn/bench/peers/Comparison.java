@@ -29,6 +29,7 @@ public final class Comparison {
     private final List<List<Result>> runs;
     private final List<String> cairnVariants;
     private final List<Baseline> baselines;
+    private final String reference;
     private final List<SeriesComparison> lines = new ArrayList<>();
 
     /**
@@ -39,6 +40,16 @@ public final class Comparison {
      * @param baselines the baselines, of which the plain group commits are used to judge the tails of fsynced writes.
      */
     public Comparison(final List<List<Result>> runs, final List<String> cairnVariants, final List<Baseline> baselines) {
+        this(runs, cairnVariants, baselines, null);
+    }
+
+    /**
+     * Builds a comparison that also judges configurations of Cairn against each other.
+     *
+     * @param reference the configuration against which the others are judged, as against a peer; or null.
+     */
+    public Comparison(final List<List<Result>> runs, final List<String> cairnVariants, final List<Baseline> baselines, final String reference) {
+        this.reference = reference;
         this.baselines = baselines;
         this.runs = runs;
         this.cairnVariants = cairnVariants;
@@ -54,7 +65,8 @@ public final class Comparison {
     }
 
     private boolean isComparable(final Result cairn, final Result peer) {
-        return cairnVariants.contains(product(cairn)) && !cairnVariants.contains(product(peer))
+        final boolean isOpponent = product(peer).equals(reference) ? !product(cairn).equals(reference) : !cairnVariants.contains(product(peer));
+        return cairnVariants.contains(product(cairn)) && isOpponent
             && Stream.of(SHAPE, DURABILITY).allMatch(field -> Objects.equals(cairn.extraFields().get(field), peer.extraFields().get(field)));
     }
 

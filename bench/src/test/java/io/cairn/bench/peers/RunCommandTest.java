@@ -5,6 +5,7 @@ import io.cairn.bench.cluster.MemberProcesses;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.report.SeriesComparison;
 import io.cairn.bench.report.Summary;
 import io.cairn.bench.workload.ServiceData;
 import io.cairn.engine.CairnClient;
@@ -93,6 +94,22 @@ final class RunCommandTest {
         assertEquals("100 90%, 4096-8192 10%", document.configuration().get("value.size"));
         assertEquals(8, ((List<?>) document.extraFields().get("timelines")).size());
         assertEquals("os", document.durability());
+        assertEquals(List.of(), out.toString().lines().filter(line -> line.length() > 120 && !line.startsWith("written: ")).toList());
+    }
+
+    @Test
+    void shouldJudgeEachVariantAgainstTheFirstCairnAndNameAProfileThatLosesItsDurability() throws IOException {
+        assertEquals(0, run("put --keys 10 --threads 1 --duration 5ms --warm-up 0 --runs 1 --no-timeline --profile small --json DIR/out.json "
+            + "--html DIR/out.html --variant profile=small --variant threading.mode=shared"), err.toString());
+
+        final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
+        assertEquals(List.of("cairn:profile=small / cairn", "cairn:threading.mode=shared / cairn"),
+            SeriesComparison.readAll(document).stream().map(one -> one.ownName() + " / " + one.otherName()).distinct().toList());
+        assertEquals(1, ((List<?>) document.extraFields().get(Document.NOTES)).size());
+        for (final String report : List.of(out.toString(), Files.readString(directory.resolve("out.html")))) {
+            assertTrue(report.contains("cairn:threading.mode=shared against cairn: undecided"), report);
+            assertTrue(report.contains("cairn:profile=small ran with durability os like every store here, although its profile has group"), report);
+        }
     }
 
     @Test

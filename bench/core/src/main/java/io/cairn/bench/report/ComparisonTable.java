@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Renders the comparisons of Cairn with its peers as text, one line per series and peer, and one more for each tail. Losses come first. */
 public final class ComparisonTable {
@@ -33,26 +34,39 @@ public final class ComparisonTable {
 
     /** Returns the lines of the table, or none if there is nothing to compare. */
     public static List<String> lines(final List<SeriesComparison> comparisons) {
-        if (comparisons.isEmpty()) {
-            return List.of();
-        }
         final boolean hasVariants = comparisons.stream().map(SeriesComparison::ownName).distinct().count() > 1;
         final Function<SeriesComparison, String> versus = one -> hasVariants ? one.ownName() + " / " + one.otherName() : one.otherName();
         final String names = "  %-" + width(comparisons, SeriesComparison::series) + "s  %-" + width(comparisons, versus) + "s  ";
+        return sections(comparisons, row -> {
+            final String start = String.format(Locale.ROOT, names, row.series(), versus.apply(row));
+            return Stream.concat(
+                Stream.of(start + figures(row.metrics().get(0), row.durability() == null ? "" : "  durability " + row.durability())),
+                row.metrics().stream().skip(1).map(tail -> " ".repeat(start.length()) + figures(tail, "")));
+        });
+    }
+
+    /** Returns the same table with the names above the figures, for {@link NarrowText}. */
+    static List<String> narrowLines(final List<SeriesComparison> comparisons) {
+        return sections(comparisons, row -> Stream.concat(
+            Stream.of("  " + row.series() + ": " + row.ownName() + " against " + row.otherName()
+                + (row.durability() == null ? "" : ", durability " + row.durability())),
+            row.metrics().stream().map(metric -> "    " + figures(metric, ""))));
+    }
+
+    private static List<String> sections(final List<SeriesComparison> comparisons, final Function<SeriesComparison, Stream<String>> layout) {
+        if (comparisons.isEmpty()) {
+            return List.of();
+        }
         final Map<Section, List<SeriesComparison>> sections =
             comparisons.stream().collect(Collectors.groupingBy(Section::classify, () -> new EnumMap<>(Section.class), Collectors.toList()));
         final List<String> lines = new ArrayList<>();
-        lines.add("Cairn against its peers by the medians of the runs, its own figure first: slower in "
+        lines.add(SeriesComparison.title(comparisons) + " by the medians of the runs, its own figure first: slower in "
             + sections.getOrDefault(Section.SLOWER, List.of()).size() + " of " + comparisons.size() + ", in the tail alone in "
             + sections.getOrDefault(Section.SLOWER_TAIL, List.of()).size() + ", undecided in "
             + sections.getOrDefault(Section.UNDECIDED, List.of()).size());
         sections.forEach((section, rows) -> {
             lines.add(section.title);
-            for (final SeriesComparison row : rows) {
-                final String start = String.format(Locale.ROOT, names, row.series(), versus.apply(row));
-                lines.add(start + figures(row.metrics().get(0), row.durability() == null ? "" : "  durability " + row.durability()));
-                row.metrics().stream().skip(1).forEach(tail -> lines.add(" ".repeat(start.length()) + figures(tail, "")));
-            }
+            rows.stream().flatMap(layout).forEach(lines::add);
         });
         return lines;
     }

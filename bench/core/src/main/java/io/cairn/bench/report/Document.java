@@ -35,6 +35,8 @@ public record Document(
     public static final int SCHEMA_VERSION = 1;
     /** The field of {@link #extraFields} that holds, for each embedded Cairn by name, the value in effect of every configuration key. */
     public static final String ENGINE_SETTINGS = "engineSettings";
+    /** The field of {@link #extraFields} that lists what a reader must know to understand the verdict. Reports show it beside the verdict. */
+    public static final String NOTES = "notes";
 
     private static final List<String> OWN_FIELDS = List.of(
         "schemaVersion", "command", "profile", "durability", "configuration", "machine", "results", "floors", "runs", "summary");

@@ -1,12 +1,13 @@
 package io.cairn.bench.report;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
  * Renders latency by percentile, with one chart for each operation. A product has the same colour in every chart, and a file the same line style.
- * Where there are no products or other variants, the colour shows the kind of load.
+ * Where there are no products or other variants, the colour shows the kind of load. The report of {@code tune} has one chart for each setting.
  */
 final class HtmlCharts {
     private static final List<String> LINE_STYLES = List.of("", " dotted", " dash-dot", " thin");
@@ -17,6 +18,8 @@ final class HtmlCharts {
     private final List<Result> measured;
     private final boolean hasVariants;
     private final List<String> colours;
+    /** The settings of a single report of {@code tune}, in the order of their charts. It is empty for any other report. */
+    private final List<String> tuned;
 
     HtmlCharts(final Differences differences) {
         documents = differences.documents();
@@ -24,9 +27,14 @@ final class HtmlCharts {
         measured = documents.stream().flatMap(document -> document.results().stream()).filter(result -> result.latency() != null).toList();
         hasVariants = measured.stream().anyMatch(result -> result.extraFields().containsKey(Result.VARIANT));
         colours = measured.stream().map(this::curveName).distinct().toList();
+        tuned = documents.size() == 1 && TuneConclusion.appliesTo(documents.get(0)) ?
+            new TuneConclusion(documents.get(0)).settings().stream().map(TuneConclusion.Setting::name).toList() : List.of();
     }
 
     private String chartName(final Result result) {
+        if (!tuned.isEmpty()) {
+            return TuneConclusion.settingOf(result);
+        }
         return hasVariants ? result.series() : result.operation();
     }
 
@@ -37,11 +45,11 @@ final class HtmlCharts {
 
     String render() {
         final StringBuilder out = new StringBuilder();
-        measured.stream().map(this::chartName).distinct().forEach(name -> out.append(chart(name)));
-        return out.isEmpty() ? "" : Html.panel("Latency by percentile", "<p class=\"note\">Each curve is the median of the runs, as in the "
-            + "headlines. Each step to the right is ten times rarer; the time axis is logarithmic. Dashed and grey: baselines of "
-            + "the machine, measured in "
-            + (documents.size() > 1 ? Html.escape(names.get(0)) : "the same run") + ".</p>\n" + out);
+        measured.stream().map(this::chartName).distinct().sorted(Comparator.comparingInt(tuned::indexOf)).forEach(name -> out.append(chart(name)));
+        final String baselines = documents.get(0).baselines().isEmpty() ? "" : " Dashed and grey: baselines of the machine, measured in "
+            + (documents.size() > 1 ? Html.escape(names.get(0)) : "the same run") + '.';
+        return out.isEmpty() ? "" : Html.panel("Latency by percentile", out + "<p class=\"note\">Each curve is the median of the runs, as in the "
+            + "headlines. Each step to the right is ten times rarer; the time axis is logarithmic." + baselines + "</p>\n");
     }
 
     private String chart(final String name) {
@@ -49,7 +57,7 @@ final class HtmlCharts {
         for (int i = 0; i < documents.size(); i++) {
             for (final Result result : documents.get(i).results()) {
                 if (result.latency() != null && chartName(result).equals(name)) {
-                    final int colour = colours.indexOf(curveName(result));
+                    final int colour = tuned.isEmpty() ? colours.indexOf(curveName(result)) : curves.size();
                     final String style = " c" + colour % Html.PALETTE + LINE_STYLES.get((i + colour / Html.PALETTE) % LINE_STYLES.size());
                     final String label = (documents.size() > 1 ? names.get(i) + ": " : "") + (curveName(result).isEmpty() ? name : curveName(result));
                     final long count = MetricComparison.fewestCalls(documents.get(i).runsOf(result).stream());

@@ -19,6 +19,15 @@ final class HtmlOverview {
             .collect(Collectors.joining("", "<section class=\"cards leaders\">\n", "</section>\n"));
     }
 
+    /** Renders the outcome of {@code tune}, with the medians of each setting that was tried. */
+    static String renderTuning(final TuneConclusion conclusion) {
+        final String settings = conclusion.settings().stream().map(setting -> "<p class=\"lead\"><b class=\""
+            + (setting.isChanged() ? "better" : "undecided") + "\">" + Html.escape(setting.describe()) + "</b>"
+            + range(conclusion.evidence(setting)) + "</p>").collect(Collectors.joining());
+        return "<section class=\"panel\"><p class=\"headline\">" + Html.escape(conclusion.headline()) + "</p><div class=\"leads\">" + settings
+            + "</div><p class=\"small\">By the medians of the turns.</p></section>\n";
+    }
+
     private static String card(final Standing pair) {
         final StringBuilder out = new StringBuilder("<div class=\"card\"><p class=\"headline\">" + Html.escape(pair.headline()) + "</p>");
         pair.largest(Verdict.BETTER).ifPresent(item -> out.append(lead("better", pair.own() + byUpTo(item), item)));

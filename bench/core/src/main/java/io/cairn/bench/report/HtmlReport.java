@@ -44,7 +44,6 @@ public final class HtmlReport {
 
     private String page() {
         final Document first = documents.get(0);
-        final List<SeriesComparison> peers = SeriesComparison.readAll(first);
         out.append("<main>\n<header>\n<h1>").append(escape(title())).append("</h1>\n<p class=\"chips\">");
         chips(first);
         out.append("</p>\n");
@@ -58,19 +57,34 @@ public final class HtmlReport {
             out.append(HtmlOverview.renderCards(differences.comparisons()));
             settings();
             renderComparison("Against " + names.get(0), differences.rule(), differences.comparisons());
-        } else if (peers.isEmpty()) {
-            cards(first);
+            out.append(new HtmlCharts(differences).render());
         } else {
-            out.append(HtmlOverview.renderCards(peers));
-            renderComparison("Cairn against its peers", Differences.rule(MetricComparison.TOLERANCE_IN_TURNS_PERCENT), peers);
+            verdictAndCharts(first);
         }
-        out.append(new HtmlCharts(differences).render());
         table();
         timelines();
         renderFindings();
         runs();
         context();
         return Html.page(title(), out.append("</main>\n<script>\n").append(Html.resource("report.js")).append("</script>\n"));
+    }
+
+    /** Renders who is ahead, then the charts that show it, and only then each compared figure. */
+    private void verdictAndCharts(final Document document) {
+        final List<SeriesComparison> peers = SeriesComparison.readAll(document);
+        final List<SeriesComparison> compared = "latency".equals(document.command()) ? new LatencyConclusion(document).comparisons() : peers;
+        out.append(compared.isEmpty() ? "" : HtmlOverview.renderCards(compared));
+        if (TuneConclusion.appliesTo(document)) {
+            out.append(HtmlOverview.renderTuning(new TuneConclusion(document)));
+        } else if (peers.isEmpty()) {
+            cards(document);
+        }
+        document.texts(Document.NOTES).forEach(note -> out.append("<p class=\"trust remark\">").append(escape(note)).append(".</p>\n"));
+        out.append(new HtmlCharts(differences).render());
+        if (!compared.isEmpty()) {
+            renderComparison(peers.isEmpty() ? "Cairn against this machine without it" : SeriesComparison.title(peers),
+                Differences.rule(MetricComparison.TOLERANCE_IN_TURNS_PERCENT), compared);
+        }
     }
 
     private String title() {
@@ -115,7 +129,7 @@ public final class HtmlReport {
             out.append("<div class=\"card\"><h2>").append(escape(result.label())).append("</h2><p class=\"big\">")
                 .append(Figures.nanos(median.p50()).replace(" ", "<small>")).append("</small> <span>median</span></p><p class=\"small\">p99 ")
                 .append(Figures.nanos(median.p99()))
-                .append(" · slowest of all runs ").append(Figures.nanos(result.latency().max())).append("</p></div>\n");
+                .append("<br>slowest of all runs ").append(Figures.nanos(result.latency().max())).append("</p></div>\n");
         }
         out.append("</section>\n");
     }

@@ -7,6 +7,7 @@ import java.util.Optional;
 /** The end of the report of {@code latency}: how fast puts and gets were, how far that is from the machine's own, and whether to trust it. */
 final class LatencyConclusion {
     private static final List<String> PERCENTILES = List.of("p50", "p99");
+    private static final List<String> JUDGED_PERCENTILES = List.of("p50", "p99", "p99.9");
     /** A percentile is rough if its slowest run took more than this many times as long as its fastest. */
     private static final double ROUGH_FACTOR = 1.5;
     /** With fewer calls, under ten lie above the 99th percentile. */
@@ -30,6 +31,24 @@ final class LatencyConclusion {
                 one.isRead() ? "no baseline" : baselineOf(one).map(baseline -> compare(one, baseline)).orElse("not measured")));
         }
         return rows;
+    }
+
+    /** Judges each series of writes against its baseline, as against a peer. A baseline with fewer calls in flight is no opponent. */
+    List<SeriesComparison> comparisons() {
+        return series.stream().filter(one -> !one.isRead() && !hasSeveralInFlight(one))
+            .flatMap(one -> baselineOf(one).map(baseline -> judge(one, baseline)).stream()).toList();
+    }
+
+    private SeriesComparison judge(final Result one, final Baseline baseline) {
+        final long calls = Math.min(MetricComparison.fewestCalls(document.runsOf(one).stream()), baseline.fewestSamples());
+        final List<Latency> runs = baseline.runs().isEmpty() ? List.of(baseline.latency()) : baseline.runs();
+        final List<MetricComparison> metrics = JUDGED_PERCENTILES.stream().map(key -> MetricComparison.ofAlternatingRuns(
+            key, spread(one, key), Spread.summarize(runs.stream().mapToDouble(run -> run.percentile(key))), calls)).toList();
+        return new SeriesComparison(one.label(), "cairn", baseline.isGroupCommit() ? "plain group commit" : baseline.label(), null, metrics);
+    }
+
+    private static boolean hasSeveralInFlight(final Result one) {
+        return one.extraFields().get("inFlight") instanceof final Number inFlight && inFlight.longValue() > 1;
     }
 
     String trust() {
@@ -73,9 +92,8 @@ final class LatencyConclusion {
     private String compare(final Result one, final Baseline baseline) {
         final List<String> factors = PERCENTILES.stream().map(key -> Figures.ratio(spread(one, key).median() / median(baseline, key))).toList();
         final List<String> times = PERCENTILES.stream().map(key -> Figures.nanos(median(baseline, key))).toList();
-        final boolean hasSeveralInFlight = one.extraFields().get("inFlight") instanceof final Number inFlight && inFlight.longValue() > 1;
         return String.join(" and ", factors) + " the " + baseline.label() + " (" + String.join(" and ", times)
-            + (hasSeveralInFlight ? ", with only 1 in flight)" : ")");
+            + (hasSeveralInFlight(one) ? ", with only 1 in flight)" : ")");
     }
 
     private static double median(final Baseline baseline, final String key) {

@@ -26,6 +26,20 @@ public record SeriesComparison(String series, String ownName, String otherName, 
         return Json.list(document.extraFields().get(FIELD)).stream().map(item -> fromJson(item, document)).toList();
     }
 
+    /** Returns true if this judges a variant, such as {@code cairn:profile=small}, against the Cairn from which it differs. */
+    boolean isOfVariant() {
+        return ownName.startsWith(otherName + ':');
+    }
+
+    /** Says who is compared with whom. */
+    static String title(final List<SeriesComparison> comparisons) {
+        final long variants = comparisons.stream().filter(SeriesComparison::isOfVariant).count();
+        if (variants == 0) {
+            return "Cairn against its peers";
+        }
+        return variants == comparisons.size() ? "Each variant against the first Cairn" : "Each Cairn against the peers and the first Cairn";
+    }
+
     public Map<String, Object> toJson() {
         final Map<String, Object> figures = new LinkedHashMap<>();
         metrics.forEach(metric -> figures.put(metric.metric(), metric.toJson()));

@@ -18,16 +18,20 @@ public final class TextReport {
     private static final int BYTES_WIDTH = 8;
     private static final int NAME_WIDTH_MIN = 24;
     private static final int SPIKES_MAX = 10;
+    private static final int FACTS_WIDTH = 130;
 
     private final StringBuilder out = new StringBuilder(4096);
+    /** True if the report must fit in the width of {@link NarrowText}. */
+    private final boolean isNarrow;
     private int nameWidth = NAME_WIDTH_MIN;
 
-    private TextReport() {
+    private TextReport(final boolean isNarrow) {
+        this.isNarrow = isNarrow;
     }
 
     /** Renders one document. Every line ends with a line feed. */
     public static String render(final Document document) {
-        return new TextReport().renderSingle(document);
+        return "run".equals(document.command()) ? new TextReport(true).renderRun(document) : new TextReport(false).renderSingle(document);
     }
 
     /**
@@ -35,13 +39,32 @@ public final class TextReport {
      * line feed.
      */
     public static String compare(final Differences differences) {
-        return new TextReport().renderComparison(differences);
+        return new TextReport(false).renderComparison(differences);
     }
 
-    private String renderSingle(final Document document) {
+    private String renderRun(final Document document) {
+        head(document);
+        out.append(NarrowText.percentiles(document));
+        allocations(document);
+        out.append(document.runs().size() < 2 ? "" : NarrowText.spreads(document));
+        spikes(Timeline.readAll(document));
+        paragraph(ComparisonTable.narrowLines(SeriesComparison.readAll(document)));
+        paragraph(Caveats.otherFindings(document));
+        return NarrowText.wrap(out.toString());
+    }
+
+    private void head(final Document document) {
         appendTitle(document);
         warnings(Caveats.collect(document));
         headlines(SeriesComparison.readAll(document));
+        if (TuneConclusion.appliesTo(document)) {
+            out.append(new TuneConclusion(document).headline()).append("\n\n");
+        }
+        document.texts(Document.NOTES).forEach(note -> out.append("note: ").append(note).append("\n\n"));
+    }
+
+    private String renderSingle(final Document document) {
+        head(document);
         document.results().forEach(result -> widen(result.label()));
         document.baselines().forEach(baseline -> widen("  " + baseline.label()));
         if (document.results().stream().allMatch(Result::isMicrobenchmark)) {
@@ -145,7 +168,7 @@ public final class TextReport {
                 continue;
             }
             final String text = HtmlReport.splitCamelCase(fact.getKey()) + ' ' + fact.getValue();
-            if (width > 0 && width + text.length() > 130) {
+            if (width > 0 && width + text.length() > (isNarrow ? NarrowText.WIDTH - separator.length() : FACTS_WIDTH)) {
                 out.append('\n');
                 separator = "";
                 width = 0;
@@ -242,7 +265,15 @@ public final class TextReport {
             return;
         }
         out.append('\n');
-        columns(Stream.concat(Stream.of(List.of("worst spikes", "operation", "at", "latency", "cause", "overlapped by")), rows.stream()).toList());
+        final Stream<List<String>> all =
+            Stream.concat(Stream.of(List.of("worst spikes", "operation", "at", "latency", "cause", "overlapped by")), rows.stream());
+        columns(isNarrow ? all.flatMap(TextReport::withLastCellBelow).toList() : all.toList());
+    }
+
+    private static Stream<List<String>> withLastCellBelow(final List<String> row) {
+        final String last = row.get(row.size() - 1);
+        final List<String> others = row.subList(0, row.size() - 1);
+        return last.isEmpty() ? Stream.of(others) : Stream.of(others, List.of("    " + last));
     }
 
     private static List<String> spikeRow(final String label, final Timeline.Spike spike) {

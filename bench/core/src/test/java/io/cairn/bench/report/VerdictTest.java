@@ -8,6 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -93,5 +94,54 @@ final class VerdictTest {
         assertEquals(expected == Verdict.BETTER ? "win" : "tie", read.toJson().get("verdict"));
         assertEquals(expected != Verdict.BETTER, TextReport.render(document).contains("a run had " + Figures.count(calls) + " calls"));
         assertEquals(expected == Verdict.BETTER, page(document).contains("×"));
+    }
+
+    private static void assertInOrder(final String page, final String... parts) {
+        final List<Integer> positions = Stream.of(parts).map(part -> page.indexOf(part, page.indexOf("<main>"))).toList();
+        assertTrue(positions.get(0) >= 0 && positions.equals(positions.stream().sorted().toList()), positions::toString);
+    }
+
+    @Test
+    void shouldShowTheChartBeforeTheComparedFigures() {
+        assertInOrder(page(undecided()), "class=\"headline\"", "<svg class=\"chart\"", "class=\"compared\"");
+    }
+
+    @Test
+    void shouldSayWhetherCairnOrItsBaselineIsAheadInTheReportOfLatency() {
+        final List<Result> puts = Stream.of(400, 400, 400).map(us -> run("cairn", us, 10_000).withExtraFields(Map.of())).toList();
+        final List<Latency> disk = Stream.of(100, 100, 9_000).map(us -> run("disk", us, 10_000).latency()).toList();
+        final Baseline baseline = Baseline.of(Baseline.GROUP_COMMIT, Latency.merge(disk).histogram(), "rate", 100L);
+
+        assertInOrder(page(latency(puts, baseline.withRuns(disk))), "the largest difference favours plain group commit", "<svg");
+        assertInOrder(page(latency(puts, baseline.withRuns(disk.subList(0, 2)))), "plain group commit is ahead of cairn in 2 of 3 figures", "<svg");
+    }
+
+    private static Document latency(final List<Result> runs, final Baseline baseline) {
+        return new Document("latency", null, "group", Map.of(), Map.of(), List.of(Result.merge(runs)), List.of(baseline),
+            runs.stream().map(List::of).toList(), Map.of());
+    }
+
+    @Test
+    void shouldBeginTheReportOfTuneWithTheChangeAndItsChart() {
+        final List<Result> results = List.of(run("a=1", 100, 1_000), run("a=2", 100, 1_000), run("b=1", 400, 1_000), run("b=2", 100, 1_000));
+        final Map<String, Object> tried = Map.of("1", "", "2", "");
+        final Map<String, Object> settings = Json.object("a", Map.of("before", "1", "value", "1", "tried", tried),
+            "b", Map.of("before", "1", "value", "2", "tried", tried), "c", Map.of("before", "1", "value", "1", "tried", Map.of()));
+        final Document document =
+            new Document("tune", null, null, Map.of(), Map.of(), results, List.of(), List.of(results), Map.of("settings", settings));
+
+        assertInOrder(page(document), "Faster with b=2<", "b: 2 is ahead of 1", "p99 100 µs, against p50 10.0 µs and p99 400 µs", "a stays 1",
+            "<h3>b</h3>", "<h3>a</h3>");
+        assertFalse(page(document).contains("c stays") || page(document).contains("class=\"big\""));
+        assertTrue(TextReport.render(document).contains("\nFaster with b=2\n"));
+    }
+
+    @Test
+    void shouldFitTheTextOfRunInItsWidthWithoutLosingAWord() {
+        final String finding = "a long finding of 12.5 ms, so use --runs 5 or more ".repeat(9).strip();
+        final String text = TextReport.render(undecided().withFinding(finding));
+
+        assertEquals(List.of(), text.lines().filter(line -> line.length() > 120 || line.endsWith("12.5") || line.endsWith("--runs")).toList());
+        assertTrue(text.replace("\n  ", " ").contains(finding), text);
     }
 }

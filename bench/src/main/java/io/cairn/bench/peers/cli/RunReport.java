@@ -30,7 +30,8 @@ import java.util.Map;
 /** Builds the report of {@code cairn-bench run} from its measurements. */
 record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores stores) {
     Document document(final DataDirectory directory, final List<Baseline> baselines) {
-        final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList(), baselines);
+        final List<String> cairns = peers.stream().filter(Peer::isCairn).map(Peer::name).toList();
+        final Comparison comparison = new Comparison(run.runs(), cairns, baselines, RunStores.CAIRN);
         final List<Result> results = comparison.merged();
         final EffectiveConfiguration embedded = stores.configurations().values().stream().findFirst().orElse(null);
         final Map<String, Object> configuration = configuration(embedded);
@@ -70,6 +71,7 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
         stores.configurations().forEach((name, values) -> engineSettings.put(name, EngineSettings.valuesInEffect(values)));
 
         final Map<String, Object> more = Json.object("findings", findings, SeriesComparison.FIELD, comparison.toJson(), "passedOver", skipped);
+        more.put(Document.NOTES, stores.durabilityNotes(workload));
         if (embedded != null) {
             more.put(Document.ENGINE_SETTINGS, engineSettings);
         }

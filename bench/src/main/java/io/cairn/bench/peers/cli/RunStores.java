@@ -4,6 +4,7 @@ import io.cairn.bench.cli.BenchException;
 import io.cairn.bench.cli.DataOptions;
 import io.cairn.bench.embedded.EngineSettings;
 import io.cairn.bench.peers.service.WorkloadPeer;
+import io.cairn.bench.report.Figures;
 import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.RemoteCairn;
 import io.cairn.bench.workload.SharedCairn;
@@ -35,7 +36,9 @@ import java.util.stream.Stream;
 
 /** The options of {@code cairn-bench run} that select and configure the stores. */
 final class RunStores {
-    private static final String CAIRN = "cairn";
+    /** The name of the first Cairn, against which the variants are judged. */
+    static final String CAIRN = "cairn";
+
     private static final String PROFILE = "profile";
     private static final List<String> EMBEDDED_OPTIONS = List.of("--durability", "--profile", "--config", "--set", "--variant");
     /** The allowed syntax of {@code --variant}. It is restrictive because the text is also used as a directory name. */
@@ -56,7 +59,7 @@ final class RunStores {
 
     @Option(names = "--variant", paramLabel = "KEY=VALUE,...",
         description = "One more Cairn that takes turns and differs in these keys, such as threading.mode=shared or profile=low-latency; "
-            + "may be repeated.")
+            + "may be repeated. It is judged against the first Cairn, and has the same durability, whatever its profile.")
     private List<String> variants = new ArrayList<>();
 
     @Option(names = "--cluster", paramLabel = "HOST:PORT,...",
@@ -158,7 +161,7 @@ final class RunStores {
                 machine.isSelected() ? new SharedMachine(machine.requests(), this::clientContext) : new RemoteCairn(this::clientContext));
         } else {
             addEmbedded(stores, CAIRN, settings(workload, Map.of()));
-            variants.forEach(variant -> addEmbedded(stores, CAIRN + ':' + variant.replace(',', '+'), settings(workload, keys(variant))));
+            variants.forEach(variant -> addEmbedded(stores, name(variant), settings(workload, keys(variant))));
         }
         if (!products.isEmpty() && workload.durability() == Durability.INTERVAL) {
             throw new BenchException("durability interval has no counterpart in the peers: use os or group");
@@ -174,6 +177,24 @@ final class RunStores {
                 .ifPresentOrElse(reason -> skipped.put(product, reason), () -> stores.put(product, store));
         }
         return stores;
+    }
+
+    private static String name(final String variant) {
+        return CAIRN + ':' + variant.replace(',', '+');
+    }
+
+    /** Returns a note for each variant whose profile has another durability than the workload's, at which all stores run. */
+    List<String> durabilityNotes(final Workload workload) {
+        final List<String> notes = new ArrayList<>();
+        for (final String variant : variants.stream().filter(one -> keys(one).containsKey(PROFILE)).toList()) {
+            final String own = new EngineSettings(keys(variant).get(PROFILE), null, null, Map.of()).conclude().text(ConfigKeys.DURABILITY);
+            final String used = Figures.name(workload.durability());
+            if (!own.equals(used)) {
+                notes.add(name(variant) + " ran with durability " + used + " like every store here, although its profile has " + own
+                    + "; --durability " + own + " changes it for all stores");
+            }
+        }
+        return notes;
     }
 
     /** Returns the selected peers that cannot run the workload, each with the reason. */

@@ -1,0 +1,123 @@
+package io.cairn.bench.report;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.DoubleFunction;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Lays out the report of {@code run} in {@value #WIDTH} columns. Its tables name each series once, above a row for each store. */
+final class NarrowText {
+    static final int WIDTH = 120;
+
+    private static final int GAP = 2;
+    private static final List<String> RANGED_PERCENTILES = List.of("p50", "p99", "p99.9");
+
+    private record Row(String group, String name, List<String> cells) {
+        static Row of(final Result result, final List<String> cells) {
+            return new Row(result.series(), "  " + result.extraFields().getOrDefault(Result.VARIANT, "cairn"), cells);
+        }
+
+        static Row of(final Baseline baseline, final List<String> cells) {
+            return new Row("baselines of the machine, in this run", "  " + baseline.label(), cells);
+        }
+    }
+
+    private NarrowText() {
+    }
+
+    /** Returns the table of all runs together. */
+    static String percentiles(final Document document) {
+        final Stream<Row> series = document.results().stream().map(result -> Row.of(result, HtmlReport.cells(result.latency(),
+            result.formatRate(result.achievedRate()), Figures.count(result.count()),
+            Figures.bytesPerOperation(result.allocatedBytesPerOperation()))));
+        final Stream<Row> baselines = document.baselines().stream().map(baseline -> Row.of(baseline, HtmlReport.cells(baseline.latency())));
+        return table(document.aggregation(), List.of("50%", "90%", "99%", "99.9%", "99.99%", "max", "ops/s", "count", "B/op"),
+            Stream.concat(series, baselines).toList());
+    }
+
+    /** Returns the tables of the medians and ranges of the runs, of which there must be several. */
+    static String spreads(final Document document) {
+        final List<Summary> summaries = Summary.summarize(document.runs());
+        final Stream<Row> series = summaries.stream().map(summary -> Row.of(summary.sample(), ranges(summary::spread)));
+        final Stream<Row> baselines =
+            document.baselines().stream().filter(baseline -> !baseline.runs().isEmpty()).map(baseline -> Row.of(baseline, ranges(baseline::spread)));
+        final List<Row> rates = summaries.stream().map(summary -> Row.of(summary.sample(), List.of(
+            range(summary.spread(Summary.RATE), summary.sample()::formatRate), range(summary.spread(Summary.CORES), Figures::threeDigits)))).toList();
+        final String title = "median of " + document.runs().size() + " runs (lowest – highest)";
+        return '\n' + table(title, List.of("50%", "99%", "99.9%"), Stream.concat(series, baselines).toList())
+            + '\n' + table(title, List.of("ops/s", Summary.CORES), rates);
+    }
+
+    private static List<String> ranges(final Function<String, Spread> spreads) {
+        return RANGED_PERCENTILES.stream().map(key -> range(spreads.apply(key), Figures::nanos)).toList();
+    }
+
+    private static String range(final Spread spread, final DoubleFunction<String> unit) {
+        return spread == null ? "–" : unit.apply(spread.median()) + " (" + spread.range(unit) + ')';
+    }
+
+    /** Aligns the cells to the right. A name that leaves them too little room gets a line of its own. */
+    private static String table(final String title, final List<String> headings, final List<Row> rows) {
+        final int[] widths = headings.stream().mapToInt(heading -> GAP + heading.length()).toArray();
+        int room = WIDTH;
+        for (int i = 0; i < widths.length; i++) {
+            for (final Row row : rows) {
+                widths[i] = Math.max(widths[i], i < row.cells().size() ? GAP + row.cells().get(i).length() : 0);
+            }
+            room -= widths[i];
+        }
+        final int nameWidth = Math.max(0, Math.min(room, rows.stream().mapToInt(row -> row.name().length()).reduce(title.length(), Math::max)));
+        final StringBuilder out = new StringBuilder(line(title, nameWidth, headings, widths));
+        final Map<String, List<Row>> groups = rows.stream().collect(Collectors.groupingBy(Row::group, LinkedHashMap::new, Collectors.toList()));
+        groups.forEach((group, members) -> {
+            out.append(group).append('\n');
+            members.forEach(row -> out.append(line(row.name(), nameWidth, row.cells(), widths)));
+        });
+        return out.toString();
+    }
+
+    private static String line(final String name, final int nameWidth, final List<String> cells, final int[] widths) {
+        final StringBuilder out = new StringBuilder(name);
+        out.append(name.length() > nameWidth ? '\n' + " ".repeat(nameWidth) : " ".repeat(nameWidth - name.length()));
+        for (int i = 0; i < cells.size(); i++) {
+            out.append(" ".repeat(widths[i] - cells.get(i).length())).append(cells.get(i));
+        }
+        return out.append('\n').toString();
+    }
+
+    /** Breaks the lines that are too long, and indents their continuations. A single word that is too long stays whole. */
+    static String wrap(final String text) {
+        final List<String> lines = new ArrayList<>();
+        text.lines().forEach(line -> {
+            final String indent = " ".repeat(Math.min(WIDTH / 2, line.length() - line.stripLeading().length()) + GAP);
+            String rest = line;
+            for (int end = breakOf(rest, indent.length()); end > 0; end = breakOf(rest, indent.length())) {
+                lines.add(rest.substring(0, end).stripTrailing());
+                rest = indent + rest.substring(end).stripLeading();
+            }
+            lines.add(rest);
+        });
+        return String.join("\n", lines) + '\n';
+    }
+
+    /** Returns the space at which to break a line, or -1. A clause's end is preferred, and a number keeps its unit and an option its value. */
+    private static int breakOf(final String line, final int indent) {
+        if (line.length() <= WIDTH) {
+            return -1;
+        }
+        final int clauseEnd = line.lastIndexOf("; ", WIDTH - 1) + 1;
+        if (clauseEnd > WIDTH / 2) {
+            return clauseEnd;
+        }
+        for (int at = line.lastIndexOf(' ', WIDTH); at > indent; at = line.lastIndexOf(' ', at - 1)) {
+            if (!line.substring(line.lastIndexOf(' ', at - 1) + 1, at).matches("\\(?[\\d.,]*\\d|--\\S+")) {
+                return at;
+            }
+        }
+        return line.indexOf(' ', WIDTH);
+    }
+}
