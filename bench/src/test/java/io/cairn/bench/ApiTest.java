@@ -1,8 +1,6 @@
 package io.cairn.bench;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.File;
 import java.io.IOException;
@@ -31,13 +29,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Programs that were compiled against a release still link. {@code api-RELEASE.txt} lists each type that the release had in the packages of
- * docs/api.md, followed by the facts about it that a program can rely on. {@code api.txt} is the list of 7fa6afe, and {@code older-api.txt} adds what
- * only 199df4d had. The test is in this module because only here is every artifact on the class path.
+ * Programs that were compiled against a release still link. {@code api.txt} lists each type that any release had in the packages of docs/api.md,
+ * followed by the facts about it that a program can rely on. The test is in this module because only here is every artifact on the class path.
+ *
+ * <p>Each run writes {@code target/api.txt}, which is that list with today's additions. A release copies it over the list. It lacks no line of the
+ * list, except that a method which has gained a default is no longer listed as abstract, and so cannot become abstract again.
  */
 final class ApiTest {
-    private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench");
-    private static final String LAST_RELEASE = "api-0.4.0.txt";
+    private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench/api.txt");
+    private static final Set<String> IMPLEMENTED_BY_CAIRN = Set.of("KeyValueStore", "KeyValueTable", "RowIterator", "AsyncKeyValue", "MachineClient");
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|[^|]*\\| ([^|]*) \\|");
     private static final Pattern HIDDEN_METHOD = Pattern.compile("(?m)^ +\\* @hidden\\s+\\*/\\s+public [^(={]* (\\w+)\\(");
     private static final String FACT = "#";
@@ -48,10 +48,10 @@ final class ApiTest {
         return PACKAGE.matcher(Files.readString(Path.of("../docs/api.md"))).results().map(found -> found.group(1)).collect(Collectors.toSet());
     }
 
-    private static Map<String, Set<String>> released(final String file) throws IOException {
+    private static Map<String, Set<String>> released() throws IOException {
         final Map<String, Set<String>> types = new TreeMap<>();
         Set<String> facts = null;
-        for (final String line : Files.readAllLines(RELEASED.resolve(file))) {
+        for (final String line : Files.readAllLines(RELEASED)) {
             if (line.startsWith(FACT)) {
                 facts.add(line.substring(FACT.length()));
             } else {
@@ -143,32 +143,29 @@ final class ApiTest {
             .toList();
     }
 
+    private static boolean isImplementedByUsers(final Class<?> type, final Set<String> released) {
+        return released.contains("extensible") && !IMPLEMENTED_BY_CAIRN.contains(type.getSimpleName());
+    }
+
     private static Class<?> load(final String name) throws ClassNotFoundException {
         return Class.forName(name, false, ApiTest.class.getClassLoader());
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {
-        LAST_RELEASE, "api-0.3.0.txt", "api-0.2.1.txt", "api-791052f0.txt", "api-8997e29c.txt", "api-81781d08.txt", "api-b3c22e5c.txt",
-        "api-a68ef3c3.txt", "api-ac0424c9.txt", "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt", "older-api.txt"})
-    void shouldKeepWhatAReleaseShowed(final String file) throws IOException, ReflectiveOperationException {
+    @Test
+    void shouldKeepWhatAReleaseShowed() throws IOException, ReflectiveOperationException {
         final List<String> gone = new ArrayList<>();
-        for (final Map.Entry<String, Set<String>> type : released(file).entrySet()) {
+        for (final Map.Entry<String, Set<String>> type : released().entrySet()) {
             lost(type.getValue(), facts(load(type.getKey()), true)).forEach(fact -> gone.add(type.getKey() + FACT + fact));
         }
         assertEquals(List.of(), gone, "programs of users need it: keep it, deprecated, and let it call what took its place");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {
-        LAST_RELEASE, "api-0.3.0.txt", "api-0.2.1.txt", "api-791052f0.txt", "api-8997e29c.txt", "api-81781d08.txt", "api-b3c22e5c.txt",
-        "api-a68ef3c3.txt", "api-ac0424c9.txt", "api-c1a055e0.txt", "api-cbeed25c.txt", "api.txt"})
-    void shouldAddNoAbstractMethodToWhatUsersImplement(final String file) throws IOException, ReflectiveOperationException {
-        final Set<String> implementedByCairn = Set.of("KeyValueStore", "KeyValueTable", "RowIterator", "AsyncKeyValue", "MachineClient");
+    @Test
+    void shouldAddNoAbstractMethodToWhatUsersImplement() throws IOException, ReflectiveOperationException {
         final List<String> added = new ArrayList<>();
-        for (final Map.Entry<String, Set<String>> before : released(file).entrySet()) {
+        for (final Map.Entry<String, Set<String>> before : released().entrySet()) {
             final Class<?> type = load(before.getKey());
-            if (before.getValue().contains("extensible") && !implementedByCairn.contains(type.getSimpleName())) {
+            if (isImplementedByUsers(type, before.getValue())) {
                 facts(type, true).stream().filter(fact -> fact.startsWith(ABSTRACT) && !before.getValue().contains(fact))
                     .forEach(fact -> added.add(type.getName() + FACT + fact));
             }
@@ -179,7 +176,7 @@ final class ApiTest {
     @Test
     void shouldListEveryTypeThatBecomesPublic() throws IOException, ReflectiveOperationException {
         final Set<String> visible = visibleTypes();
-        final Set<String> released = released(LAST_RELEASE).keySet();
+        final Set<String> released = released().keySet();
         assertEquals(List.of(), listedTypes().stream().filter(name -> !visible.contains(name)).toList(), "docs/api.md lists it, but it is not there");
         assertEquals(List.of(), internalTypes().stream().filter(name -> !released.contains(name)).toList(),
             "make it package-private, move it to an internal package, or promise it in docs/api.md");
@@ -280,30 +277,47 @@ final class ApiTest {
         return visible;
     }
 
-    /** Returns what a release records of today's types. Of hidden types and methods, it keeps only what the last release had. */
-    private static Map<String, Set<String>> recorded(final Map<String, Set<String>> last) throws IOException, ReflectiveOperationException {
+    /** Returns the released facts together with today's. It adds nothing that the javadoc hides, so that a release freezes no internal method. */
+    private static Map<String, Set<String>> recorded(final Map<String, Set<String>> released) throws IOException, ReflectiveOperationException {
         final Set<String> listed = listedTypes();
-        final Map<String, Set<String>> types = new TreeMap<>();
+        final Map<String, Set<String>> types = new TreeMap<>(released);
         for (final String name : visibleTypes()) {
+            final Set<String> before = released.getOrDefault(name, Set.of());
             final Set<String> facts = facts(load(name), false);
             final String outer = name.split("\\$")[0];
             if (listed.contains(outer)) {
-                HIDDEN_METHOD.matcher(source(outer)).results().forEach(hidden -> facts.removeIf(fact ->
-                    fact.matches("(.* )?" + hidden.group(1) + "\\(.*") && !last.getOrDefault(name, Set.of()).contains(fact)));
-                types.put(name, facts);
-            } else if (last.containsKey(name)) {
-                facts.retainAll(last.get(name));
-                types.put(name, facts);
+                HIDDEN_METHOD.matcher(source(outer)).results()
+                    .forEach(hidden -> facts.removeIf(fact -> fact.matches("(.* )?" + hidden.group(1) + "\\(.*") && !before.contains(fact)));
+            } else if (released.containsKey(name)) {
+                facts.retainAll(before);
+            } else {
+                continue;
             }
+            if (isImplementedByUsers(load(name), before)) {
+                facts.removeIf(fact -> fact.startsWith(ABSTRACT) && !before.contains(fact));
+            }
+            before.stream().filter(fact -> !fact.startsWith(ABSTRACT)).forEach(facts::add);
+            types.put(name, facts);
         }
         return types;
     }
 
     @Test
+    void shouldNotExcuseABreakByRecordingIt() throws IOException, ReflectiveOperationException {
+        final String machine = "io.cairn.fsm.StateMachine";
+        final Map<String, Set<String>> types =
+            recorded(Map.of(machine, Set.of("extensible", "removed()void"), "io.cairn.Removed", Set.of("visible class")));
+        assertEquals(Set.of("visible class"), types.get("io.cairn.Removed"));
+        assertTrue(types.get(machine).contains("removed()void"));
+        assertTrue(facts(load(machine), false).stream().anyMatch(fact -> fact.startsWith(ABSTRACT)));
+        assertEquals(List.of(), types.get(machine).stream().filter(fact -> fact.startsWith(ABSTRACT)).toList());
+    }
+
+    @Test
     void shouldRecordNothingNewThatIsHidden() throws IOException, ReflectiveOperationException {
         final String internal = internalTypes().get(0);
-        final Map<String, Set<String>> types = recorded(Map.of(internal, Set.of("visible class", "visible interface")));
-        assertEquals(1, types.get(internal).size(), types.get(internal)::toString);
+        final Map<String, Set<String>> types = recorded(Map.of(internal, Set.of("visible class")));
+        assertEquals(Set.of("visible class"), types.get(internal));
         assertFalse(types.containsKey(internalTypes().get(1)));
         assertEquals(facts(load("io.cairn.engine.Cairn"), false), types.get("io.cairn.engine.Cairn"));
         assertTrue(facts(load("io.cairn.fsm.LogEntry"), false).contains("holdsTimers()boolean"));
@@ -313,7 +327,7 @@ final class ApiTest {
     @Test
     void shouldWriteDownWhatTheNextReleaseShows() throws IOException, ReflectiveOperationException {
         final List<String> lines = new ArrayList<>();
-        recorded(released(LAST_RELEASE)).forEach((name, facts) -> {
+        recorded(released()).forEach((name, facts) -> {
             lines.add(name);
             facts.forEach(fact -> lines.add(FACT + fact));
         });
