@@ -41,12 +41,10 @@ public final class PageCheck implements AutoCloseable {
         checksGaps = readLength > 0 && !element.header().isDense();
     }
 
-    /** Begins to verify every byte after the header, which must belong to a checksummed page or be zero. {@code pace} is told of each read. */
-    public static PageCheck ofAllPages(final ChainElement element, final LongConsumer pace) {
-        return ofPagesFrom(element, 0, pace);
-    }
-
-    /** Like {@link #ofAllPages}, but skips the pages with ids below {@code firstPage}. */
+    /**
+     * Begins to verify every byte after the header, which must belong to a checksummed page or be zero. It skips the pages with ids below
+     * {@code firstPage}. {@code pace} is told of each read.
+     */
     public static PageCheck ofPagesFrom(final ChainElement element, final int firstPage, final LongConsumer pace) {
         if (element.header().hasRecords()) {
             element.checkRecords();

@@ -42,10 +42,6 @@ public final class ParityWriter implements AutoCloseable {
         return inputs.computeIfAbsent(name, unknown -> new Input());
     }
 
-    public long bytesWritten() {
-        return position;
-    }
-
     /** Writes the directory, and fsyncs and closes the file. Every input must have {@linkplain Input#end ended}. */
     public void finish(final String snapshot, final int manifestChecksum) {
         final int entriesLength = inputs.entrySet().stream()

@@ -8,16 +8,6 @@ public final class Crc32c {
     private Crc32c() {
     }
 
-    /**
-     * Always returns true.
-     *
-     * @deprecated checksums need no JVM flag of their own.
-     */
-    @Deprecated
-    public static boolean isAvailable() {
-        return true;
-    }
-
     /** Returns the CRC of {@code length} bytes of native memory. */
     public static int compute(final long address, final int length) {
         return MemoryChecksum.update(0, address, length);
