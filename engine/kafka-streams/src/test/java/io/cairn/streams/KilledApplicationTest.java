@@ -53,7 +53,6 @@ class KilledApplicationTest {
     /** Of the records: the broker deletes what is a week old. */
     private long time = System.currentTimeMillis() - TimeUnit.HOURS.toMillis(1);
 
-    @Tag("soak")
     @Test
     void shouldHaveTheResultsOfRocksDbAfterThreeKills() throws Exception {
         killAndCompare(3);

@@ -42,7 +42,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 /** Three processes of an earlier release are replaced one at a time while a client writes. Snapshots travel between the two programs both ways. */
-@Tag("soak")
+@Tag("full")
 @Timeout(600)
 final class RollingUpgradeTest {
     private static final String RELEASE = "c1a055e0";
