@@ -26,7 +26,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class MachineFilesTest {
     private final SimulatedStorageIo io = new SimulatedStorageIo(1);
-    private final TestState state = new TestState();
+    private TestState state = new TestState();
+
+    private static SnapshotSource restoreSource(final SnapshotStore store) {
+        final LoadedSnapshot loaded = restore(store);
+        loaded.tables().arena().close();
+        return loaded.source();
+    }
+
+    /** The state's cache keeps the files of its snapshots open. */
+    private void closeState() {
+        state.close();
+        state = new TestState();
+    }
 
     private static byte[] bytes(final int length, final long seed) {
         final byte[] bytes = new byte[length];
@@ -70,7 +82,7 @@ final class MachineFilesTest {
             }));
             assertEquals(SnapshotWriter.State.PUBLISHED, writer.state(), () -> String.valueOf(writer.failure()));
             verifyAll(io);
-            final SnapshotSource source = restore(store).source();
+            final SnapshotSource source = restoreSource(store);
             assertEquals(List.of("f0", "f1", "f200000", "f65535", "f65536", "f65537"), source.names());
             for (final int length : lengths) {
                 assertArrayEquals(bytes(length, length), read(source, "f" + length));
@@ -78,6 +90,7 @@ final class MachineFilesTest {
             assertEquals(-1, source.length("missing"));
             assertTrue(source.path("f1").endsWith("machine/f1"));
         }
+        closeState();
         assertEquals(0, io.openHandles());
     }
 
@@ -102,7 +115,7 @@ final class MachineFilesTest {
                     assertEquals(link, writer.manifest().orElseThrow().files().stream().anyMatch(SnapshotFile::linked));
                 }
                 verifyAll(disk);
-                final SnapshotSource source = restore(store).source();
+                final SnapshotSource source = restoreSource(store);
                 assertArrayEquals(bytes(150_000, 1), read(source, "1.sst"));
                 assertArrayEquals(bytes(10, 2), read(source, "extra"));
                 assertEquals(link ? 0 : 1, store.releasableIndex(), "linked files are shared; dead copies are worth cleaning away");
@@ -110,6 +123,7 @@ final class MachineFilesTest {
                 drive(full);
                 assertEquals(2, store.releasableIndex());
             }
+            closeState();
             assertEquals(0, disk.openHandles());
         }
     }

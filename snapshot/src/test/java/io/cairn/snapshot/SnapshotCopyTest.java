@@ -63,6 +63,7 @@ final class SnapshotCopyTest {
             assertEquals(increment.lengthBytes(), result.copiedBytes());
             assertEquals(state.digest(), digestOfTarget());
         }
+        state.close();
         assertEquals(0, io.openHandles());
     }
 

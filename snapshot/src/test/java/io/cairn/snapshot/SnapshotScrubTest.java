@@ -46,8 +46,8 @@ final class SnapshotScrubTest {
 
     @AfterEach
     void close() {
-        assertEquals(0, io.openHandles());
         state.close();
+        assertEquals(0, io.openHandles());
         io.close();
     }
 
@@ -117,13 +117,17 @@ final class SnapshotScrubTest {
     @ValueSource(booleans = {false, true})
     void shouldLetTheCacheReadTheCopyAndFreeTheDamagedFile(final boolean isWindows) {
         write();
+        final long digest = state.digest();
+        // Its own cache would keep the damaged file open.
+        state.close();
+        state = new TestState();
         io.countsOpenFiles(true);
         final PageCache cache = new PageCache(1 << 20, TestState.PAGE_SIZE);
         try (SnapshotStore store = open(context(io).storageIo(isWindows ? io.onWindows() : io).preloadBytes(0));
             TestState cached = new TestState(store.restoreNewest((size, count) -> cache.newArena(1 << 16)).loaded().orElseThrow().tables())) {
             final long freeBytes = io.usableSpaceBytes(DIR);
             damage("pages.dat");
-            assertEquals(state.digest(), cached.digest());
+            assertEquals(digest, cached.digest());
             settle(store);
             assertEquals(0, store.errorCount(), store::lastError);
             assertEquals(1, repairs.size());

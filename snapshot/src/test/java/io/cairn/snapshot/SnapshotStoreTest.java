@@ -378,7 +378,7 @@ final class SnapshotStoreTest {
                     writer.doWork(0);
                 }
                 assertEquals(writer.state() == SnapshotWriter.State.PUBLISHED ? 1 : 0, disk.list(DIR).size());
-                assertEquals(0, disk.openHandles());
+                assertEquals(disk.list(DIR).size(), disk.openHandles(), "only the cache may keep a file open, that of a published snapshot");
                 assertEquals(0, writer.doWork(1));
                 take(store, state, 5, true);
             }
@@ -414,8 +414,8 @@ final class SnapshotStoreTest {
                         take(store, state, 2, true);
                     }
                     verifyAll(disk);
-                    assertEquals(0, disk.openHandles());
                 }
+                assertEquals(0, disk.openHandles());
             }
         }
     }

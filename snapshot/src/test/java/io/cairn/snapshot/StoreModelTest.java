@@ -53,8 +53,8 @@ final class StoreModelTest {
 
     @ParameterizedTest
     @CsvSource({"1, false", "2, true"})
-    void shouldKeepItsInvariantsThroughAShortHistory(final long seed, final boolean isCached) {
-        run(seed, isCached, 40);
+    void shouldKeepItsInvariantsThroughAShortHistory(final long seed, final boolean hasSmallCache) {
+        run(seed, hasSmallCache, 40);
     }
 
     @ParameterizedTest
@@ -69,9 +69,9 @@ final class StoreModelTest {
         return LongStream.range(first, first + Integer.getInteger("cairn.crash.runs", 8));
     }
 
-    private void run(final long seed, final boolean isCached, final int steps) {
+    private void run(final long seed, final boolean hasSmallCache, final int steps) {
         random = new SplittableRandom(seed);
-        cache = isCached ? new PageCache(48 * TestState.PAGE_SIZE, TestState.PAGE_SIZE) : null;
+        cache = hasSmallCache ? new PageCache(48 * TestState.PAGE_SIZE, TestState.PAGE_SIZE) : null;
         chainMax = new int[] {2, 4, 8, 64}[random.nextInt(4)];
         format = 2;
         final int upgradeStep = random.nextInt(steps / 3);

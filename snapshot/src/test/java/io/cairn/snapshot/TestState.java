@@ -2,23 +2,19 @@ package io.cairn.snapshot;
 
 import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.page.BTree;
-import io.cairn.fsm.page.ExtentSource;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageFormat;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
-import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.SplittableRandom;
 
 /** A small paged state that changes at random: tiny pages, two tables, values large enough for overflow pages now and then. */
 final class TestState implements AutoCloseable {
     static final int PAGE_SIZE = 256;
-    private static final int EXTENT_PAGES = 16;
+    private static final int EXTENT_BYTES = 64 << 10;
     private static final int PAGES_MAX = 1 << 16;
 
     private final UnsafeBuffer key = new UnsafeBuffer(ByteBuffer.allocateDirect(8));
@@ -48,8 +44,9 @@ final class TestState implements AutoCloseable {
         return new TestState(tables);
     }
 
+    /** Its page cache holds the whole state, so a restore reads and checks every page at once. */
     static PageArena newArena(final int pageSize, final int pageCount) {
-        return new PageArena(new Extents(), pageSize, EXTENT_PAGES, PAGES_MAX);
+        return new PageCache((long)PAGES_MAX * pageSize, pageSize, EXTENT_BYTES, false).newArena(PAGES_MAX);
     }
 
     /** The newest snapshot format of its requests. */
@@ -105,22 +102,5 @@ final class TestState implements AutoCloseable {
     @Override
     public void close() {
         tables.arena().close();
-    }
-
-    /** Extents of plain direct memory. */
-    private static final class Extents implements ExtentSource {
-        private final List<ByteBuffer> extents = new ArrayList<>();
-
-        @Override
-        public long allocate(final int lengthBytes) {
-            final ByteBuffer extent = BufferUtil.allocateDirectAligned(lengthBytes, 4096);
-            extents.add(extent);
-            return BufferUtil.address(extent);
-        }
-
-        @Override
-        public void close() {
-            extents.clear();
-        }
     }
 }

@@ -4,11 +4,10 @@ import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
+import io.cairn.snapshot.PageCache;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -18,10 +17,10 @@ import java.util.TreeMap;
  */
 final class PagedState {
     static final int PAGE_SIZE = 512;
-    static final int EXTENT_PAGES = 64;
     static final int PAGES_MAX = 4096;
     private static final String TABLE = "users";
-    private static final ArrayDeque<ByteBuffer> POOL = new ArrayDeque<>();
+    private static final int SMALL_CACHE_PAGES = 16;
+    private static final int EXTENT_BYTES = 64 << 10;
 
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[8]);
     private final UnsafeBuffer value = new UnsafeBuffer(new byte[4096]);
@@ -38,8 +37,18 @@ final class PagedState {
         this.model = new TreeMap<>(model);
     }
 
+    /** Its cache holds the whole state, so a restore reads and checks every page at once. */
     static PageArena newArena(final int pageSize, final int pageCount) {
-        return new PageArena(new PooledExtents(POOL), pageSize, EXTENT_PAGES, Math.max(PAGES_MAX, pageCount));
+        return inCacheOf(PAGES_MAX, pageSize, pageCount);
+    }
+
+    /** Its cache is smaller than the state, so a restore reads only the index, and pages are read on demand and evicted. */
+    static PageArena newArenaInSmallCache(final int pageSize, final int pageCount) {
+        return inCacheOf(SMALL_CACHE_PAGES, pageSize, pageCount);
+    }
+
+    private static PageArena inCacheOf(final long cachePages, final int pageSize, final int pageCount) {
+        return new PageCache(cachePages * pageSize, pageSize, EXTENT_BYTES, false).newArena(Math.max(PAGES_MAX, pageCount));
     }
 
     Tables tables() {

@@ -1,6 +1,7 @@
 package io.cairn.snapshot.crash;
 
 import io.cairn.fsm.page.Pin;
+import io.cairn.snapshot.ArenaFactory;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.RestoreReport;
 import io.cairn.snapshot.SnapshotContext;
@@ -295,7 +296,7 @@ final class SnapshotRun {
         }
         watch();
         store = new SnapshotStore(context(disk));
-        final LoadedSnapshot loaded = restore(store, promise);
+        final LoadedSnapshot loaded = restore(store, promise, PagedState::newArena);
         promise.releasable = Math.max(promise.releasable, store.releasableIndex());
         state.close();
         state = new PagedState(loaded.tables(), promise.states.get(loaded.manifest().index()));
@@ -305,8 +306,9 @@ final class SnapshotRun {
 
     void close() {
         store.close();
-        assertEquals(0, disk.openHandles(), () -> "handles left open" + context());
+        // The state's cache reads from the snapshots' files, and keeps them open.
         state.close();
+        assertEquals(0, disk.openHandles(), () -> "handles left open" + context());
         disk.close();
     }
 
@@ -379,7 +381,7 @@ final class SnapshotRun {
             if (draw.nextInt(4) == 0) {
                 fallBack(after, truth, draw);
             }
-            final LoadedSnapshot loaded = restore(opened, truth);
+            final LoadedSnapshot loaded = restore(opened, truth, draw.nextBoolean() ? PagedState::newArena : PagedState::newArenaInSmallCache);
             final PagedState restored = new PagedState(loaded.tables(), truth.states.get(newest));
             if (depth < 2 && draw.nextInt(4) == 0) {
                 judge(after, truth, true, draw.nextLong(), depth + 1, "just opened");
@@ -465,8 +467,8 @@ final class SnapshotRun {
         }
     }
 
-    private LoadedSnapshot restore(final SnapshotStore opened, final Promise truth) {
-        final RestoreReport report = opened.restoreNewest(PagedState::newArena);
+    private LoadedSnapshot restore(final SnapshotStore opened, final Promise truth, final ArenaFactory arenas) {
+        final RestoreReport report = opened.restoreNewest(arenas);
         if (report.loaded().isEmpty() || !report.skipped().isEmpty() || !report.findings().isEmpty()) {
             throw new AssertionError("restoring says " + report);
         }
