@@ -111,7 +111,7 @@ final class HouseTest {
     @ArchTest
     static final ArchRule TRANSACTIONS_REACH_THE_STORE_THROUGH_THEIR_PORT = noClasses().that().resideInAPackage("io.cairn.engine.transaction..")
         .should().dependOnClassesThat(resideInAPackage("io.cairn.engine..")
-            .and(not(resideInAnyPackage("io.cairn.engine.transaction..", "io.cairn.engine.client..", "io.cairn.engine.node.events"))));
+            .and(not(resideInAnyPackage("io.cairn.engine.transaction..", "io.cairn.engine.client.."))));
 
     @ArchTest
     static final ArchRule TRANSACTIONS_WAIT_THROUGH_THEIR_SCHEDULER = noClasses().that().resideInAPackage("io.cairn.engine.transaction..")

@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.transaction.port.Pin;
 import io.cairn.engine.transaction.port.Store;
 import io.cairn.engine.transaction.port.Table;
@@ -87,6 +88,11 @@ record StoreAdapter(EmbeddedKeyValueStore store, StoreCalls calls) implements St
     @Override
     public LongConsumer outageCheck() {
         return calls.outageCheck();
+    }
+
+    @Override
+    public void reportOutsideWrite(final String write) {
+        ApiEvents.onWriteOutsideTransaction(write);
     }
 
     @Override

@@ -6,7 +6,6 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.WriteBatch;
-import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.transaction.port.Pin;
 import io.cairn.engine.transaction.port.Store;
 import io.cairn.fsm.ApplyStatus;
@@ -83,7 +82,7 @@ final class TransactionRunner {
                     continue;
                 }
                 if (attempt.outsideWrite() != null) {
-                    ApiEvents.onWriteOutsideTransaction(attempt.outsideWrite());
+                    store.reportOutsideWrite(attempt.outsideWrite());
                     if (thrown instanceof Exception && !isOutage(thrown) && !finishUnrepeatable(attempt, null)) {
                         throw unrepeatableError(attempt, thrown);
                     }
@@ -103,7 +102,7 @@ final class TransactionRunner {
                 continue;
             }
             if (attempt.outsideWrite() != null) {
-                ApiEvents.onWriteOutsideTransaction(attempt.outsideWrite());
+                store.reportOutsideWrite(attempt.outsideWrite());
                 if (!finishUnrepeatable(attempt, batch)) {
                     throw unrepeatableError(attempt, null);
                 }
