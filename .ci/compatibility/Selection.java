@@ -21,13 +21,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Prints the plan. It reads only the release, so no change of today's code can take a test out of it. docs/contributing.md states the rules. */
+/** Prints the plan. It reads only the release, so no change of today's code can take a test out of it. .ci/compat --help states the rules. */
 final class Selection {
     private static final Pattern API_ROW = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|[^|]*\\| ([^|]*) \\|");
     private static final Pattern TEST = Pattern.compile("Lorg/junit/.*/(Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate);");
     private static final Pattern LIFECYCLE = Pattern.compile("Lorg/junit/.*/(Before|After)(Each|All);");
     private static final Pattern COMMAND_LINE = Pattern.compile("io/cairn/engine/cli/(CairnCli|(command/)?Console)");
-    private static final Pattern LONG_TAG = Pattern.compile("soak|c2|background");
+    private static final Pattern LONG_TAG = Pattern.compile("c2|background");
     private static final Pattern LONG_CLASS = Pattern.compile(".*(/(sim|crash|memory|space|upgrade)/|" +
         "Fuzz|Property|Model|Crash|Kill|PowerCut|Allocation|Memory|Heap|Timing|Pace|Many|Comparison).*");
     private static final Pattern BUILD_CLASS = Pattern.compile(".*(Example|Archive|Build)s?Test");
