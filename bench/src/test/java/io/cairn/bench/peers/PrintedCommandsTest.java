@@ -105,4 +105,14 @@ final class PrintedCommandsTest {
             member.startAndAwait(TimeUnit.MINUTES.toNanos(1));
         }
     }
+
+    /** The first line of a single run has the options with which a failure's command would repeat it. */
+    @Tag("full")
+    @Test
+    void shouldRepeatASimulationWithThePrintedOptions() {
+        final String options = "--windows --timers --without loss,crash --skip 3,5,6,7 --faults-from 500ms --faults-until 1s --clients 1";
+        final String first = run("simulate --seed 2 " + options).lines().findFirst().orElseThrow();
+
+        assertEquals(first, run("simulate --" + first).lines().findFirst().orElseThrow());
+    }
 }
