@@ -293,7 +293,7 @@ public enum EngineCounter {
     SNAPSHOT_REPAIRS(1250, Kind.COUNTER, Unit.NONE, "Damaged snapshot files that were repaired from their parity."),
     /** A pass reads the log, the snapshots and their parity. */
     SCRUBS(1251, Kind.COUNTER, Unit.NONE, "Passes of the scrub that have ended."),
-    /** Only a node without peers can be in this state. It stays there until it is restarted with intact files. */
+    /** Only a node without peers can be in this state. It leaves it once it can read the pages again, or is restarted with intact files. */
     PAGES_LOST(1260, Kind.GAUGE, Unit.NONE, "1 if pages are lost, so that the node refuses writes and the reads that need them."),
     /** Only the leader of a custom machine reports this. */
     TIMERS_WAITING(1290, Kind.GAUGE, Unit.NONE, "1 while timers run late, because they add data and a volume or the state is full."),

@@ -17,7 +17,11 @@ public enum EventTopic {
     SNAPSHOT("io.cairn.snapshot"),
     /** Rejected peers, denied operations and certificate reloads. */
     SECURITY("io.cairn.security"),
-    /** Errors that the node survives, and problems with its host such as a full disk. */
+    /**
+     * Errors that the node survives, and problems that need attention: a full volume or state, timers and writes that wait for room, a dropped
+     * fallback snapshot, a sick or diverged member, missing native or memory features, too many spinning threads, a wrong clock, and why a member
+     * cannot join its cluster.
+     */
     WARNING("io.cairn.warning");
 
     private final String loggerName;

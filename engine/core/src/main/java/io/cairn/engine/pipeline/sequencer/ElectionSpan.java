@@ -6,7 +6,7 @@ import io.cairn.telemetry.Span;
 
 /**
  * Emits a JFR event for each period in which this member knows no leader. A direct change from one leader to another gives an event of zero length.
- * Owner: the Sequencer.
+ * The election timeout before that period is not included. Owner: the Sequencer.
  */
 final class ElectionSpan {
     private final Span span = new Span(Operation.ELECTION);
