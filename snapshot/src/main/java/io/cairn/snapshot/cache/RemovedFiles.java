@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Runs on the snapshot store's thread.
  *
- * <p>A copy comes on top of that bound, and takes at most half of the free space. Since it frees more than it writes, {@code snapshot.rate} does not
- * apply.
+ * <p>A copy needs space beyond these limits, and takes at most half of the free space. Since it frees more than it writes, {@code snapshot.rate} does
+ * not apply.
  */
 public final class RemovedFiles {
     public static final int FILES_MAX = 16;

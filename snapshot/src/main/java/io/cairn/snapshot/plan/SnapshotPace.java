@@ -22,8 +22,8 @@ package io.cairn.snapshot.plan;
  * time                            the snapshot's start                  the pause before it, at most a minute   no
  * </pre>
  *
- * <p>Each fifth counts as at least 64 MiB. A snapshot that is behind keeps its small writes. One that is late runs at full speed until it has caught
- * up.
+ * <p>Each fifth counts as at least 64 MiB. A snapshot that is behind in a room that lifts the rate no longer pauses for the log's fsyncs, but still
+ * writes in small slices. One that is late runs at full speed until it has caught up.
  *
  * <p>A snapshot is not paced while something waits for it: a request, a backup, a checkpoint, a compaction, a close, another member, a start, the
  * handling of damage, or a write that finds too few free pages. It then goes at {@code snapshot.rate}, and faster if it is late or uses a room of

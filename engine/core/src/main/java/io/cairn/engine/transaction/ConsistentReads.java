@@ -26,9 +26,9 @@ import java.util.function.Function;
  * a pinned version, and stays there for ten times as long as the move took. Its total cost therefore stays linear beside any writer.
  *
  * <p>Up to {@link #LIVE_CONDITIONS_MAX} conditions are validated without a pin: an embedded transaction reads them again or sends them as a query,
- * and a remote one sends one query that includes the new read. A larger transaction does the same if it cannot pin, because the member is in invoker
- * mode or all versions of the client are in use and too old. If its reads are too many for a query, it reads them again, then waits for a version,
- * and at last fails with {@code UNAVAILABLE}.
+ * and a remote one sends one query that includes the new read. If writes keep coming between, it too moves to a pinned version. A larger transaction
+ * validates without a pin only if it cannot get one, because the member is in invoker mode or all versions of the client are in use and too old. If
+ * its reads are too many for a query, it reads them again, then waits for a version, and at last fails with {@code UNAVAILABLE}.
  */
 final class ConsistentReads implements ReadSource {
     private static final int LIVE_CONDITIONS_MAX = 32;
