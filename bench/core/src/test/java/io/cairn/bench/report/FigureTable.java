@@ -97,10 +97,9 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
     /** A loss against any peer is a loss, and a win must hold against all. Only those have a factor: that of the peer with the best median. */
     private String verdict(final Map<String, List<Double>> products, final String metric, final Spread baseline, final long calls) {
         final Spread cairn = cell(products, columns.get(0));
-        final String judged = MeasuredRuns.BYTE_RATE.equals(metric) ? Summary.RATE : metric;
         final List<MetricComparison> peers = columns.stream().skip(1).filter(FigureTable::isPeer).map(column -> cell(products, column))
             .filter(Objects::nonNull)
-            .map(peer -> new MetricComparison(judged, cairn, peer, baseline, MetricComparison.TOLERANCE_IN_TURNS_PERCENT, calls)).toList();
+            .map(peer -> new MetricComparison(metric, cairn, peer, baseline, MetricComparison.TOLERANCE_IN_TURNS_PERCENT, calls)).toList();
         if (peers.isEmpty() || MeasuredRuns.BACKGROUND.equals(metric)) {
             return "";
         }
@@ -136,9 +135,6 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
         if (Summary.RATE.equals(metric)) {
             scale = median < 1e3 ? 1 : 1e3;
             unit = median < 1e3 ? "" : "k";
-        } else if (MeasuredRuns.BYTE_RATE.equals(metric)) {
-            scale = 1 << 20;
-            unit = " MiB/s";
         } else if (metric.endsWith("Bytes")) {
             scale = median < 1 << 30 ? 1 << 20 : 1 << 30;
             unit = median < 1 << 30 ? " MiB" : " GiB";

@@ -24,7 +24,6 @@ final class MeasuredRuns {
     static final String TIME = "timeNs";
     static final String SIZE = "sizeBytes";
     static final String RATIO = "ratio";
-    static final String BYTE_RATE = "bytesPerSecond";
     /** The metric that counts Cairn's snapshots and RocksDB's flushes. */
     static final String BACKGROUND = "background";
     /** The metric that counts the latencies of a run. It is stored for every series of which a percentile is published. */
@@ -32,7 +31,7 @@ final class MeasuredRuns {
     /** The product under which the runs of the plain group commit are stored. */
     static final String GROUP_COMMIT = "group-commit";
 
-    private static final List<String> FIELDS = List.of(Summary.CORES, "diskBytes", "peakDiskBytes", "memoryBytes", "deviceWrittenBytes");
+    private static final List<String> FIELDS = List.of(Summary.CORES, "diskBytes", "memoryBytes", "snapshotWrittenNs");
     private static final Map<String, Double> NS_PER_UNIT = Map.of("us", 1e3, "ms", 1e6, "s", 1e9);
 
     /** One figure of a benchmark, for all products. */
@@ -97,67 +96,26 @@ final class MeasuredRuns {
         return values.get(figure);
     }
 
-    /**
-     * Replaces the benchmarks that have new results in a directory. {@code NAME.source} holds the commit and the command. The results are in
-     * {@code NAME.json}, or in {@code NAME.PRODUCT.RUN.json} if the products took turns as separate commands.
-     */
+    /** Replaces the benchmarks that have new results in a directory: in {@code NAME.json}, with the commit and the command in {@code NAME.source}. */
     void load(final Path directory) throws IOException {
-        try (Stream<Path> listed = Files.list(directory)) {
-            final List<Path> files = listed.sorted().toList();
-            for (final Path source : files.stream().filter(file -> file.toString().endsWith(".source")).toList()) {
-                final String benchmark = parts(source)[0];
+        try (Stream<Path> files = Files.list(directory)) {
+            for (final Path source : files.filter(file -> file.toString().endsWith(".source")).sorted().toList()) {
+                final String benchmark = source.getFileName().toString().replace(".source", "");
                 final List<String> lines = Files.readAllLines(source);
                 sources.put(benchmark, new Source(lines.get(0), lines.get(1)));
                 values.keySet().removeIf(figure -> figure.benchmark().equals(benchmark));
-                for (final Path file : files) {
-                    final String[] parts = parts(file);
-                    if (parts[0].equals(benchmark) && file.toString().endsWith(".json")) {
-                        load(benchmark, parts.length > 2 ? parts[1] : "cairn", Json.read(Files.readString(file)));
-                    }
-                }
+                load(benchmark, (Map<?, ?>) Json.read(Files.readString(directory.resolve(benchmark + ".json"))));
             }
         }
     }
 
-    private static String[] parts(final Path file) {
-        return file.getFileName().toString().split("\\.");
-    }
-
-    private void load(final String benchmark, final String product, final Object json) {
-        if (json instanceof final List<?> documents) {
-            documents.forEach(document -> load(benchmark, product, document));
-            return;
-        }
-        final Map<?, ?> fields = (Map<?, ?>) json;
-        switch (String.valueOf(fields.get("command"))) {
-            case "capacity" -> ((Map<?, ?>) fields.get("figures")).forEach((name, products) -> ((Map<?, ?>) products).forEach((store, runs) ->
+    private void load(final String benchmark, final Map<?, ?> json) {
+        if ("capacity".equals(json.get("command"))) {
+            ((Map<?, ?>) json.get("figures")).forEach((name, products) -> ((Map<?, ?>) products).forEach((store, runs) ->
                 ((List<?>) runs).forEach(run -> addCapacity(benchmark, name.toString(), store.toString(), ((Number) run).doubleValue()))));
-            // An election reports only its median, minimum and maximum, which have the same spread as all its kills.
-            case "election" -> List.of("ledNs", "silentNs").forEach(metric -> ((Map<?, ?>) fields.get(metric)).values().forEach(value ->
-                add(benchmark, fields.get("signal").toString(), metric, product, value)));
-            case "tcp" -> {
-                // A put takes one round trip to the leader, and one from there to a follower.
-                add(benchmark, "put, closed 1 in flight", "p50", product, 2 * ((Number) fields.get("roundTripNs")).doubleValue());
-                Stream.of("replication", "snapshot transfer", "backup")
-                    .forEach(series -> add(benchmark, series, BYTE_RATE, product, fields.get(BYTE_RATE)));
-            }
-            case "ycsb-client" -> loadYcsb(benchmark, Document.fromJson(json));
-            default -> load(benchmark, product, Document.fromJson(json));
+        } else {
+            load(benchmark, Document.fromJson(json));
         }
-    }
-
-    /** A variant is a phase such as {@code load} or {@code load on rocksdb}. YCSB counts a read-modify-write also as a read and an update. */
-    private void loadYcsb(final String benchmark, final Document document) {
-        final Map<List<String>, Double> rates = new LinkedHashMap<>();
-        for (final Result result : document.results()) {
-            final String[] variant = (result.extraFields().get(Result.VARIANT) + " on cairn").split(" on ");
-            final String series = variant[0] + ", " + result.operation();
-            add(benchmark, series, CALLS, variant[1], result.recordedCount());
-            Latency.KEYS.forEach(key -> add(benchmark, series, key, variant[1], result.latency().percentile(key)));
-            final int sign = "read-modify-write".equals(result.operation()) ? -1 : 1;
-            rates.merge(List.of(variant[0], variant[1]), sign * result.achievedRate(), Double::sum);
-        }
-        rates.forEach((phase, rate) -> add(benchmark, phase.get(0), Summary.RATE, phase.get(1), rate));
     }
 
     private void addCapacity(final String benchmark, final String name, final String product, final double value) {
@@ -171,12 +129,11 @@ final class MeasuredRuns {
         }
     }
 
-    private void load(final String benchmark, final String otherwise, final Document document) {
+    private void load(final String benchmark, final Document document) {
         document.runs().stream().flatMap(List::stream).forEach(result -> {
-            final String product = result.extraFields().getOrDefault(Result.VARIANT, otherwise).toString();
+            final String product = result.extraFields().getOrDefault(Result.VARIANT, "cairn").toString();
             final String series = result.series();
-            final boolean countsBytes = Result.BYTES.equals(result.extraFields().get(Result.RATE_UNIT));
-            add(benchmark, series, countsBytes ? BYTE_RATE : Summary.RATE, product, result.achievedRate());
+            add(benchmark, series, Summary.RATE, product, result.achievedRate());
             if (result.latency() != null) {
                 add(benchmark, series, CALLS, product, result.recordedCount());
                 Latency.KEYS.forEach(key -> add(benchmark, series, key, product, result.latency().percentile(key)));

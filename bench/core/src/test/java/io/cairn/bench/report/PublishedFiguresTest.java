@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,18 +20,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Checks that the tables and the charts of the manual show the results in {@code bench/figures}. With {@code -Dfigures.from=DIR} it first loads new
+ * Checks that the tables and the chart of the manual show the results in {@code bench/figures}. With {@code -Dfigures.from=DIR} it first loads new
  * results from that directory and rewrites the pages, which is the last step of {@code bench/figures/measure}.
  */
 class PublishedFiguresTest {
     private static final Path ROOT = Path.of(System.getProperty("basedir", "."), "..", "..").toAbsolutePath().normalize();
     private static final Path RUNS = ROOT.resolve("bench/figures/runs.tsv");
-    /** The benchmarks that have a chart in {@code docs}, and its curves in {@code bench/figures}. */
-    private static final List<String> CHARTS = List.of("latency", "snapshots");
+    private static final Path CURVES = ROOT.resolve("bench/figures/latency.json");
+    private static final Path CHART = ROOT.resolve("docs/latency.svg");
     private static final String README = "README.md";
     private static final String BENCHMARKS = "docs/benchmarks.md";
     private static final Pattern TABLE = Pattern.compile("(<!--table:([a-z-]+)-->\n).*?(<!--end-->)", Pattern.DOTALL);
-    private static final Set<String> BASELINES = Set.of(Baseline.RING_ROUND_TRIP, Baseline.FSYNC, Baseline.GROUP_COMMIT);
     private static final String STYLE = """
         <style>text{font-family:system-ui,Helvetica,Arial,sans-serif}.grid{stroke:#dfe4ea}.grid.minor{stroke:#eef1f4}
         .tick,.axis{fill:#5b6877;font-size:12px}.curve{fill:none;stroke:currentColor;stroke-width:2.4;stroke-linejoin:round}
@@ -57,24 +55,21 @@ class PublishedFiguresTest {
     private static void update(final Path directory) throws IOException {
         runs.load(directory);
         runs.write(RUNS, figure -> tables.stream().flatMap(table -> table.rows().stream()).anyMatch(row -> row.figure().match(figure).isPresent()));
-        for (final String name : CHARTS) {
-            if (Files.exists(directory.resolve(name + ".json"))) {
-                writeCurves(name, document(directory.resolve(name + ".json")));
-            }
-            Files.writeString(chartFile(name), chart(name));
+        if (Files.exists(directory.resolve("latency.json"))) {
+            writeCurves(document(directory.resolve("latency.json")));
         }
+        Files.writeString(CHART, chart());
         for (final String page : List.of(README, BENCHMARKS)) {
             Files.writeString(ROOT.resolve(page), withTables(page));
         }
     }
 
-    /** The chart of snapshots has only puts at a fixed rate, and so only the baseline at that rate. */
-    private static void writeCurves(final String name, final Document all) throws IOException {
-        final Set<String> shown = "latency".equals(name) ? BASELINES : Set.of(Baseline.GROUP_COMMIT);
-        final List<Baseline> baselines = all.baselines().stream().filter(floor -> shown.contains(floor.name())).toList();
+    /** The chart has only puts at a fixed rate, and so only the baseline at that rate. */
+    private static void writeCurves(final Document all) throws IOException {
+        final List<Baseline> baselines = all.baselines().stream().filter(floor -> Baseline.GROUP_COMMIT.equals(floor.name())).toList();
         final Document curves =
-            new Document(all.command(), all.profile(), all.durability(), Map.of(), all.machine(), all.results(), baselines, List.of(), Map.of());
-        Files.writeString(curvesFile(name), Json.writeCompact(curves.toJson()) + '\n');
+            new Document(all.command(), all.profile(), all.durability(), Map.of(), all.machine(), all.results(), baselines, all.runs(), Map.of());
+        Files.writeString(CURVES, Json.writeCompact(curves.toJson()) + '\n');
     }
 
     @ParameterizedTest
@@ -86,16 +81,15 @@ class PublishedFiguresTest {
     }
 
     @Test
-    void shouldHaveThreeRunsBehindEveryCellOfTheReadme() {
-        tables.stream().filter(table -> table.name().startsWith("readme")).flatMap(table -> table.rows().stream())
-            .flatMap(row -> runs.find(row.figure()).stream())
+    void shouldHaveThreeRunsBehindEveryCell() {
+        tables.stream().flatMap(table -> table.rows().stream()).flatMap(row -> runs.find(row.figure()).stream())
             .forEach(figure -> runs.of(figure).forEach((product, values) -> assertTrue(values.size() >= 3, figure + " of " + product)));
     }
 
     @Test
-    void shouldTakeAllFiguresOfTheReadmeFromTheCommitOfItsChart() {
-        tables.stream().filter(table -> table.name().startsWith("readme")).forEach(table ->
-            assertEquals(List.of(runs.sources.get("latency").commit()), table.commits(runs), "measure the README's benchmarks together"));
+    void shouldTakeAllFiguresFromTheCommitOfTheChart() {
+        tables.forEach(table ->
+            assertEquals(List.of(runs.sources.get("latency").commit()), table.commits(runs), "measure all benchmarks on one commit"));
     }
 
     @Test
@@ -114,9 +108,7 @@ class PublishedFiguresTest {
 
     @Test
     void shouldDrawTheChartFromTheMeasuredRun() throws IOException {
-        for (final String name : CHARTS) {
-            assertEquals(chart(name), Files.readString(chartFile(name)), "the chart is generated: run bench/figures/measure --pages");
-        }
+        assertEquals(chart(), Files.readString(CHART), "the chart is generated: run bench/figures/measure --pages");
     }
 
     @Test
@@ -139,7 +131,6 @@ class PublishedFiguresTest {
         "p99; 200 210 220; 100 105 110; 500 600 700; **loss**, 2.00 ×",
         "achievedRate; 200 210 220; 100 105 110; 50 60 205; undecided, median ahead",
         "p99; 100 210 220; 100 105 110; 500 600 700; undecided, median **behind**",
-        "bytesPerSecond; 200 210 220; 100 105 110; 50 60 70; win, 2.00 ×",
         "p99; 102 102 102; 100 100 100; 500 600 700; tie",
         "sizeBytes; 200; 100; 300; **behind** in one run"})
     void shouldJudgeCairnAgainstEveryPeer(final String metric, final String cairn, final String first, final String second, final String verdict) {
@@ -165,23 +156,19 @@ class PublishedFiguresTest {
         return Document.fromJson(Json.read(Files.readString(file)));
     }
 
-    private static Path curvesFile(final String name) {
-        return ROOT.resolve("bench/figures/" + name + ".json");
-    }
-
-    private static Path chartFile(final String name) {
-        return ROOT.resolve("docs/" + name + ".svg");
-    }
-
-    private static String chart(final String name) throws IOException {
-        final Document document = document(curvesFile(name));
+    /** Every curve is the median of its runs, as in the reports. */
+    private static String chart() throws IOException {
+        final Document document = document(CURVES);
         final List<PercentileChart.Series> curves = new ArrayList<>();
-        document.results().forEach(result ->
-            curves.add(new PercentileChart.Series(result.label(), "c" + curves.size(), result.latency(), result.count())));
-        document.baselines().forEach(floor ->
-            curves.add(new PercentileChart.Series(floor.label(), "floor", floor.latency(), ((Number) floor.extraFields().get("count")).longValue())));
+        for (final Result result : document.results()) {
+            final long calls = MetricComparison.fewestCalls(document.runsOf(result).stream());
+            curves.add(new PercentileChart.Series(result.label(), "c" + curves.size(), document.medianLatency(result), calls));
+        }
+        for (final Baseline floor : document.baselines()) {
+            curves.add(new PercentileChart.Series(floor.label(), "floor", floor.medianLatency(), floor.fewestSamples()));
+        }
         return new PercentileChart(curves).draw().replaceFirst("<svg ", "<svg xmlns=\"http://www.w3.org/2000/svg\" ")
             .replaceFirst("\\R", '\n' + STYLE).replace("</svg>", "<text class=\"tick\" text-anchor=\"end\" x=\"990\" y=\"494\">measured on "
-            + runs.sources.get(name).commit() + "</text>\n</svg>");
+            + runs.sources.get("latency").commit() + "</text>\n</svg>");
     }
 }
