@@ -90,11 +90,13 @@ final class HtmlCharts {
         final Document document = documents.get(0);
         final List<Baseline> groupCommits =
             results.stream().flatMap(result -> Baseline.groupCommit(document.baselines(), result, document.durability()).stream()).toList();
+        final boolean hasProducts = measured.stream().map(result -> result.extraFields().get(Result.VARIANT))
+            .anyMatch(variant -> variant != null && !Result.THROUGH_SNAPSHOT.equals(variant));
         final List<String> others = new ArrayList<>();
-        if (results.stream().anyMatch(result -> result.waitsForFsync(document.durability())) && (!hasVariants || groupCommits.isEmpty())) {
+        if (results.stream().anyMatch(result -> result.waitsForFsync(document.durability())) && (!hasProducts || groupCommits.isEmpty())) {
             others.addAll(List.of(Baseline.CONCURRENT_FSYNC, Baseline.FSYNC));
         }
-        if (!hasVariants) {
+        if (!hasProducts) {
             others.add(Baseline.AERON_ROUND_TRIP);
             results.stream().filter(result -> !result.isRead())
                 .forEach(result -> others.add(result.rate() == null ? Baseline.RING_ROUND_TRIP : Baseline.RING_AT_RATE));

@@ -31,6 +31,10 @@ final class BaselineCurvesTest {
     private static String page(final String operation, final String durability, final List<Baseline> baselines) {
         final List<List<Result>> runs = RUNS.stream().map(run -> List.of(new Result(operation, "open", 500L, 500, CALLS, run, null, Map.of()),
             new Result(operation, "closed", null, 500, CALLS, run, null, Map.of()))).toList();
+        return render(runs, durability, baselines);
+    }
+
+    private static String render(final List<List<Result>> runs, final String durability, final List<Baseline> baselines) {
         final Document document = new Document("latency", null, durability, Map.of(), Map.of(), runs.get(0), baselines, runs, Map.of());
         return HtmlReport.render(List.of(Document.fromJson(Json.read(Json.write(document.toJson())))), List.of(""));
     }
@@ -56,10 +60,30 @@ final class BaselineCurvesTest {
     @ParameterizedTest
     @CsvSource({"put, group, groupCommit groupCommitClosed", "put, os, ringAtRate ringRoundTrip", "get, group, jitterUnderLoad jitter"})
     void shouldDrawTheTwoNearestBaselines(final String operation, final String durability, final String expected) {
-        final List<Baseline> baselines = Stream.of(baseline(Baseline.RING_ROUND_TRIP), baseline(Baseline.RING_AT_RATE, "rate", 500L),
+        assertEquals(expected, drawnBaselines(page(operation, durability, allBaselines())));
+    }
+
+    /** The baselines are those of the chart of puts, followed by those of the chart of gets. */
+    @ParameterizedTest
+    @CsvSource({
+        "through a snapshot, group, groupCommit force jitterUnderLoad jitter",
+        "through a snapshot, os, ringAtRate jitterUnderLoad jitterUnderLoad jitter",
+        "rocksdb, group, groupCommit"})
+    void shouldOmitBaselinesOnlyIfTheChartHasAnotherProduct(final String variant, final String durability, final String expected) {
+        final List<List<Result>> runs = RUNS.stream().map(run -> List.of(new Result("put", "open", 500L, 500, CALLS, run, null, Map.of()),
+            new Result("get", "open", 500L, 500, CALLS, run, null, Map.of()),
+            new Result("put", "open", 500L, 500, CALLS, run, null, Map.of(Result.VARIANT, variant)))).toList();
+
+        assertEquals(expected, drawnBaselines(render(runs, durability, allBaselines())));
+    }
+
+    private static List<Baseline> allBaselines() {
+        return Stream.of(baseline(Baseline.RING_ROUND_TRIP), baseline(Baseline.RING_AT_RATE, "rate", 500L),
             baseline(Baseline.FSYNC), baseline(Baseline.GROUP_COMMIT, "rate", 500L), baseline(Baseline.GROUP_COMMIT + "Closed"),
             baseline(Baseline.JITTER), baseline(Baseline.JITTER_UNDER_LOAD)).map(one -> one.withRuns(RUNS)).toList();
+    }
 
-        assertEquals(expected, String.join(" ", matches("class=\"curve s\\d floor f-(\\w+)", page(operation, durability, baselines))));
+    private static String drawnBaselines(final String page) {
+        return String.join(" ", matches("class=\"curve s\\d floor f-(\\w+)", page));
     }
 }
