@@ -222,7 +222,10 @@ final class TuneCommand extends DirectoryCommand {
         return 0;
     }
 
-    /** Returns the arguments that measure the tuned load again. They name the durability, because a workload's own would replace the file's. */
+    /**
+     * Returns the arguments that measure the tuned file at the same rate and number of keys. They name the durability, because a workload's own would
+     * replace the file's. The sizes of values are those of the workload, because {@code run} has no option for them.
+     */
     private List<String> benchmark(final TunePlan plan, final Durability level) {
         final Stream<String> command = workload == null ? Stream.of("latency") : Stream.of("run", workloadName == null ? "put" : workloadName,
             "--threads", workload.threads().get(0).toString(), "--durability", Figures.name(level));
