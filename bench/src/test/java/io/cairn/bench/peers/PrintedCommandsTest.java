@@ -56,7 +56,7 @@ final class PrintedCommandsTest {
 
     private String tuneCommand(final String options) {
         return "tune " + options + " --profile small --only idle.sequencer --runs 2 --duration 5ms --rate 1000 --keys 100 --out '"
-            + directory.resolve("my settings") + "'";
+            + directory.resolve("my settings") + "' --data-dir '" + directory.resolve("my disk") + "'";
     }
 
     @Test
@@ -87,6 +87,7 @@ final class PrintedCommandsTest {
         final String file = Files.readString(directory.resolve("my settings"));
 
         assertEquals(measure, printed(file, "to measure", "cairn-bench"));
+        assertTrue(words(measure).contains(directory.resolve("my disk").toString()), measure);
         assertEquals(words(tuneCommand(options)), words(printed(file, "command", "cairn-bench")));
         final String report =
             run(measure + " --duration 5ms --warm-up 1ms --runs 1 --no-timeline" + (measure.startsWith("latency") ? " --rows put-open" : ""));

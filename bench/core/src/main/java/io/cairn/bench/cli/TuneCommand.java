@@ -223,12 +223,15 @@ final class TuneCommand extends DirectoryCommand {
     }
 
     /**
-     * Returns the arguments that measure the tuned file at the same rate and number of keys. They name the durability, because a workload's own would
-     * replace the file's. The sizes of values are those of the workload, because {@code run} has no option for them.
+     * Returns the arguments that measure the tuned file at the same rate and number of keys, on the same disk. They name the durability,
+     * because a workload's own would replace the file's. The sizes of values are those of the workload, because {@code run} has no
+     * option for them.
      */
     private List<String> benchmark(final TunePlan plan, final Durability level) {
         final Stream<String> command = workload == null ? Stream.of("latency") : Stream.of("run", workloadName == null ? "put" : workloadName,
             "--threads", workload.threads().get(0).toString(), "--durability", Figures.name(level));
-        return Stream.concat(command, Stream.of("--rate", String.valueOf(plan.rate()), "--keys", String.valueOf(plan.keys()))).toList();
+        final Stream<String> load = Stream.of("--rate", String.valueOf(plan.rate()), "--keys", String.valueOf(plan.keys()));
+        final Stream<String> disk = dataDirectory == null ? Stream.empty() : Stream.of("--data-dir", dataDirectory.toString());
+        return Stream.concat(command, Stream.concat(load, disk)).toList();
     }
 }
