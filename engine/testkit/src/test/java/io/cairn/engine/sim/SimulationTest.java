@@ -134,6 +134,13 @@ final class SimulationTest {
             8028240, 9001561, 11002347, 601598, 602039, 811324, 730077, 734516);
     }
 
+    /** A member installs a snapshot that covers a damaged entry, and then loses that snapshot. Its replay stops at that entry. */
+    @Tag("full")
+    @Test
+    void shouldFetchASnapshotIfARebuildMeetsDamageThatIsNeverRepaired() {
+        runAll(Reduction.NONE, 12101916);
+    }
+
     private static void runAll(final Reduction reduction, final long... seeds) {
         assertEquals(List.of(),
             LongStream.of(seeds).parallel().mapToObj(seed -> Simulate.failure(seed, reduction.without())).filter(Objects::nonNull).toList());

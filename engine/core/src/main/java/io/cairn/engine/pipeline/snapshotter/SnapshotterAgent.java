@@ -346,7 +346,8 @@ public final class SnapshotterAgent implements Agent {
         if (state.hasLostPages()) {
             return workWithLostPages(state.describeLoss(), nowNs);
         }
-        final int work = transfers == null ? 0 : transfers.doWork(nowNs, hasLogGap || positions.snapshotWanted.get() != 0);
+        final boolean needsPeerSnapshot = hasLogGap || positions.snapshotWanted.get() != 0 || rebuild.isBlockedByDamage();
+        final int work = transfers == null ? 0 : transfers.doWork(nowNs, needsPeerSnapshot);
         hasTransferred |= work > 0;
         final boolean maySetAside = isIdle() && !isReceiving() && !received.isActive();
         deletions.doWork(nowNs, maySetAside);
@@ -646,6 +647,7 @@ public final class SnapshotterAgent implements Agent {
         @Override
         public void onInstalled() {
             transfers.receiver().onInstalled();
+            rebuild.onInstalled(store.newestIndex());
             compaction.ofLog.compact(store.newestIndex());
         }
 

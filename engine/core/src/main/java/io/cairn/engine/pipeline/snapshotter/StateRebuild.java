@@ -14,6 +14,7 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotStore;
+import io.cairn.wal.FaultyRange;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -49,6 +50,8 @@ final class StateRebuild {
     /** When the damage was first seen, and the earliest time for the next attempt. Valid while {@link #unreadablePage} is not null. */
     private long unreadableSinceNs;
     private long retryNs;
+    /** The index of the last snapshot that was installed from a peer, or 0. Damaged entries up to it are never repaired. */
+    private long installedIndex;
 
     StateRebuild(
         final NodeStorage storage,
@@ -198,6 +201,23 @@ final class StateRebuild {
     /** Returns true if the log does not continue the rebuilt state, so that a snapshot from a peer is needed. */
     boolean hasLogGap() {
         return !applier.rebuild().isLogContinued();
+    }
+
+    void onInstalled(final long index) {
+        installedIndex = Math.max(installedIndex, index);
+    }
+
+    /**
+     * Returns true if the replay has reached a damaged entry that nobody will repair, because an installed snapshot covered it. That snapshot has
+     * since been lost, so another one is needed.
+     */
+    boolean isBlockedByDamage() {
+        final long rebuiltIndex = positions.rebuiltIndex.get();
+        if (rebuiltIndex < 0 || rebuiltIndex >= installedIndex) {
+            return false;
+        }
+        final FaultyRange range = storage.log().repairs().from(rebuiltIndex + 1);
+        return range != null && range.first() <= rebuiltIndex + 1;
     }
 
     void abandon() {
