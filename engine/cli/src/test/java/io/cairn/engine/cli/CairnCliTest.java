@@ -177,7 +177,7 @@ class CairnCliTest {
             final String text = CliRun.success("stat", dir.toString()).out;
             assertTrue(text.startsWith("node 3  pid " + ProcessHandle.current().pid() + " (alive)  running  since 1970-01-01T00:00:01Z"), text);
             assertTrue(text.lines().anyMatch(line -> line.matches("applied-index +1,234,567")), text);
-            assertTrue(text.lines().anyMatch(line -> line.matches("entries per fsync +2\\.5")), text);
+            assertTrue(text.lines().anyMatch(line -> line.matches("entries per force +2\\.5")), text);
             assertTrue(text.contains("java.lang.IllegalStateException: something broke"), text);
             assertFalse(text.contains("\tat "), text);
             assertTrue(CliRun.success("stat", "--traces", "--data-dir", dir.toString()).out.contains("\tat "));

@@ -71,8 +71,9 @@ final class StatReport {
     }
 
     private static void appendDerived(final StringBuilder text, final List<CounterSample> samples) {
-        appendRatio(text, "entries per fsync", "%20.1f", StatCommand.ratio(samples, EngineCounter.FORCED_ENTRIES, EngineCounter.FORCES));
-        appendRatio(text, "mean fsync time", "%17.1f us", StatCommand.ratio(samples, EngineCounter.FORCE_TIME, EngineCounter.FORCES) / 1_000);
+        // Scripts match these labels, so they keep the word of earlier releases for an fsync.
+        appendRatio(text, "entries per force", "%20.1f", StatCommand.ratio(samples, EngineCounter.FORCED_ENTRIES, EngineCounter.FORCES));
+        appendRatio(text, "mean force time", "%17.1f us", StatCommand.ratio(samples, EngineCounter.FORCE_TIME, EngineCounter.FORCES) / 1_000);
         appendRatio(text, "mean apply time per entry", "%17.3f us",
             StatCommand.ratio(samples, EngineCounter.APPLY_TIME, EngineCounter.APPLIED_ENTRIES) / 1_000);
     }
