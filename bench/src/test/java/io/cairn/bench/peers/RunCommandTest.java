@@ -25,10 +25,12 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /** The command on real stores, as small as it goes. Says nothing about speed. */
 @Tag("full")
@@ -79,7 +81,7 @@ final class RunCommandTest {
     }
 
     @Test
-    void shouldRunAFileOnEveryStoreInTurns() throws IOException {
+    void shouldRunAFileOnEveryStoreInTurns() throws IOException, InterruptedException {
         Files.writeString(directory.resolve("w"), "keys = 300\nvalue.size = 100 90%, 4k-8k 10%\nmix = get 50%, put 50%\nthreads = 2\nrate = 1k\n");
 
         assertEquals(0, run("DIR/w --duration 50ms --durability os --profile small --variant threading.mode=shared --peers rocksdb,lmdb --runs 2 "
@@ -94,7 +96,30 @@ final class RunCommandTest {
         assertEquals("100 90%, 4096-8192 10%", document.configuration().get("value.size"));
         assertEquals(8, ((List<?>) document.extraFields().get("timelines")).size());
         assertEquals("os", document.durability());
-        assertEquals(List.of(), out.toString().lines().filter(line -> line.length() > 120 && !line.startsWith("written: ")).toList());
+
+        // Scripts find a series and its figures on one line, and the count of the comparisons with peers.
+        assertTrue(out.toString().lines().anyMatch(line -> line.matches("get, .*rocksdb.*( +[\\d.]+ [nµm]?s){6} .*")), out.toString());
+        assertTrue(out.toString().matches("(?s).*\nCairn against its peers [^\n]* of 12, .*\nEach variant against [^\n]* of 3, .*"), out.toString());
+        final String shown = reportOnATerminal(directory.resolve("out.json"));
+        assertTrue(shown.contains("cairn:threading.mode=shared against rocksdb"), shown);
+        assertEquals(List.of(), shown.lines().filter(line -> line.length() > 120).toList());
+    }
+
+    private String reportOnATerminal(final Path json) throws IOException, InterruptedException {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")) && Files.exists(Path.of("/proc/self")), "needs Linux and its program script");
+        final Path shown = directory.resolve("shown");
+        final ProcessBuilder builder =
+            new ProcessBuilder("/usr/bin/script", "-qec", "\"$JAVA\" io.cairn.bench.CairnBench report \"$JSON\"", "/dev/null");
+        builder.environment().putAll(Map.of("JAVA", Path.of(System.getProperty("java.home"), "bin", "java").toString(), "JSON", json.toString(),
+            "CLASSPATH", System.getProperty("java.class.path"), "SHELL", "/bin/sh", "LC_ALL", "C.UTF-8"));
+        final Process process = builder.redirectErrorStream(true).redirectOutput(shown.toFile()).start();
+        try {
+            assertTrue(process.waitFor(2, TimeUnit.MINUTES), "the report did not end");
+            assertEquals(0, process.exitValue(), Files.readString(shown));
+        } finally {
+            process.destroyForcibly();
+        }
+        return Files.readString(shown);
     }
 
     @Test

@@ -7,7 +7,6 @@ import io.cairn.bench.report.IntervalHistogram;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MachineFacts;
-import io.cairn.bench.report.TextReport;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
@@ -69,7 +68,7 @@ public final class OutputOptions {
     public void write(final PrintWriter out, final Document measured) {
         IntervalHistogram.setLogging(false);
         final Document document = loadWarning == null ? measured : measured.withCaveat(loadWarning);
-        out.print(TextReport.render(document));
+        out.print(Terminal.report(document));
         if (json != null || html != null || hgrm != null || hlog != null) {
             out.println();
         }

@@ -1,20 +1,15 @@
 package io.cairn.bench.cli;
 
-import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 
 /** Shows progress on standard error as a single line that is overwritten. Without a terminal, it prints only announcements. */
 public final class Progress implements AutoCloseable {
-    private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
-
     private final PrintStream out;
     private final boolean isShown;
     private int width;
 
     public Progress() {
-        this(System.err, isTerminal());
+        this(System.err, Terminal.showsErrors());
     }
 
     Progress(final PrintStream out, final boolean isShown) {
@@ -53,14 +48,5 @@ public final class Progress implements AutoCloseable {
     @Override
     public void close() {
         clear();
-    }
-
-    private static boolean isTerminal() {
-        try {
-            final String target = Files.readSymbolicLink(STANDARD_ERROR).toString();
-            return target.startsWith("/dev/pts/") || target.startsWith("/dev/tty") || target.startsWith("/dev/console");
-        } catch (final IOException | UnsupportedOperationException ex) {
-            return System.console() != null;
-        }
     }
 }

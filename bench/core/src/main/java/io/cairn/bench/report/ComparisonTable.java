@@ -37,7 +37,7 @@ public final class ComparisonTable {
         final boolean hasVariants = comparisons.stream().map(SeriesComparison::ownName).distinct().count() > 1;
         final Function<SeriesComparison, String> versus = one -> hasVariants ? one.ownName() + " / " + one.otherName() : one.otherName();
         final String names = "  %-" + width(comparisons, SeriesComparison::series) + "s  %-" + width(comparisons, versus) + "s  ";
-        return sections(comparisons, row -> {
+        return tables(comparisons, row -> {
             final String start = String.format(Locale.ROOT, names, row.series(), versus.apply(row));
             return Stream.concat(
                 Stream.of(start + figures(row.metrics().get(0), row.durability() == null ? "" : "  durability " + row.durability())),
@@ -47,10 +47,21 @@ public final class ComparisonTable {
 
     /** Returns the same table with the names above the figures, for {@link NarrowText}. */
     static List<String> narrowLines(final List<SeriesComparison> comparisons) {
-        return sections(comparisons, row -> Stream.concat(
+        return tables(comparisons, row -> Stream.concat(
             Stream.of("  " + row.series() + ": " + row.ownName() + " against " + row.otherName()
                 + (row.durability() == null ? "" : ", durability " + row.durability())),
             row.metrics().stream().map(metric -> "    " + figures(metric, ""))));
+    }
+
+    /** The variants have a table of their own, so that the first one counts only the comparisons with peers. */
+    private static List<String> tables(final List<SeriesComparison> comparisons, final Function<SeriesComparison, Stream<String>> layout) {
+        final Map<Boolean, List<SeriesComparison>> ofVariant = comparisons.stream().collect(Collectors.partitioningBy(SeriesComparison::isOfVariant));
+        final List<String> lines = new ArrayList<>(sections(ofVariant.get(false), layout));
+        if (!lines.isEmpty() && !ofVariant.get(true).isEmpty()) {
+            lines.add("");
+        }
+        lines.addAll(sections(ofVariant.get(true), layout));
+        return lines;
     }
 
     private static List<String> sections(final List<SeriesComparison> comparisons, final Function<SeriesComparison, Stream<String>> layout) {

@@ -9,7 +9,7 @@ import java.util.function.DoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Renders benchmark results as text for a terminal: the environment, the measured series, the baselines and the findings. */
+/** Renders benchmark results as text: the environment, the measured series, the baselines and the findings. */
 public final class TextReport {
     private static final List<String> COLUMNS = List.of("50%", "90%", "99%", "99.9%", "99.99%", "max");
     private static final int FIGURE_WIDTH = 10;
@@ -29,9 +29,14 @@ public final class TextReport {
         this.isNarrow = isNarrow;
     }
 
-    /** Renders one document. Every line ends with a line feed. */
+    /** Renders one document with each row on one line, however long, because scripts match those. Every line ends with a line feed. */
     public static String render(final Document document) {
-        return "run".equals(document.command()) ? new TextReport(true).renderRun(document) : new TextReport(false).renderSingle(document);
+        return new TextReport(false).renderSingle(document);
+    }
+
+    /** Like {@link #render}, but fits the report of {@code run}, whose names are long, into 120 columns. */
+    public static String renderForTerminal(final Document document) {
+        return "run".equals(document.command()) ? new TextReport(true).renderRun(document) : render(document);
     }
 
     /**

@@ -139,9 +139,10 @@ final class VerdictTest {
     @Test
     void shouldFitTheTextOfRunInItsWidthWithoutLosingAWord() {
         final String finding = "a long finding of 12.5 ms, so use --runs 5 or more ".repeat(9).strip();
-        final String text = TextReport.render(undecided().withFinding(finding));
+        final String text = TextReport.renderForTerminal(undecided().withFinding(finding));
 
         assertEquals(List.of(), text.lines().filter(line -> line.length() > 120 || line.endsWith("12.5") || line.endsWith("--runs")).toList());
         assertTrue(text.replace("\n  ", " ").contains(finding), text);
+        assertTrue(TextReport.render(undecided().withFinding(finding)).lines().anyMatch(finding::equals));
     }
 }

@@ -136,7 +136,7 @@ final class WorkloadRunnerTest {
         assertEquals(latency.max(), Collections.max(timeline.worstNs()));
         assertEquals(latency.max(), timeline.spikes().get(0).latencyNs());
         final String text = TextReport.render(document);
-        assertTrue(text.matches("(?s).*\nget, closed\n  cairn [^\n]* 529 ms .*\n +run 2 +get [^\n]* 529 ms .*"), text);
+        assertTrue(text.matches("(?s).*\nget, closed [^\n]* 529 ms .*\n +run 2 +get [^\n]* 529 ms .*"), text);
         final String page = HtmlReport.render(List.of(document), List.of(""));
         assertTrue(page.matches("(?s).*<tr><th>get, closed</th>(<td>[^<]*</td>){5}<td>529 ms</td>.*run 2 <span>max 529 ms: get, .*"));
     }
