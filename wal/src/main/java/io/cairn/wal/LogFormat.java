@@ -88,6 +88,18 @@ public final class LogFormat {
         }
     }
 
+    /**
+     * Returns true if a directory has both marks of a {@link LogStore}: its id and its file of values. Another log may have either by chance. A
+     * directory whose identity cannot be read gives false, because opening its log says why.
+     */
+    public static boolean isLogStore(final StorageIo storageIo, final Path dir) {
+        try {
+            return storageIo.isRegularFile(dir.resolve(StoreValues.FILE_NAME)) && LogStore.isStore(storageIo, dir);
+        } catch (final WalException | StorageException unreadable) {
+            return false;
+        }
+    }
+
     /** Returns a number that a log keeps for life, and shares only with copies of its files. Throws if the log's identity cannot be read. */
     public static long fingerprint(final StorageIo storageIo, final Path dir) {
         final LogIdentity identity = LogIdentity.read(storageIo, dir);

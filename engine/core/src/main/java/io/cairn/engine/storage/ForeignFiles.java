@@ -1,6 +1,7 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.wal.LogFormat;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
@@ -81,7 +82,9 @@ public final class ForeignFiles {
 
     private void check() {
         final Path wal = NodeStorage.walDirectory(settings);
+        checkNoLogStore(wal);
         if (!isStore) {
+            List.of(dir, NodeStorage.snapshotDirectory(settings)).forEach(this::checkNoLogStore);
             List.of(dir, wal, NodeStorage.snapshotDirectory(settings)).forEach(ForeignFiles::checkEngine);
             checkLock(dir);
             List.of(History.FILE_NAME, "diverged").forEach(this::checkLine);
@@ -110,6 +113,13 @@ public final class ForeignFiles {
             return true;
         }
         return isStore && dir.equals(counters.getParent()) && !isText(head);
+    }
+
+    /** Its files have the format of a node's log, so a node would append to it, and delete its entries after a snapshot. */
+    private void checkNoLogStore(final Path place) {
+        if (LogFormat.isLogStore(io, place)) {
+            throw new EngineException(place + ": this directory holds a LogStore, not the files of an engine; choose another directory");
+        }
     }
 
     private static void checkEngine(final Path place) {

@@ -4,6 +4,10 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.fixture.ReleaseFixture;
+import io.cairn.wal.LogStore;
+import io.cairn.wal.WalContext;
+import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,6 +83,40 @@ final class ForeignFilesTest {
     void shouldCheckTheDirectoriesThatSettingsName(final String key, final String name, final String expected) throws IOException {
         write("other/" + name, "MANIFEST-000005\n");
         assertRefused(context().set(key, dir.resolve("other").toString()), expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"data,", "data/wal,", "data/snapshots,", "other, wal.dir", "other, snapshot.dir"})
+    void shouldRefuseTheDirectoryOfALogStore(final String name, final String key) throws IOException {
+        final Path place = dir.resolve(name);
+        try (LogStore log = LogStore.open(place)) {
+            log.append(bytes("order"));
+        }
+
+        assertRefused(key == null ? context() : context().set(key, place.toString()), place + ": this directory holds a LogStore");
+
+        try (LogStore log = LogStore.open(place)) {
+            assertEquals(1, log.lastIndex());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldOpenALogThatHasOneMarkOfALogStore(final boolean hasItsId) throws IOException {
+        if (hasItsId) {
+            final WalContext log = new WalContext().dir(dir.resolve("data/wal")).storageIo(new MappedStorageIo());
+            new WriteAheadLog(log.newClusterId(0x4C4F_4753_0000_0001L).conclude()).close();
+        }
+        try (Cairn cairn = Cairn.open(context())) {
+            cairn.put(bytes("a"), bytes(1));
+        }
+        if (!hasItsId) {
+            write("data/wal/values", TEXT);
+        }
+
+        try (Cairn cairn = Cairn.open(context())) {
+            assertArrayEquals(bytes(1), cairn.get(bytes("a")));
+        }
     }
 
     @Test
