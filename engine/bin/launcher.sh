@@ -196,6 +196,19 @@ record_class_archive() {
     printf '%s\n' "$2" >"$1.key"
 }
 
+# An archive that was unpacked over another leaves the jars of both, of which Java would load a mixture.
+check_one_version() {
+    local part jar version first=
+    for part in wal fsm snapshot core; do
+        for jar in "$1/cairn-$part"-[0-9]*.jar; do
+            [[ -f $jar && $jar != *-sources.jar && $jar != *-javadoc.jar ]] || continue
+            version=${jar##*/cairn-"$part"-}
+            version=${version%.jar}
+            [ "${first:=$version}" = "$version" ] || die "$1 has jars of both $first and $version: unpack the archive into an empty directory"
+        done
+    done
+}
+
 launch() {
     name=$1 module=$2
     local main=$3
@@ -217,6 +230,7 @@ launch() {
     local class_path=${CAIRN_CLASSPATH:-} needed jar_directory=$target
     if [ -f "$root/lib/jvm.flags" ]; then
         # From an archive: all is there.
+        [ -n "$class_path" ] || check_one_version "$root/lib"
         class_path=${class_path:-$root/lib/*}
         jar_directory=$root/lib
         needed=$(cat "$root/lib/jvm.flags")

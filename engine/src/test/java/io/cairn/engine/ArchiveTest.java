@@ -79,6 +79,18 @@ final class ArchiveTest {
         final Set<String> cited = citedPages(home);
         assertTrue(cited.containsAll(List.of("docs/embedding.md", "docs/kubernetes.md")), cited::toString);
         cited.forEach(page -> assertTrue(Files.exists(home.resolve(page)), page + " is cited, but not in the archive"));
+
+        final Path jar;
+        try (DirectoryStream<Path> jars = Files.newDirectoryStream(home.resolve("lib"), "cairn-wal-*.jar")) {
+            jar = jars.iterator().next();
+        }
+        for (final String harmless : List.of("cairn-wal-tools-1.0.jar", jar.getFileName().toString().replace(".jar", "-sources.jar"))) {
+            Files.copy(jar, jar.resolveSibling(harmless));
+        }
+        run(home, "bin/cairn", "--version");
+        Files.copy(jar, jar.resolveSibling("cairn-wal-0.4.0.jar"));
+        final String refusal = run(home, "sh", "-c", "! bin/cairn --version");
+        assertTrue(refusal.matches("cairn: .*/lib has jars of both .*0\\.4\\.0.*: unpack the archive into an empty directory\n"), refusal);
     }
 
     /** Returns the pages that the service files and the messages in Cairn's classes name. */
