@@ -8,6 +8,7 @@ import io.cairn.bench.report.SeriesComparison;
 import io.cairn.bench.report.Summary;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +63,8 @@ public final class Comparison {
                 }
             }
         }
+        // The variants come last, so that the comparisons with peers keep their positions in the JSON.
+        lines.sort(Comparator.comparing(line -> line.otherName().equals(reference)));
     }
 
     private boolean isComparable(final Result cairn, final Result peer) {

@@ -100,6 +100,7 @@ final class RunCommandTest {
         // Scripts find a series and its figures on one line, and the count of the comparisons with peers.
         assertTrue(out.toString().lines().anyMatch(line -> line.matches("get, .*rocksdb.*( +[\\d.]+ [nµm]?s){6} .*")), out.toString());
         assertTrue(out.toString().matches("(?s).*\nCairn against its peers [^\n]* of 12, .*\nEach variant against [^\n]* of 3, .*"), out.toString());
+        assertEquals(12, SeriesComparison.readAll(document).stream().map(SeriesComparison::otherName).toList().indexOf("cairn"));
         final String shown = reportOnATerminal(directory.resolve("out.json"));
         assertTrue(shown.contains("cairn:threading.mode=shared against rocksdb"), shown);
         assertEquals(List.of(), shown.lines().filter(line -> line.length() > 120).toList());
