@@ -9,6 +9,10 @@ package io.cairn.engine.raft;
  * time, for the first damaged entry and those that follow it. If no response arrives within a heartbeat interval, the next member is asked; a late
  * response still counts.
  *
+ * <p><b>Why the term of the last entry may be tried.</b> A member whose log ends inside the damaged range has no chain checksum to compare. It is
+ * then asked for the entry with the term T of this log's last entry. Only the leader of T created entries of that term, and this log is a prefix of
+ * that leader's. So an entry of term T at the damaged index is this member's own. Any other answer says nothing, because the term was a guess.
+ *
  * <p><b>Why an unidentified entry is not simply taken from the leader.</b> The leader's entry at that index may differ from the one that this member
  * had. This member would acknowledge it, and the leader would count it. But in elections this member would still compare logs by its old last entry,
  * which belongs to a diverged log, and could vote for a candidate that lacks the new entry.
@@ -50,6 +54,8 @@ public final class Repair {
     private long reportedUndecided;
     /** The members whose response neither supplied the entry nor counts towards discarding it. */
     private long reportedInconclusive;
+    /** The members whose last response was {@link FetchResult#UNSURE}. Their next request guesses the term. A new term does not reset it. */
+    private long reportedUnsure;
     /** The member that was asked last, at {@link #requestedAtNs}, or {@link #NONE}. */
     private int requestedMember = NONE;
     private long requestedAtNs;
@@ -115,6 +121,7 @@ public final class Repair {
     private void begin(final long first) {
         if (first != damagedIndex) {
             compactedMember = NONE;
+            reportedUnsure = 0;
             pausedUntilNs = state.nowNs;
             repairStartNs = state.nowNs;
             hasEverTriedAll = false;
@@ -197,7 +204,9 @@ public final class Repair {
         out.type = Message.FETCH;
         setHeader(peer, out);
         out.logIndex = damagedIndex;
-        out.logTerm = Math.max(0, state.termAt(damagedIndex));
+        final long term = state.termAt(damagedIndex);
+        final boolean guessesTerm = term == RaftLog.UNKNOWN && (reportedUnsure & 1L << peer) != 0;
+        out.logTerm = Math.max(0, guessesTerm ? state.lastTerm : term);
         out.anchorIndex = state.log.anchorIndex(damagedIndex);
         out.anchorChain = state.log.anchorChain(damagedIndex) & CHAIN_MASK;
         out.nonce = nonce;
@@ -281,7 +290,9 @@ public final class Repair {
         final boolean isOfThisTerm =
             message.term == state.term && state.membership.incarnation(message.from) == message.fromIncarnation;
         final boolean isFromLeader = isOfThisTerm && message.from == state.leaderId && !state.isLeader();
-        switch (message.fetchResult) {
+        reportedUnsure = message.fetchResult == FetchResult.UNSURE ? reportedUnsure | bit : reportedUnsure & ~bit;
+        final boolean wasTermGuessed = message.logTerm != 0 && message.logTerm != state.termAt(damagedIndex);
+        switch (wasTermGuessed && message.fetchResult != FetchResult.PRESENT ? FetchResult.UNSURE : message.fetchResult) {
             case FetchResult.PRESENT -> {
                 if (message.isVerified) {
                     sourceMember = message.from;

@@ -141,6 +141,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 12101916);
     }
 
+    /** A power loss tears a new leader's first entries, of which the only other voter has some. */
+    @Tag("full")
+    @Test
+    void shouldRepairFromAVoterWhoseLogEndsInsideTheDamage() {
+        runAll(Reduction.NONE, 12112579);
+    }
+
     private static void runAll(final Reduction reduction, final long... seeds) {
         assertEquals(List.of(),
             LongStream.of(seeds).parallel().mapToObj(seed -> Simulate.failure(seed, reduction.without())).filter(Objects::nonNull).toList());
