@@ -8,6 +8,7 @@ import io.cairn.wal.LogCursor;
 import io.cairn.wal.WriteAheadLog;
 
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Queue;
 
 /**
@@ -34,6 +35,8 @@ final class LogTimeChecker {
     /** The position (generation and index) of each member's last log entry. {@code lastAppendMs} holds the time at which the member appended it. */
     private final long[] lastPositions;
     private final double[] lastAppendMs;
+    /** Log time minus true time when each member's wall clock was last set for a restart; infinite once the member has appended an entry. */
+    private final double[] restartOffsetMs;
     /** The term of each member's last log entry. */
     private final long[] seenTerm;
     /** The appends that are not checked yet, oldest first. A store's caller may append an entry that is published only in a later step. */
@@ -61,6 +64,8 @@ final class LogTimeChecker {
         roundingMs = isSingleNode ? 2 * ROUNDING_MS : ROUNDING_MS;
         lastPositions = new long[mix.members() + mix.spares()];
         lastAppendMs = new double[lastPositions.length];
+        restartOffsetMs = new double[lastPositions.length];
+        Arrays.fill(restartOffsetMs, Double.POSITIVE_INFINITY);
         seenTerm = new long[lastPositions.length];
     }
 
@@ -79,6 +84,7 @@ final class LogTimeChecker {
         final WriteAheadLog log = EngineAccess.log(engine);
         final long heard = lastPositions[id];
         final double heardMs = lastAppendMs[id];
+        final double restartedOffsetMs = restartOffsetMs[id];
         final double realMs = (double)nowNs / NS_PER_MS;
         final double ownMs = (double)member.clocks().nanoTime() / NS_PER_MS;
         if (isSingleNode && EngineAccess.lastAssignedIndex(engine) > notedIndex) {
@@ -90,6 +96,7 @@ final class LogTimeChecker {
         }
         lastPositions[id] = log.appendedPosition();
         lastAppendMs[id] = realMs;
+        restartOffsetMs[id] = Double.POSITIVE_INFINITY;
         seenTerm[id] = log.lastTerm();
         if (!isSingleNode) {
             appends.clear();
@@ -104,7 +111,7 @@ final class LogTimeChecker {
         }
         try (LogCursor entry = log.newCursor()) {
             final double heardOffsetMs = status.term() != term && entry.seek(WriteAheadLog.index(heard)) && entry.next() ?
-                logMs(entry) - heardMs : offsetMs;
+                Math.min(logMs(entry) - heardMs, restartedOffsetMs) : offsetMs;
             while (!appends.isEmpty() && appends.peek().index() <= log.lastIndex()) {
                 final Append append = appends.remove();
                 if (entry.seek(append.index()) && entry.next()) {
@@ -120,6 +127,14 @@ final class LogTimeChecker {
         appends.clear();
         notedIndex = EngineAccess.lastAssignedIndex(member.engine());
         lastPositions[member.id()] = EngineAccess.log(member.engine()).appendedPosition();
+    }
+
+    /**
+     * Records that a restarting member's wall clock was set to give {@link #nowMs}. That is the time of the latest leader, which may lag and be cut
+     * off, so the member may later be behind a leader that it has not heard from.
+     */
+    void onClockSet(final int id) {
+        restartOffsetMs[id] = offsetMs;
     }
 
     /** Records that a restarting member cannot tell how long it was down, so it continues as if its last entry had just arrived. */

@@ -139,8 +139,12 @@ final class SimulatedCluster {
 
     private void launch(final int id) {
         members.get(id).storage().damage();
-        if (logTime.mustContinueTime(id) && !members.get(id).setClockBack(logTime.nowMs(timeline.nowNs()))) {
-            logTime.onDowntimeUnknown(id, timeline.nowNs());
+        if (logTime.mustContinueTime(id)) {
+            if (members.get(id).setClockBack(logTime.nowMs(timeline.nowNs()))) {
+                logTime.onClockSet(id);
+            } else {
+                logTime.onDowntimeUnknown(id, timeline.nowNs());
+            }
         }
         if (mix.variant().isSingleNode()) {
             timeline.runBlocking(members.get(id)::launch);

@@ -148,6 +148,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 12112579);
     }
 
+    /** The simulator sets a restarting member's wall clock by a leader that lags and is cut off. That member later leads with this time. */
+    @Tag("full")
+    @Test
+    void shouldAcceptTheLogTimeToWhichTheSimulatorHasSetAClock() {
+        runAll(Reduction.NONE, 12115295);
+    }
+
     private static void runAll(final Reduction reduction, final long... seeds) {
         assertEquals(List.of(),
             LongStream.of(seeds).parallel().mapToObj(seed -> Simulate.failure(seed, reduction.without())).filter(Objects::nonNull).toList());
