@@ -453,7 +453,12 @@ final class SnapshotTransferTest {
     @Test
     void shouldKeepItsLogWhenOnlyItsSnapshotsAreDamaged() throws Exception {
         launchAll();
-        compact(0);
+        put(leader(), 0, 2_000);
+        // All snapshots have one index, because a newer one from a peer would let the member compact more of its log.
+        awaitEqualDigests();
+        for (final StorageEngine member : members) {
+            member.takeSnapshot().get(60, TimeUnit.SECONDS);
+        }
         final int damaged = follower();
         await(() -> members[damaged].firstIndex() > 1);
         put(leader(), 5_000, 10);
