@@ -9,7 +9,7 @@ public final class Progress implements AutoCloseable {
     private int width;
 
     public Progress() {
-        this(System.err, Terminal.showsErrors());
+        this(System.err, Terminal.isOnStandardError());
     }
 
     Progress(final PrintStream out, final boolean isShown) {

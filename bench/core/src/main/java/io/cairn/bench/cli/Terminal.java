@@ -15,7 +15,7 @@ final class Terminal {
     private Terminal() {
     }
 
-    static boolean showsErrors() {
+    static boolean isOnStandardError() {
         return isTerminal(STANDARD_ERROR);
     }
 

@@ -16,7 +16,7 @@ package io.cairn.engine.raft;
  *  READ             -                               readTicket
  *  READ_RESPONSE    -                               readTicket, commitIndex (the read index)
  *  TIMEOUT_NOW      -                               -
- *  FETCH            wanted entry; term 0 or guessed anchorIndex, anchorChain, nonce
+ *  FETCH            wanted entry                    anchorIndex, anchorChain, nonce; a lost term is sent as 0 or guessed
  *  FETCH_RESPONSE   wanted entry                    fetchResult, isVerified, nonce
  *  VERIFY           sender's last entry, -          nonce
  *  VERIFY_RESPONSE  leader's last entry, -          nonce

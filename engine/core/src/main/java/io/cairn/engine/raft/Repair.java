@@ -5,13 +5,13 @@ package io.cairn.engine.raft;
  * Storage</i>, FAST'18).
  *
  * <p>A damaged entry is identified by its index and term, or by the chain checksum at the end of its damaged range. If either survived, any member
- * can supply the entry, regardless of role. If neither did, only a member that knows the index to be committed can. One request is outstanding at a
- * time, for the first damaged entry and those that follow it. If no response arrives within a heartbeat interval, the next member is asked; a late
- * response still counts.
+ * can supply the entry, regardless of role. If neither did, the supplier must know the index to be committed, or confirm a guessed term. One request
+ * is outstanding at a time, for the first damaged entry and those that follow it. If no response arrives within a heartbeat interval, the next member
+ * is asked; a late response still counts.
  *
- * <p><b>Why the term of the last entry may be tried.</b> A member whose log ends inside the damaged range has no chain checksum to compare. It is
- * then asked for the entry with the term T of this log's last entry. Only the leader of T created entries of that term, and this log is a prefix of
- * that leader's. So an entry of term T at the damaged index is this member's own. Any other answer says nothing, because the term was a guess.
+ * <p><b>Guessing a lost term.</b> A peer whose log ends inside the damaged range has no chain checksum to compare. This member then asks it again,
+ * and names the term T of its own last entry. Only the leader of T created entries of that term, and this log is a prefix of that leader's. So if the
+ * peer's entry has term T, it is the damaged one. Any other answer says nothing, because the term was a guess.
  *
  * <p><b>Why an unidentified entry is not simply taken from the leader.</b> The leader's entry at that index may differ from the one that this member
  * had. This member would acknowledge it, and the leader would count it. But in elections this member would still compare logs by its old last entry,

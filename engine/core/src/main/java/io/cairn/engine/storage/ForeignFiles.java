@@ -115,7 +115,7 @@ public final class ForeignFiles {
         return isStore && dir.equals(counters.getParent()) && !isText(head);
     }
 
-    /** Its files have the format of a node's log, so a node would append to it, and delete its entries after a snapshot. */
+    /** A LogStore has the format of a node's log, so a node would append to it, and delete its entries after a snapshot. */
     private void checkNoLogStore(final Path place) {
         if (LogFormat.isLogStore(io, place)) {
             throw new EngineException(place + ": this directory holds a LogStore, not the files of an engine; choose another directory");
