@@ -36,7 +36,9 @@ final class StateCaptures {
     private final EpochHistory epochs = new EpochHistory();
     private final NanoClock clock;
     private final long viewIntervalNs;
+    /** The last entry that the log had at startup. */
     private final long startupLastIndex;
+    private final long startupLastTerm;
 
     /** The applied index when the current state was last frozen, or -1. */
     private long frozenIndex;
@@ -62,6 +64,7 @@ final class StateCaptures {
         viewMailbox = requests.views();
         digests = new RequestedDigests(requests.digests(), storage);
         startupLastIndex = positions.appended.get();
+        startupLastTerm = storage.log().lastTerm();
         clock = settings.nanoClock();
         viewIntervalNs = settings.configuration().durationNs(ConfigKeys.READ_VIEW_INTERVAL);
         lastViewNs = clock.nanoTime() - viewIntervalNs;
@@ -172,8 +175,9 @@ final class StateCaptures {
 
     /** Starts the digest of the state, whose last entry is a mark. */
     void onDigestMarkApplied() {
-        // Nobody waits for the digest of a mark that is replayed at startup.
-        if (state.index > startupLastIndex && digests.canQueue()) {
+        // Nobody waits for the digest of a mark that is replayed at startup. An entry of a later term is new, even if it replaces an old one.
+        final boolean isNew = state.index > startupLastIndex || state.term > startupLastTerm;
+        if (isNew && digests.canQueue()) {
             freeze();
             digests.queueDigest(state.views, state.machine, state.index);
         }
