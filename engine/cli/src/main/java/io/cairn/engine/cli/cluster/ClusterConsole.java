@@ -4,14 +4,12 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.cli.command.CliFailure;
-import io.cairn.engine.cli.command.ErrorMessages;
 import io.cairn.engine.cli.options.ConnectionOptions;
 import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Role;
 import io.cairn.engine.rpc.client.ClusterConflict;
-import io.cairn.engine.rpc.protocol.CloseReason;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +23,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
@@ -40,12 +37,14 @@ public final class ClusterConsole implements AutoCloseable {
     private static final int ROUNDS = 4;
 
     private final CairnClient client;
+    private final MemberRequests requests;
     private final List<String> targets;
     private final long statusTimeoutMinNs;
     private long deadlineNs;
     /** How long to wait for a member's status before the member is considered unreachable. It is longer while all members are slow. */
     private long statusTimeoutNs;
     private boolean mayExtendDeadline;
+    private boolean awaitsLostMembers;
 
     /**
      * The result of querying one member's status.
@@ -112,6 +111,7 @@ public final class ClusterConsole implements AutoCloseable {
         targets = new ArrayList<>(new LinkedHashSet<>(List.of(members.replace(" ", "").split(","))));
         deadlineNs = System.nanoTime() + timeoutNs;
         client = CairnClient.unconnected(connection.context(members).timeout(Duration.ofNanos(timeoutNs)));
+        requests = new MemberRequests(client);
     }
 
     /**
@@ -125,6 +125,15 @@ public final class ClusterConsole implements AutoCloseable {
     /** Lets the timeout grow once if the members answer slowly. For a timeout that the user has not chosen. */
     public ClusterConsole extendIfSlow() {
         mayExtendDeadline = true;
+        return this;
+    }
+
+    /**
+     * Waits for a member that falls silent during a request for as long as that request may take. For a timeout that the user has chosen. Otherwise
+     * such a member counts as down as soon as one that never answered would.
+     */
+    ClusterConsole awaitLostMembers() {
+        awaitsLostMembers = true;
         return this;
     }
 
@@ -149,10 +158,10 @@ public final class ClusterConsole implements AutoCloseable {
 
     private Map<String, CompletableFuture<Object>> ask(final Collection<String> endpoints, final AdminRequest request, final long atMostNs) {
         final Map<String, CompletableFuture<Object>> asked = new LinkedHashMap<>();
-        final Duration patience = Duration.ofNanos(remainingNs(atMostNs));
+        final long untilNs = System.nanoTime() + remainingNs(atMostNs);
+        final long comebackNs = awaitsLostMembers ? Long.MAX_VALUE : statusTimeoutNs;
         for (final String endpoint : endpoints) {
-            asked.put(endpoint, client.administer(endpoint, request, patience).handle(
-                (reply, failure) -> failure == null ? reply : describeFailure(failure)));
+            asked.put(endpoint, requests.send(endpoint, request, untilNs, comebackNs));
         }
         return asked;
     }
@@ -192,10 +201,6 @@ public final class ClusterConsole implements AutoCloseable {
             }
         })).toArray(CompletableFuture[]::new)).thenRun(() -> result.complete(false));
         return result.join();
-    }
-
-    private static String describeFailure(final Throwable failure) {
-        return ErrorMessages.describe(failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure);
     }
 
     /**
@@ -367,8 +372,8 @@ public final class ClusterConsole implements AutoCloseable {
 
     /** Fails immediately if permission was denied, because retrying or asking another member would not help. */
     private static void requirePermitted(final Object answer) {
-        if (answer instanceof String text && text.startsWith(CloseReason.PERMISSION_DENIED_TEXT)) {
-            throw new CliFailure(text);
+        if (MemberRequests.isDenied(answer)) {
+            throw new CliFailure(answer.toString());
         }
     }
 

@@ -69,7 +69,15 @@ public final class ClusterGroup extends Subcommand {
         // A query takes up to four rounds, so each gets a quarter of the timeout. A change polls repeatedly, so it waits only briefly for a member
         // that is down.
         final ClusterConsole console = new ClusterConsole(cluster, connection, limitNs, otherwiseNs == STATUS_TIMEOUT_NS ? limitNs / 4 : 0);
-        return timeoutNs == null ? console.extendIfSlow() : console;
+        return timeoutNs == null ? console.extendIfSlow() : console.awaitLostMembers();
+    }
+
+    private ClusterConsole openForEachMember() {
+        requireEndpoints();
+        if (timeoutNs == null) {
+            return ClusterConsole.forEachMember(cluster, connection, CHANGE_TIMEOUT_NS);
+        }
+        return ClusterConsole.forEachMember(cluster, connection, timeoutNs).awaitLostMembers();
     }
 
     @Command(name = "status", description = "Shows every member: role, term, log, snapshot, lag, sessions, machine, and the settings that differ.")
@@ -216,8 +224,7 @@ public final class ClusterGroup extends Subcommand {
 
     @Command(name = "snapshot", description = "Takes a snapshot on every reachable member, and waits for them.")
     void snapshot() {
-        requireEndpoints();
-        try (ClusterConsole console = ClusterConsole.forEachMember(cluster, connection, timeoutNs == null ? CHANGE_TIMEOUT_NS : timeoutNs)) {
+        try (ClusterConsole console = openForEachMember()) {
             final ClusterConsole.View view = console.queryOneCluster();
             view.requireReply();
             final List<String> failures = new ArrayList<>();
