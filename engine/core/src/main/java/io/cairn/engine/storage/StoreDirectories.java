@@ -35,17 +35,23 @@ public final class StoreDirectories {
     private final Path dir;
     private final Path wal;
     private final Path snapshots;
+    private final boolean startsAsMember;
 
     public StoreDirectories(final StorageIo io, final Path dir, final Path wal, final Path snapshots) {
+        this(io, dir, wal, snapshots, false);
+    }
+
+    private StoreDirectories(final StorageIo io, final Path dir, final Path wal, final Path snapshots, final boolean startsAsMember) {
         this.io = io;
         this.dir = dir;
         this.wal = wal;
         this.snapshots = snapshots;
+        this.startsAsMember = startsAsMember;
     }
 
     static StoreDirectories of(final NodeSettings settings) {
-        return new StoreDirectories(
-            settings.storageIo(), settings.dataDirectory(), NodeStorage.walDirectory(settings), NodeStorage.snapshotDirectory(settings));
+        return new StoreDirectories(settings.storageIo(), settings.dataDirectory(), NodeStorage.walDirectory(settings),
+            NodeStorage.snapshotDirectory(settings), settings.member());
     }
 
     private MountsFile mounts() {
@@ -81,14 +87,24 @@ public final class StoreDirectories {
         if (hasOlderSerial) {
             evidence.add(dir.resolve(LogSerial.NAME).toString());
         }
-        if (isBehind(original) && (hasOlderSerial || !wasPutBackWhole(recorded, original))) {
+        // A single node's owner may give up its writes. The cluster counts on those that a member has acknowledged, and on its vote.
+        final boolean mayGoBack = !hasOlderSerial && !isMember();
+        final boolean isOutdated = isBehind(original) && !(mayGoBack && wasPutBackWhole(recorded, original));
+        if (isOutdated) {
             evidence.add(original.toString());
         }
         if (!evidence.isEmpty()) {
-            throw new EngineException(wal + ": this is an older copy of the log that " + dir + " last used at " + last +
-                ": mount its disk, or set wal.dir to where it is; to give up the writes since the copy instead, move aside " +
-                String.join(" and ", evidence));
+            final String otherwise = isMember() ?
+                "or start the member with empty directories for its data, log and snapshots; only to begin a new cluster from the copy" :
+                "to give up the writes since the copy instead";
+            throw new EngineException(wal + ": this is an older copy of the log that " + dir + " last used at " + (isOutdated ? original : last) +
+                ": mount its disk, or set wal.dir to where it is; " + otherwise + ", move aside " + String.join(" and ", evidence));
         }
+    }
+
+    /** The file tells every reader, whatever its settings. The settings tell of a member that has lost the file, or of a copy from before it. */
+    private boolean isMember() {
+        return startsAsMember || io.exists(dir.resolve(BootstrapFile.FILE_NAME));
     }
 
     private boolean isLogOf(final LogSerial recorded) {
