@@ -54,7 +54,8 @@ final class BatchSize {
     void writeAll(final Iterator<Row> source, final Consumer<List<Row>> writer) {
         final List<Row> pending = new ArrayList<>();
         long bytes = 0;
-        while (source.hasNext() || !pending.isEmpty()) {
+        // A source may encode its row in hasNext, so no batch is written between that and next.
+        while (!pending.isEmpty() || source.hasNext()) {
             while (pending.size() < rows && bytes < BYTES_MAX && source.hasNext()) {
                 final Row row = source.next();
                 pending.add(new Row(Objects.requireNonNull(row.key(), "key").clone(), Objects.requireNonNull(row.value(), "value").clone(),

@@ -15,6 +15,18 @@ import java.util.function.Supplier;
  *
  * <p>A codec must be thread-safe. It is never passed null.
  *
+ * <p>A codec may reuse, for each thread, the array that {@code encode} returns and the object that {@code decode} returns, as a flyweight does. Such
+ * an object is valid until the thread's next call of a table, an index or a transaction with that codec, or until it takes another element of a
+ * result. Copy what you need for longer.
+ * <ul>
+ * <li>You may change the object and pass it to a write. After a typed table's {@code put} has returned, it holds the value that was written. Only
+ * {@code asMap().merge} needs two values at once, and throws {@link IllegalArgumentException} if the stored one overwrites its argument.</li>
+ * <li>Streams, iterators and the lists of calls such as {@code scan}, {@code multiGet} and {@code findAll} fill the object as you take each element.
+ * To collect or sort the elements, copy them.</li>
+ * <li>Reuse one whole object or nothing. Different objects must not share parts that {@code decode} overwrites, and a table's values, its keys and
+ * each part of a tuple need objects of their own.</li>
+ * </ul>
+ *
  * @param <T> the type of the values.
  */
 public interface Codec<T> {

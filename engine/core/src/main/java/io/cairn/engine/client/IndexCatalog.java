@@ -8,6 +8,7 @@ import io.cairn.fsm.key.RangeBounds;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -192,7 +193,7 @@ final class IndexCatalog<V> {
 
     /** Like {@link #entryKey}, for stored bytes. Returns null also if they cannot be indexed, so that such a row can be replaced. */
     byte[] entryKeyIfAny(final Recorded recorded, final byte[] rowKey, final byte[] stored) {
-        return entryKeyOfValueIfAny(recorded, rowKey, decodeIfPossible(rowKey, stored));
+        return entryKeyIfItFits(recorded, rowKey, indexKeyIfAny(recorded.name(), decodeIfPossible(rowKey, stored)));
     }
 
     /** Returns null if the row is absent or cannot be decoded. */
@@ -204,13 +205,25 @@ final class IndexCatalog<V> {
         }
     }
 
-    byte[] entryKeyOfValueIfAny(final Recorded recorded, final byte[] rowKey, final V value) {
+    /** Returns the keys of a value, which may be null, by the names of the declared indexes. A key is null if the value cannot be indexed. */
+    Map<String, byte[]> indexKeysIfAny(final V value) {
+        final Map<String, byte[]> keys = new HashMap<>();
+        declared.keySet().forEach(name -> keys.put(name, indexKeyIfAny(name, value)));
+        return keys;
+    }
+
+    private byte[] indexKeyIfAny(final String name, final V value) {
         try {
-            final byte[] entry = entryKey(recorded, rowKey, value);
-            return entry == null || entry.length > Limits.KEY_BYTES_MAX ? null : entry;
+            return value == null ? null : declared.get(name).keyOf(value);
         } catch (final RuntimeException neverIndexed) {
             return null;
         }
+    }
+
+    /** Returns the key of a row's entry, or null if that would be too long or the row has no key in the index. */
+    byte[] entryKeyIfItFits(final Recorded recorded, final byte[] rowKey, final byte[] indexKey) {
+        final byte[] entry = indexKey == null ? null : recorded.entryKey(indexKey, rowKey);
+        return entry == null || entry.length > Limits.KEY_BYTES_MAX ? null : entry;
     }
 
     /** Returns the key of the entry that a row has in an index, or null if it has none. */

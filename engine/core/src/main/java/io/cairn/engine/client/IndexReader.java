@@ -11,7 +11,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -63,8 +62,12 @@ final class IndexReader<K, V> {
     private long retainedBytes;
     /** The keys and values of all rows that have matched. */
     private long foundBytes;
-    /** The stored form of the rows that have matched; null unless the caller wants it. */
-    private Map<Map.Entry<K, V>, DecodedRow<V>> decoded;
+    /** True if the caller wants the keys that the rows have in all indexes, and not only in this one. */
+    private boolean wantsAllKeys;
+
+    /** A row that has matched. If the codec reuses its object, later rows have overwritten that of the entry. */
+    record Match<K, V>(DecodedRow row, Map.Entry<K, V> entry) {
+    }
 
     /**
      * One read of a page.
@@ -72,7 +75,7 @@ final class IndexReader<K, V> {
      * @param keys those of its rows.
      * @param firstOutdated the position of its first outdated entry; null if it has none, or cannot be swept.
      */
-    private record Examined<K, V>(Part<Map.Entry<K, V>> part, List<byte[]> keys, long bytes, byte[] firstOutdated) {
+    private record Examined<K, V>(Part<Match<K, V>> part, List<byte[]> keys, long bytes, byte[] firstOutdated) {
     }
 
     /** @param isOwnTransaction true if the transaction does nothing else, and so need not keep what it has read. */
@@ -141,7 +144,7 @@ final class IndexReader<K, V> {
     }
 
     /** Returns the row with a key of a unique index, or null. The range must be that of the key. */
-    Map.Entry<K, V> get(final byte[] indexKey) {
+    Match<K, V> get(final byte[] indexKey) {
         final byte[] entry = index.entryKey(indexKey, null);
         final Examined<K, V> found = readSwept(1, () -> {
             final NavigableMap<byte[], byte[]> candidates = new TreeMap<>(noted);
@@ -163,27 +166,27 @@ final class IndexReader<K, V> {
         return KeyRange.all().withLimit(range.limit());
     }
 
-    Stream<Map.Entry<K, V>> all() {
+    Stream<Match<K, V>> all() {
         return new PagedIterator<>(paging(range), part -> page(part.after(), part.limit())).stream();
     }
 
     /** Like {@link #page}, but goes on until it has the number of rows, about a mebibyte of them, or the end of the range. */
-    Part<Map.Entry<K, V>> fullPage(final byte[] after, final int limit) {
-        final List<Map.Entry<K, V>> rows = new ArrayList<>();
+    Part<Match<K, V>> fullPage(final byte[] after, final int limit) {
+        final List<Match<K, V>> rows = new ArrayList<>();
         byte[] position = after;
         while (position != null && rows.size() < limit && foundBytes < Transactions.PAGE_BYTES) {
-            final Part<Map.Entry<K, V>> part = page(position, limit - rows.size());
+            final Part<Match<K, V>> part = page(position, limit - rows.size());
             rows.addAll(part.elements());
             position = part.lastKey();
         }
         return new Part<>(List.copyOf(rows), position);
     }
 
-    /** Like {@link #fullPage}, with the stored bytes of each row. */
-    Part<DecodedRow<V>> decodedPage(final byte[] after, final int limit) {
-        decoded = new IdentityHashMap<>();
-        final Part<Map.Entry<K, V>> page = fullPage(after, limit);
-        return new Part<>(page.elements().stream().map(decoded::get).toList(), page.lastKey());
+    /** Like {@link #fullPage}, with the keys of each row in all declared indexes. */
+    Part<DecodedRow> decodedPage(final byte[] after, final int limit) {
+        wantsAllKeys = true;
+        final Part<Match<K, V>> page = fullPage(after, limit);
+        return new Part<>(page.elements().stream().map(Match::row).toList(), page.lastKey());
     }
 
     /**
@@ -191,9 +194,9 @@ final class IndexReader<K, V> {
      *
      * @param after the position after which to start; empty for the start of the range.
      */
-    private Part<Map.Entry<K, V>> page(final byte[] after, final int limit) {
+    private Part<Match<K, V>> page(final byte[] after, final int limit) {
         final int rowsMax = Math.min(limit, ROWS_MAX);
-        final Part<Map.Entry<K, V>> part = readSwept(rowsMax, () -> readPage(after, rowsMax)).part();
+        final Part<Match<K, V>> part = readSwept(rowsMax, () -> readPage(after, rowsMax)).part();
         coveredAfter = coveredAfter == null ? after : coveredAfter;
         coveredUpTo = part.lastKey();
         return part;
@@ -235,18 +238,15 @@ final class IndexReader<K, V> {
     }
 
     private Examined<K, V> examine(final List<byte[]> positions, final List<byte[]> keys, final List<byte[]> values, final byte[] lastPosition) {
-        final List<Map.Entry<K, V>> rows = new ArrayList<>();
+        final List<Match<K, V>> rows = new ArrayList<>();
         final List<byte[]> rowKeys = new ArrayList<>();
         long bytes = 0;
         byte[] firstOutdated = null;
         for (int i = 0; i < values.size(); i++) {
-            final Map.Entry<K, V> row = rowAt(positions.get(i), keys.get(i), values.get(i));
+            final Match<K, V> row = rowAt(positions.get(i), keys.get(i), values.get(i));
             if (row != null) {
                 rows.add(row);
                 rowKeys.add(keys.get(i));
-                if (decoded != null) {
-                    decoded.put(row, new DecodedRow<>(keys.get(i), values.get(i), row.getValue()));
-                }
                 bytes += keys.get(i).length + values.get(i).length;
             } else if (maySweep && firstOutdated == null && !noted.containsKey(positions.get(i)) && !written.test(keys.get(i))) {
                 firstOutdated = positions.get(i);
@@ -272,10 +272,14 @@ final class IndexReader<K, V> {
     }
 
     /** Returns null unless the row exists and has this position. */
-    private Map.Entry<K, V> rowAt(final byte[] position, final byte[] key, final byte[] stored) {
+    private Match<K, V> rowAt(final byte[] position, final byte[] key, final byte[] stored) {
         final Map.Entry<K, V> row = stored == null ? null : table.entry(key, stored);
         final byte[] indexKey = row == null ? null : indexKey(key, row.getValue());
-        return indexKey != null && Arrays.equals(position, position(index.entryKey(indexKey, key), key)) ? row : null;
+        if (indexKey == null || !Arrays.equals(position, position(index.entryKey(indexKey, key), key))) {
+            return null;
+        }
+        final Map<String, byte[]> indexKeys = wantsAllKeys ? catalog.indexKeysIfAny(row.getValue()) : Map.of(index.name(), indexKey);
+        return new Match<>(new DecodedRow(key, stored, indexKeys), row);
     }
 
     private byte[] indexKey(final byte[] key, final V value) {

@@ -9,8 +9,11 @@ import io.cairn.fsm.key.IndexKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * A table within a transaction, whose writes also change the entries of its recorded indexes, or leave notes for those whose function it lacks. A
@@ -63,12 +66,18 @@ final class IndexedTransaction<V> implements Transaction {
 
     @Override
     public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        write(key, value, null, () -> rows.put(key, value, timeToLive));
+        put(key, value, kept -> rows.put(key, kept, timeToLive));
     }
 
     @Override
     public void putKeepingExpiry(final byte[] key, final byte[] value) {
-        write(key, value, null, () -> rows.putKeepingExpiry(key, value));
+        put(key, value, kept -> rows.putKeepingExpiry(key, kept));
+    }
+
+    /** Copies the value, because its array may be one that the codec overwrites when it decodes. */
+    private void put(final byte[] key, final byte[] value, final Consumer<byte[]> writeRow) {
+        final byte[] kept = value.clone();
+        write(key, kept, null, () -> writeRow.accept(kept));
     }
 
     @Override
@@ -81,7 +90,7 @@ final class IndexedTransaction<V> implements Transaction {
         write(key, null, null, () -> rows.delete(key));
     }
 
-    void delete(final DecodedRow<V> row) {
+    void delete(final DecodedRow row) {
         write(row.key(), null, row, () -> rows.delete(row.key()));
     }
 
@@ -115,23 +124,28 @@ final class IndexedTransaction<V> implements Transaction {
     /**
      * Indexes the value as it is decoded, because that is the form from which its entries are found again. Null is a delete.
      *
+     * <p>The codec may decode every row into one object, which may also be the one that the caller is writing. So the keys of a value are computed
+     * before anything else is decoded, and the new value is decoded last.
+     *
      * @param known the row as the caller has read it, or null.
      */
-    private void write(final byte[] key, final byte[] stored, final DecodedRow<V> known, final Runnable writeRow) {
+    private void write(final byte[] key, final byte[] stored, final DecodedRow known, final Runnable writeRow) {
         final UniqueKeys<V> uniqueKeys = uniqueKeys();
         final List<Recorded> indexes = catalog.read(entries).indexes();
         final byte[] before = rows.get(key);
+        final boolean isKnown = DecodedRow.isOf(known, before);
+        final V oldValue = isKnown ? null : catalog.decodeIfPossible(key, before);
+        final Map<String, byte[]> oldKeys = isKnown ? known.indexKeys() : catalog.indexKeysIfAny(oldValue);
         final V value = catalog.rows().decodeValue(key, stored);
-        final V oldValue = DecodedRow.isOf(known, before) ? known.value() : catalog.decodeIfPossible(key, before);
+        final Map<String, byte[]> newEntries = entryKeys(indexes, key, value);
         final List<Runnable> changes = new ArrayList<>();
         for (final Recorded index : indexes) {
-            if (!catalog.hasFunction(index)) {
-                requireNoteSuffices(index);
+            if (!newEntries.containsKey(index.name())) {
                 changes.add(() -> state.note(index, key));
                 continue;
             }
-            final byte[] entry = catalog.entryKey(index, key, value);
-            final byte[] old = catalog.entryKeyOfValueIfAny(index, key, oldValue);
+            final byte[] entry = newEntries.get(index.name());
+            final byte[] old = catalog.entryKeyIfItFits(index, key, oldKeys.get(index.name()));
             if (old != null && index.isUnique()) {
                 uniqueKeys.prepareToRead(index, old);
             }
@@ -153,6 +167,24 @@ final class IndexedTransaction<V> implements Transaction {
         writeRow.run();
         changes.forEach(Runnable::run);
         state.rawKeys().remove(key);
+        final boolean mayReuseObject = oldValue == null || oldValue == value;
+        if (mayReuseObject && catalog.declaresUnique()) {
+            // The check for uniqueness may have decoded other rows.
+            catalog.rows().decodeValue(key, stored);
+        }
+    }
+
+    /** Returns a value's entry, or null, for the name of each index whose function this table has. The other indexes need a note. */
+    private Map<String, byte[]> entryKeys(final List<Recorded> indexes, final byte[] key, final V value) {
+        final Map<String, byte[]> entryKeys = new HashMap<>();
+        for (final Recorded index : indexes) {
+            if (catalog.hasFunction(index)) {
+                entryKeys.put(index.name(), catalog.entryKey(index, key, value));
+            } else {
+                requireNoteSuffices(index);
+            }
+        }
+        return entryKeys;
     }
 
     /** Returns true if a row keeps its key in an emptied index, where no other row has the entry. Such a write adds no duplicate. */

@@ -30,8 +30,10 @@ record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
 
     @Override
     public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
+        // The array may be the codec's own, and a later attempt needs it unchanged.
+        final byte[] kept = value.clone();
         return catalog.store().transaction(transaction -> {
-            new IndexedTransaction<>(catalog, transaction, false).put(key, value, timeToLive);
+            new IndexedTransaction<>(catalog, transaction, false).put(key, kept, timeToLive);
             return transaction;
         }).commitIndex();
     }

@@ -1,5 +1,6 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.IndexReader.Match;
 import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.PagedIterator.Part;
 import io.cairn.engine.client.attempt.AttemptTable;
@@ -82,7 +83,26 @@ public final class TableIndex<K, V, I> {
         if (!index.isUnique()) {
             throw new UnsupportedOperationException(catalog.describe(index.name()) + " is not unique; use findAll");
         }
-        return read(index.equalTo(key), reader -> reader.get(index.keys().encode(key)));
+        final byte[] indexKey = index.keys().encode(key);
+        final Match<K, V> match = read(index.equalTo(key), reader -> reader.get(indexKey));
+        return match == null ? null : decode(match);
+    }
+
+    private Map.Entry<K, V> decode(final Match<K, V> match) {
+        return table.entry(match.row().key(), match.row().stored());
+    }
+
+    /** A lookup also decodes rows that it does not return. A single match cannot show whether they have overwritten it, so it is decoded again. */
+    private List<Map.Entry<K, V>> entries(final List<Match<K, V>> matches) {
+        if (matches.size() == 1) {
+            return List.of(decode(matches.get(0)));
+        }
+        return DecodingList.ifRowsShare(matches.stream().map(Match::entry).toList(), i -> decode(matches.get(i)));
+    }
+
+    private Part<Map.Entry<K, V>> readPage(final KeyRange range, final byte[] after, final int limit) {
+        final Part<Match<K, V>> page = read(range, reader -> reader.fullPage(after, limit));
+        return new Part<>(entries(page.elements()), page.lastKey());
     }
 
     /** Returns all rows with a key, from one consistent state. */
@@ -99,7 +119,7 @@ public final class TableIndex<K, V, I> {
      */
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
         requireOwnKeys(range);
-        return read(range, reader -> reader.all().toList());
+        return entries(read(range, reader -> reader.all().toList()));
     }
 
     /** Counts the rows of a range in one consistent state. It decodes each of them, because an entry may be outdated, but keeps none. */
@@ -117,7 +137,7 @@ public final class TableIndex<K, V, I> {
         requireOwnKeys(range);
         final byte[] start = cursor == null ? new byte[0] : decodeCursor(cursor);
         final int rowsMax = range.limit() == KeyRange.UNLIMITED ? Integer.MAX_VALUE : range.limit();
-        final Part<Map.Entry<K, V>> page = read(range, reader -> reader.fullPage(start, rowsMax));
+        final Part<Map.Entry<K, V>> page = readPage(range, start, rowsMax);
         return new Page<>(page.elements(), page.lastKey() == null ? null : Base64.getUrlEncoder().withoutPadding().encodeToString(page.lastKey()));
     }
 
@@ -146,7 +166,7 @@ public final class TableIndex<K, V, I> {
             throw new IllegalArgumentException(catalog.describe(index.name()) + " was given a range of the index '" + madeBy +
                 "', which would delete other rows; use the same index for by(index) and equalTo");
         }
-        final Map<ByteBuffer, DecodedRow<V>> undeleted = new HashMap<>();
+        final Map<ByteBuffer, DecodedRow> undeleted = new HashMap<>();
         final Iterator<KeyValueTable.Row> found = pages(range, part -> read(range, reader -> reader.decodedPage(part.after(), part.limit())))
             .map(row -> {
                 undeleted.put(ByteBuffer.wrap(row.key()), row);
@@ -163,25 +183,29 @@ public final class TableIndex<K, V, I> {
 
     /** Spares a row that has left the range since it was found. */
     private long deleteMatching(
-        final Transaction within, final List<KeyValueTable.Row> found, final Map<ByteBuffer, DecodedRow<V>> decoded, final KeyRange range) {
+        final Transaction within, final List<KeyValueTable.Row> found, final Map<ByteBuffer, DecodedRow> decoded, final KeyRange range) {
         final List<byte[]> keys = found.stream().map(KeyValueTable.Row::key).toList();
         final List<byte[]> values = within.table(table.raw()).multiGet(keys);
         final IndexedTransaction<V> rows = new IndexedWrites<>(catalog).in(within);
         long count = 0;
         for (int i = 0; i < keys.size(); i++) {
-            final DecodedRow<V> known = decoded.get(ByteBuffer.wrap(keys.get(i)));
-            final V value = DecodedRow.isOf(known, values.get(i)) ? known.value() : table.decodeValue(keys.get(i), values.get(i));
-            final byte[] indexKey = value == null ? null : keyOf(value);
+            final DecodedRow known = decoded.get(ByteBuffer.wrap(keys.get(i)));
+            final DecodedRow row = DecodedRow.isOf(known, values.get(i)) ? known : decodeChanged(keys.get(i), values.get(i));
+            final byte[] indexKey = row.indexKeys().get(index.name());
             if (indexKey != null && range.contains(indexKey)) {
-                rows.delete(new DecodedRow<>(keys.get(i), values.get(i), value));
+                rows.delete(row);
                 count++;
             }
         }
         return count;
     }
 
-    private byte[] keyOf(final V value) {
-        return catalog.declared().get(index.name()).keyOf(value);
+    /** Throws if the codec or this index's function fails, as a lookup does. */
+    private DecodedRow decodeChanged(final byte[] key, final byte[] stored) {
+        final V value = table.decodeValue(key, stored);
+        final Map<String, byte[]> indexKeys = catalog.indexKeysIfAny(value);
+        indexKeys.put(index.name(), value == null ? null : catalog.declared().get(index.name()).keyOf(value));
+        return new DecodedRow(key, stored, indexKeys);
     }
 
     /**
@@ -189,7 +213,7 @@ public final class TableIndex<K, V, I> {
      * may appear twice or not at all.
      */
     public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
-        return pages(range, part -> read(range, reader -> reader.fullPage(part.after(), part.limit())));
+        return pages(range, part -> readPage(range, part.after(), part.limit()));
     }
 
     /**
@@ -214,9 +238,9 @@ public final class TableIndex<K, V, I> {
 
         Part<byte[]> next(final KeyRange part) {
             final int limit = Math.min(rowsMax, part.limit());
-            final Part<Map.Entry<K, V>> page = read(rest, reader -> reader.fullPage(new byte[0], limit));
-            final List<byte[]> keys =
-                page.elements().stream().map(row -> ByteBuffer.wrap(keyOf(row.getValue()))).distinct().map(ByteBuffer::array).toList();
+            final Part<Match<K, V>> page = read(rest, reader -> reader.fullPage(new byte[0], limit));
+            final List<byte[]> keys = page.elements().stream()
+                .map(match -> ByteBuffer.wrap(match.row().indexKeys().get(index.name()))).distinct().map(ByteBuffer::array).toList();
             if (page.lastKey() != null) {
                 final byte[] last = keys.get(keys.size() - 1);
                 rest = rest.isReversed() ? rest.below(last, false) : rest.above(last, false);

@@ -20,7 +20,7 @@ final class TableKeySet<K, V> extends TableMapViews.SetView<K, V, K> implements 
 
     @Override
     public Iterator<K> iterator() {
-        return new TableMapViews.ViewIterator<>(map.keyIterator(), key -> key, map::delete);
+        return map.keyIterator();
     }
 
     @Override

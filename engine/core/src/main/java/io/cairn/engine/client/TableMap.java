@@ -137,13 +137,6 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
         }
     }
 
-    /** Also compares the encodings, because arrays and many other values have no {@code equals} that holds for a decoded copy. */
-    @SuppressWarnings("unchecked")
-    private boolean isSame(final V stored, final Object value) {
-        return stored != null && value != null &&
-            (stored.equals(value) || stored.getClass() == value.getClass() && Arrays.equals(table.encode(stored), table.encode((V)value)));
-    }
-
     @Override
     public V get(final Object key) {
         final byte[] bytes = encodeKey(key);
@@ -156,13 +149,13 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     }
 
     boolean contains(final Object key, final Object value) {
-        return isSame(get(key), value);
+        return new GivenValue<>(table, value).matches(get(key));
     }
 
     @Override
     public boolean containsValue(final Object value) {
-        Objects.requireNonNull(value, "value");
-        return table.stream(range()).anyMatch(entry -> isSame(entry.getValue(), value));
+        final GivenValue<V> wanted = new GivenValue<>(table, Objects.requireNonNull(value, "value"));
+        return table.stream(range()).anyMatch(entry -> wanted.matches(entry.getValue()));
     }
 
     @Override
@@ -179,13 +172,15 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     @Override
     public V put(final K key, final V value) {
         final byte[] bytes = encodeNewKey(key);
-        final byte[] wanted = table.encode(value);
+        final byte[] wanted = table.encodeToKeep(value);
         return table.decodeValue(bytes, update(bytes, stored -> wanted));
     }
 
-    /** Like {@link #put}, without reading the previous value. */
-    void set(final K key, final V value) {
-        table.put(key, value);
+    /** Like {@link #put}, without reading the previous value. Returns the new row. */
+    Row set(final byte[] key, final V value) {
+        final Row row = new Row(key, table.encodeToKeep(value));
+        table.writes().put(key, row.value(), Duration.ZERO);
+        return row;
     }
 
     @Override
@@ -197,20 +192,20 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     @Override
     public V putIfAbsent(final K key, final V value) {
         final byte[] bytes = encodeNewKey(key);
-        final byte[] wanted = table.encode(value);
+        final byte[] wanted = table.encodeToKeep(value);
         return table.decodeValue(bytes, update(bytes, stored -> stored == null ? wanted : stored));
     }
 
     @Override
     public V replace(final K key, final V value) {
         final byte[] bytes = encodeKey(key);
-        final byte[] wanted = table.encode(value);
+        final byte[] wanted = table.encodeToKeep(value);
         return table.decodeValue(bytes, update(bytes, stored -> stored == null ? null : wanted));
     }
 
     @Override
     public boolean replace(final K key, final V expected, final V value) {
-        return swapIfSame(encodeKey(key), Objects.requireNonNull(expected, "expected"), table.encode(value));
+        return swapIfSame(encodeKey(key), Objects.requireNonNull(expected, "expected"), table.encodeToKeep(value));
     }
 
     @Override
@@ -230,8 +225,18 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
         return canHold(bytes) && table.writes().delete(bytes);
     }
 
+    void deleteRow(final Row row) {
+        table.writes().delete(row.key());
+    }
+
+    /** Removes a row unless its value has changed since it was read. */
+    boolean removeIfUnchanged(final Row row) {
+        return swapIfSame(row.key(), table.decodeValue(row.key(), row.value()), null);
+    }
+
     private boolean swapIfSame(final byte[] key, final Object expected, final byte[] wanted) {
-        final Predicate<byte[]> isExpected = stored -> isSame(table.decodeValue(key, stored), expected);
+        final GivenValue<V> given = new GivenValue<>(table, expected);
+        final Predicate<byte[]> isExpected = stored -> given.matches(table.decodeValue(key, stored));
         return isExpected.test(update(key, stored -> isExpected.test(stored) ? wanted : stored));
     }
 
@@ -247,7 +252,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
                 return null;
             }
             encodeNewKey(key);
-            return table.encode(result.getValue());
+            return table.encodeToKeep(result.getValue());
         });
         return result.getValue();
     }
@@ -262,7 +267,11 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     public V merge(final K key, final V value, final BiFunction<? super V, ? super V, ? extends V> function) {
         Objects.requireNonNull(value, "value");
         Objects.requireNonNull(function, "function");
-        return compute(key, (same, old) -> old == null ? value : function.apply(old, value));
+        final GivenValue<V> given = new GivenValue<>(table, value);
+        return compute(key, (same, old) -> {
+            given.requireIntactBeside(old);
+            return old == null ? value : function.apply(old, value);
+        });
     }
 
     @Override
@@ -277,11 +286,16 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     }
 
     Iterator<K> keyIterator() {
-        return table.streamKeys(range()).iterator();
+        return new TableMapViews.ViewIterator<>(PagedIterator.ofRows(range(), table.raw()::pageKeys), row -> table.decodeKey(row.key()),
+            this::deleteRow);
     }
 
-    Iterator<Map.Entry<K, V>> entryIterator() {
-        return table.stream(range()).iterator();
+    Iterator<Row> rowIterator() {
+        return PagedIterator.ofRows(range(), table.raw()::page);
+    }
+
+    Map.Entry<K, V> decode(final Row row) {
+        return table.entry(row.key(), row.value());
     }
 
     @Override
@@ -391,10 +405,10 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
             if (row == null) {
                 return null;
             }
-            // Decode first, so that a row that cannot be returned is not lost.
-            final Map.Entry<K, V> entry = table.entry(row.key(), row.value());
+            // Decode first, so that a row that cannot be returned is not lost, and again, because an indexed delete may decode other rows.
+            decode(row);
             if (table.writes().compareAndDelete(row.key(), row.value())) {
-                return entry;
+                return decode(row);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.attempt.TableView;
 
 import java.util.AbstractCollection;
@@ -59,15 +60,18 @@ final class TableMapViews {
         private static final long serialVersionUID = 1L;
 
         private final transient TableMap<K, V> map;
+        /** The row as it was read or last set. The decoded key and value may be objects that their codecs reuse. */
+        private transient Row row;
 
-        WritingEntry(final TableMap<K, V> map, final Map.Entry<K, V> entry) {
-            super(entry);
+        WritingEntry(final TableMap<K, V> map, final Row row) {
+            super(map.decode(row));
+            this.row = row;
             this.map = map;
         }
 
         @Override
         public V setValue(final V value) {
-            map.set(getKey(), value);
+            row = map.set(row.key(), value);
             return super.setValue(value);
         }
     }
@@ -108,7 +112,7 @@ final class TableMapViews {
 
         @Override
         public Iterator<Map.Entry<K, V>> iterator() {
-            return new ViewIterator<>(map.entryIterator(), entry -> new WritingEntry<>(map, entry), entry -> map.delete(entry.getKey()));
+            return new ViewIterator<>(map.rowIterator(), row -> new WritingEntry<>(map, row), map::deleteRow);
         }
 
         @Override
@@ -126,8 +130,10 @@ final class TableMapViews {
         public boolean removeIf(final Predicate<? super Map.Entry<K, V>> filter) {
             Objects.requireNonNull(filter, "filter");
             boolean isChanged = false;
-            for (final Map.Entry<K, V> entry : this) {
-                isChanged |= filter.test(entry) && remove(entry);
+            final Iterator<Row> rows = map.rowIterator();
+            while (rows.hasNext()) {
+                final WritingEntry<K, V> entry = new WritingEntry<>(map, rows.next());
+                isChanged |= filter.test(entry) && map.removeIfUnchanged(entry.row);
             }
             return isChanged;
         }
@@ -142,7 +148,7 @@ final class TableMapViews {
 
         @Override
         public Iterator<V> iterator() {
-            return new ViewIterator<>(map.entryIterator(), Map.Entry::getValue, entry -> map.delete(entry.getKey()));
+            return new ViewIterator<>(map.rowIterator(), row -> map.decode(row).getValue(), map::deleteRow);
         }
 
         @Override

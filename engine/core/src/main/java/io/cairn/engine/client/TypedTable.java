@@ -12,7 +12,9 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -136,8 +138,8 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
     /** Like {@link #compareAndSet(Object, Object, Object)}, with a time to live. */
     public boolean compareAndSet(final K key, final V expected, final V value, final Duration timeToLive) {
         final byte[] keyBytes = keys.encode(key);
-        final byte[] expectedBytes = expected == null ? null : encode(expected);
-        final byte[] wanted = encode(value);
+        final byte[] expectedBytes = expected == null ? null : encodeToKeep(expected);
+        final byte[] wanted = encodeToKeep(value);
         byte[] stored = expectedBytes;
         // Beyond the second, an attempt is made only if another writer has succeeded meanwhile.
         while (!writes().compareAndSet(keyBytes, stored, wanted, timeToLive)) {
@@ -217,10 +219,11 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
 
     /** Returns a value for each key, in the same order, and null for an absent key. See {@link KeyValueTable#multiGet}. */
     public List<V> multiGet(final List<K> wanted) {
-        final Iterator<byte[]> stored = raw.multiGet(wanted.stream().map(keys::encode).toList()).iterator();
+        final List<byte[]> keyBytes = wanted.stream().map(keys::encode).toList();
+        final List<byte[]> stored = raw.multiGet(keyBytes);
         final List<V> found = new ArrayList<>(wanted.size());
-        wanted.forEach(key -> found.add(decode(key, stored.next())));
-        return found;
+        stored.forEach(value -> found.add(decodeValue(keyBytes.get(found.size()), value)));
+        return DecodingList.ifShared(found, i -> decodeValue(keyBytes.get(i), stored.get(i)));
     }
 
     /** Deletes a key. Returns true if the key existed. */
@@ -247,12 +250,18 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
      * @throws IllegalArgumentException if a codec with another encoding made the range. All methods that take a range check this.
      */
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
-        return raw.scan(requireMatchingKeys(range)).stream().map(row -> entry(row.key(), row.value())).toList();
+        final List<KeyValueTable.Row> rows = raw.scan(requireMatchingKeys(range));
+        return entries(rows.size(), i -> entry(rows.get(i).key(), rows.get(i).value()));
+    }
+
+    private static <K, V> List<Map.Entry<K, V>> entries(final int count, final IntFunction<Map.Entry<K, V>> decoder) {
+        return DecodingList.ifRowsShare(IntStream.range(0, count).mapToObj(decoder).toList(), decoder);
     }
 
     /** Reads the keys of a range into memory, without their values. */
     public List<K> scanKeys(final KeyRange range) {
-        return streamKeys(range).toList();
+        final List<byte[]> stored = PagedIterator.ofRows(requireMatchingKeys(range), raw::pageKeys).stream().map(KeyValueTable.Row::key).toList();
+        return DecodingList.ifShared(stored.stream().map(this::decodeKey).toList(), i -> decodeKey(stored.get(i)));
     }
 
     /**
@@ -413,6 +422,11 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
         return values.encode(Objects.requireNonNull(value, "value is null; use delete to remove a key"));
     }
 
+    /** Like {@link #encode}, for bytes that must outlast the codec's next call. */
+    byte[] encodeToKeep(final V value) {
+        return encode(value).clone();
+    }
+
     K decodeKey(final byte[] bytes) {
         try {
             return keys.decode(bytes);
@@ -517,7 +531,8 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
 
         /** Returns the rows of a range, like {@link Transaction#scan}. */
         public List<Map.Entry<K, V>> scan(final KeyRange range) {
-            return raw.scan(table.requireMatchingKeys(range)).stream().map(row -> table.entry(row.key(), row.value())).toList();
+            final List<Transaction.Entry> rows = raw.scan(table.requireMatchingKeys(range));
+            return entries(rows.size(), i -> table.entry(rows.get(i).key(), rows.get(i).value()));
         }
 
         /** Returns an iterator that sees the transaction's writes, like {@link Transaction#iterate}. */
