@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
@@ -38,7 +39,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * Applies a commit that changes 1 GiB of pages in a real cgroup of the size that the manual advises, which is less than half of that. Each step is a
- * process of its own. Needs the right to create a cgroup of version 1 below this process's own.
+ * process of its own. Needs the right to create a cgroup with the memory controller, of version 1 or 2.
  */
 @Tag("soak")
 @Timeout(900)
@@ -46,6 +47,7 @@ final class MemoryLimitTest {
     /** The cache, the heap and 256 MiB. A member gets another 64 MiB for its files in {@code /dev/shm}. */
     private static final String LIMIT = "416m";
     private static final String MEMBER_LIMIT = "480m";
+    private static final String CGROUPS = "/sys/fs/cgroup";
     private static final int LEAVES = 16_384;
     private static final int ROWS_PER_LEAF = 3;
     /** Three such rows fill a leaf, so one more splits it. */
@@ -77,6 +79,7 @@ final class MemoryLimitTest {
     @TempDir
     private Path dir;
     private Path group;
+    private Path limitFile;
     private Process process;
     private int port;
 
@@ -84,10 +87,30 @@ final class MemoryLimitTest {
     void createGroup() throws IOException {
         final Path memberships = Path.of("/proc/self/cgroup");
         assumeTrue(Files.exists(memberships));
-        final Path parent = Files.readAllLines(memberships).stream().filter(line -> line.contains(":memory:"))
-            .map(line -> Path.of("/sys/fs/cgroup/memory", line.split(":", 3)[2])).filter(Files::isWritable).findFirst().orElse(null);
-        assumeTrue(parent != null && Files.readAllLines(Path.of("/proc/swaps")).size() == 1);
+        final List<String[]> lines = Files.readAllLines(memberships).stream().map(line -> line.split(":", 3)).toList();
+        final String[] version1 = lines.stream().filter(parts -> "memory".equals(parts[1])).findFirst().orElse(null);
+        final Path parent = version1 != null ? Path.of(CGROUPS + "/memory", version1[2]) : parentOfVersion2(lines.get(lines.size() - 1)[2]);
+        assumeTrue(parent != null && Files.isWritable(parent), "no cgroup with a memory limit can be created");
         group = Files.createDirectory(parent.resolve("cairn-test-" + ProcessHandle.current().pid()));
+        limitFile = group.resolve(version1 != null ? "memory.limit_in_bytes" : "memory.max");
+
+        final Path swapLimit = group.resolve("memory.swap.max");
+        if (Files.exists(swapLimit)) {
+            Files.writeString(swapLimit, "0");
+        } else {
+            assumeTrue(Files.readAllLines(Path.of("/proc/swaps")).size() == 1, "swap would hide a lack of memory");
+        }
+    }
+
+    /** Returns the nearest cgroup whose children have the memory controller, or null. Apart from the root, that is never one with processes. */
+    private static Path parentOfVersion2(final String own) throws IOException {
+        for (Path candidate = Path.of(CGROUPS, own); candidate.startsWith(CGROUPS); candidate = candidate.getParent()) {
+            final Path controllers = candidate.resolve("cgroup.subtree_control");
+            if (Files.exists(controllers) && Files.readString(controllers).contains("memory")) {
+                return candidate;
+            }
+        }
+        return null;
     }
 
     @AfterEach
@@ -102,7 +125,7 @@ final class MemoryLimitTest {
 
     @Test
     void shouldKeepTheCommitWholeThroughAKillARestartAndARestore() throws IOException, InterruptedException {
-        Files.writeString(group.resolve("memory.limit_in_bytes"), LIMIT);
+        Files.writeString(limitFile, LIMIT);
         try (Cairn store = Cairn.open(context(dir.resolve("data")))) {
             load(store);
         }
@@ -118,7 +141,7 @@ final class MemoryLimitTest {
     /** There are two members, so every commit needs the follower. */
     @Test
     void shouldApplyTheCommitOnAFollowerThatIsKilledInTheMiddle() throws IOException, InterruptedException {
-        Files.writeString(group.resolve("memory.limit_in_bytes"), MEMBER_LIMIT);
+        Files.writeString(limitFile, MEMBER_LIMIT);
         port = Members.freePorts(20);
         start(Step.FOLLOW_AND_DIE);
         try (StorageEngine leader = StorageEngine.launch(member(dir, port, 0).set("state.cache.size", "1500m"))) {
