@@ -118,6 +118,16 @@ public final class PageCache {
         return pool.spilledBytes();
     }
 
+    /** Returns the disk space that one arena's spill file takes. A snapshot can have that space. */
+    public long spillFileBytes(final PageArena arena) {
+        return arena.memory() instanceof CachedPages pages ? pages.spillFileBytes() : 0;
+    }
+
+    /** Returns at most how much of one arena is not dirty, but only in the file of a snapshot that is running or has failed. */
+    public long unpublishedBytes(final PageArena arena) {
+        return arena.memory() instanceof CachedPages pages ? pages.unpublishedBytes() : 0;
+    }
+
     /** Returns the size of one arena's live pages that are in no snapshot yet. */
     public long dirtyBytes(final PageArena arena) {
         return arena.memory() instanceof CachedPages pages ? pages.dirtyBytes() : 0;

@@ -31,6 +31,10 @@ final class RetiredPageRelease implements AutoCloseable {
         file = new UnpublishedFile(build.name(), build::openPages);
     }
 
+    UnpublishedFile file() {
+        return file;
+    }
+
     void onPageWritten(final int pageId) {
         cached.onWritten(pageId);
     }
@@ -42,7 +46,7 @@ final class RetiredPageRelease implements AutoCloseable {
         final boolean isDue = synced > pagesAtLastPass && (synced == stored || synced - pagesAtLastPass >= stored / PASSES_MAX);
         if (isDue && cached.retiredPages() * SHARE_MIN >= pages.stored().pageCount()) {
             pagesAtLastPass = synced;
-            pages.forEachSynced((pageId, place, checksum) -> cached.onSynced(pageId, file, place, checksum));
+            pages.forEachSynced((pageId, place, checksum) -> cached.onSynced(pageId, file, place, checksum, false));
             cached.evictRetired(pageId -> !pages.isAhead(pageId));
         }
     }

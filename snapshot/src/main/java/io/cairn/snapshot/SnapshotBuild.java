@@ -10,6 +10,7 @@ import io.cairn.snapshot.format.PageProvider;
 import io.cairn.snapshot.format.SnapshotBuffers;
 import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.snapshot.parity.ParityWriter;
+import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -69,17 +70,32 @@ final class SnapshotBuild {
 
     /** Throws before anything is written if the snapshot would use up the disk's reserved free space. */
     static void checkSpace(final SnapshotContext context, final long neededBytes) {
-        final long usable = context.usableBytes();
+        checkSpace(context, neededBytes, context.usableBytes());
+    }
+
+    private static void checkSpace(final SnapshotContext context, final long neededBytes, final long usable) {
         if (usable < neededBytes + context.spaceReserveBytes()) {
             throw new StorageException(StorageException.Kind.NO_SPACE, context.dir(), "a snapshot of " + neededBytes + " bytes does not fit into " +
                 usable + " usable bytes while " + context.spaceReserveBytes() + " are kept free: make room");
         }
     }
 
+    /** Returns the free space that the snapshot needs beyond its pages and their parity. */
+    long bytesBesidePages(final long machineBytes) {
+        final long bytes = overheadBytes(manifest.pages.pageCount(), manifest.pages.storedPages()) + machineBytes;
+        return context.spaceReserveBytes() + DiskUse.withParity(bytes) + SnapshotParity.fixedBytes(io, bytes);
+    }
+
     /** Creates the temporary directory and the page files. */
     void open() {
+        open(0);
+    }
+
+    /** @param freedBytes the space that the volume gains while the pages are written. */
+    void open(final long freedBytes) {
         final long overheadBytes = overheadBytes(manifest.pages.pageCount(), manifest.pages.storedPages());
-        checkSpace(context, contentBytes + overheadBytes + ParityLayout.of(io).bytesFor(PageFile.FILE_NAME, contentBytes + overheadBytes));
+        final long parityBytes = ParityLayout.of(io).bytesFor(PageFile.FILE_NAME, contentBytes + overheadBytes);
+        checkSpace(context, contentBytes + overheadBytes + parityBytes, context.usableBytes(freedBytes));
         publication.open();
         final PageHeader header = manifest.header();
         final Path dir = publication.directory();

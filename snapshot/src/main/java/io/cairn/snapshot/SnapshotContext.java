@@ -472,6 +472,12 @@ public final class SnapshotContext {
 
     /** Returns the bytes that can still be written to the directory, within any quota. */
     long usableBytes() {
-        return Math.min(quotaRoomBytes.getAsLong(), storageIo().usableSpaceBytes(dir()));
+        return usableBytes(0);
+    }
+
+    /** Returns the same if the volume had this much more free space. */
+    long usableBytes(final long freedBytes) {
+        final long freeBytes = Math.min(storageIo().usableSpaceBytes(dir()), Long.MAX_VALUE - freedBytes);
+        return Math.min(quotaRoomBytes.getAsLong(), freeBytes + freedBytes);
     }
 }

@@ -82,6 +82,8 @@ public final class SnapshotWriter {
     private double progressMax = 1;
     /** Null if the arena has no page cache, and after all pages have been written. */
     private RetiredPageRelease retiredPages;
+    /** Null if the arena has no page cache. */
+    private SpillRelease spill;
     private UnwrittenPages unwrittenPages;
     private PageArena arena;
     /** Null until the pages are written. From then on it is responsible for closing the machine's snapshot. */
@@ -244,9 +246,10 @@ public final class SnapshotWriter {
 
     /** Returns an upper bound on the size of the pages not yet written. Unchanged pages are taken to compress as well as the base's average. */
     long bytesLeftMax() {
-        if (state != State.PAGES) {
-            return 0;
-        }
+        return state == State.PAGES ? pageBytesLeftMax() : 0;
+    }
+
+    private long pageBytesLeftMax() {
         final long rawBytes = (long)changedPagesLeft * arena.pageSize();
         final long fullBytes = Math.max(fullBytesMax, bytesExpected) - bytesWritten;
         return isFull ? Math.min(rawBytes, Math.max(0, fullBytes)) : rawBytes + Math.max(0, copiedBytesLeft);
@@ -274,6 +277,9 @@ public final class SnapshotWriter {
                 }
                 return 1;
             case PAGES:
+                if (spill != null && spill.doWork(build.pages(), retiredPages.file(), pageBytesLeftMax())) {
+                    return 1;
+                }
                 final int written = build.pagesSlice(provider);
                 unwrittenPages.advanceTo(build.pages().nextPage());
                 if (retiredPages != null) {
@@ -396,7 +402,10 @@ public final class SnapshotWriter {
         bytesExpected = copiedBytesLeft + (base != null ? ChainMaintenance.estimatedBytes(base, changedPagesLeft) :
             manifest.formatVersion < SnapshotLayout.RECORDS_VERSION ? rawBytes : rawBytes / 2);
         build = new SnapshotBuild(context, buffers, manifest, bytesExpected);
-        build.open();
+        if (arena.memory() instanceof CachedPages cached) {
+            spill = new SpillRelease(context, cached, build.bytesBesidePages(base == null ? 0 : base.machineBytes()));
+        }
+        build.open(spill == null ? 0 : spill.expectedBytes(pageBytesLeftMax()));
     }
 
     private SnapshotManifest.Builder newManifestBuilder() {

@@ -6,6 +6,7 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
 import io.cairn.memory.SpillSpace;
+import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.SimulatedOperation;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
 
 import static io.cairn.snapshot.StoreFixture.context;
 import static io.cairn.snapshot.StoreFixture.drive;
@@ -40,10 +43,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class PageSpillTest implements SpillSpace {
     private static final int CACHE_PAGES = 64;
     private static final int KEYS = 2_000;
+    private static final Executor THREADS = task -> new Thread(task).start();
 
     private final PageCache cache = new PageCache(CACHE_PAGES * PAGE_SIZE, PAGE_SIZE);
     private final PageArena arena = cache.newArena(1 << 16);
-    private final SnapshotStore store = new SnapshotStore(context(new SimulatedStorageIo(1)).conclude());
+    private final SimulatedStorageIo volume = new SimulatedStorageIo(1).countsOpenFiles(true);
+    private final SnapshotStore store = new SnapshotStore(context(volume).conclude());
     private final TestState state = new TestState(new Tables(arena));
     private final TestState model = new TestState();
     private final SimulatedStorageIo disk = new SimulatedStorageIo(2).countsOpenFiles(true);
@@ -119,9 +124,7 @@ final class PageSpillTest implements SpillSpace {
                 assertEquals(SnapshotWriter.State.PUBLISHED, drive(writer));
                 assertTrue(cache.spilledBytes() > 0);
                 assertEquals(pinnedDigest, digest(pin));
-                try (TestState restored = new TestState(store.restore(writer.manifest().orElseThrow(), TestState::newArena).tables())) {
-                    assertEquals(savedDigest, restored.digest());
-                }
+                assertRestores(savedDigest, writer.manifest().orElseThrow());
             }
             assertEquals(model.digest(), state.digest());
         }
@@ -144,6 +147,30 @@ final class PageSpillTest implements SpillSpace {
                 apply(10);
             }
             reader.join();
+        }
+        assertEquals(model.digest(), state.digest());
+    }
+
+    @Test
+    @Tag("full")
+    void shouldServeAReaderAndTheWriterWhileAnotherThreadShrinksTheFile(@TempDir final Path dir) {
+        io = new MappedStorageIo();
+        path = dir.resolve("spill");
+        apply(KEYS);
+        final long expected = model.digest();
+        try (Pin pin = state.freeze()) {
+            final CompletableFuture<Void> reader =
+                CompletableFuture.runAsync(() -> IntStream.range(0, 20).forEach(i -> assertEquals(expected, digest(pin))), THREADS);
+            final CompletableFuture<Void> shrinker = CompletableFuture.runAsync(() -> {
+                while (!reader.isDone()) {
+                    ((CachedPages)arena.memory()).shrinkSpillFile();
+                    Thread.yield();
+                }
+            }, THREADS);
+            while (!reader.isDone()) {
+                apply(10);
+            }
+            CompletableFuture.allOf(reader, shrinker).join();
         }
         assertEquals(model.digest(), state.digest());
     }
@@ -218,6 +245,72 @@ final class PageSpillTest implements SpillSpace {
         assertThrows(DamagedPageException.class, state::digest);
         assertTrue(arena.memory().isDamaged());
         assertEquals(1, store.takeDamage(arena).size());
+    }
+
+    @Test
+    void shouldGiveItsSpaceToASnapshotWhileAViewAndTheWriterUseThePages() {
+        spillBesideTheSnapshots();
+        final long savedDigest = model.digest();
+        try (Pin pin = state.freeze()) {
+            final SnapshotWriter writer = store.begin(state.request(1));
+            for (int slice = 0; !writer.isDone(); slice++) {
+                writer.doWork(slice);
+                apply(1);
+                assertEquals(savedDigest, digest(pin));
+            }
+            assertEquals(SnapshotWriter.State.PUBLISHED, writer.state(), () -> String.valueOf(writer.failure()));
+            assertRestores(savedDigest, writer.manifest().orElseThrow());
+        }
+        assertEquals(model.digest(), state.digest());
+    }
+
+    @Test
+    void shouldKeepAndCountThePagesOfASnapshotThatEndsAfterItHasTakenTheirSpace() {
+        spillBesideTheSnapshots();
+        final long dirtyBytes = cache.dirtyBytes();
+        final long fileBytes = file.size();
+        final SnapshotWriter writer = store.begin(state.request(1));
+        while (file.size() > fileBytes / 2) {
+            assertTrue(writer.doWork(0) > 0, () -> String.valueOf(writer.failure()));
+        }
+        writer.cancel();
+
+        assertEquals(model.digest(), state.digest());
+        assertTrue(cache.unpublishedBytes(arena) > 0);
+        assertEquals(dirtyBytes, cache.dirtyBytes() + cache.unpublishedBytes(arena));
+        volume.capacityBytes(Long.MAX_VALUE / 4);
+        apply(100);
+        assertRestores(model.digest(), take(store, state, 2, true));
+        assertEquals(0, cache.unpublishedBytes(arena));
+    }
+
+    @Test
+    void shouldLeaveThePagesInTheFileIfTheSnapshotFitsBesideIt() {
+        spillBesideTheSnapshots();
+        volume.capacityBytes(Long.MAX_VALUE / 4);
+        final long spilledBytes = cache.spilledBytes();
+        final SnapshotWriter writer = store.begin(state.request(1));
+        while (writer.state() != SnapshotWriter.State.PUBLISHING) {
+            assertTrue(writer.doWork(0) > 0);
+        }
+        writer.cancel();
+
+        assertEquals(spilledBytes, cache.spilledBytes());
+    }
+
+    /** Leaves room for the pages that are still in memory and for a few slices, but not for the snapshot. */
+    private void spillBesideTheSnapshots() {
+        io = volume;
+        apply(4 * KEYS);
+        diskBytes = 0;
+        final long usedBytes = Long.MAX_VALUE / 4 - volume.capacityBytes(Long.MAX_VALUE / 4).usableSpaceBytes(StoreFixture.DIR);
+        volume.capacityBytes(usedBytes + cache.dirtyBytes() - cache.spilledBytes() + cache.dirtyBytes() / 8);
+    }
+
+    private void assertRestores(final long digest, final SnapshotManifest manifest) {
+        try (TestState restored = new TestState(store.restore(manifest, TestState::newArena).tables())) {
+            assertEquals(digest, restored.digest());
+        }
     }
 
     private void bringBack(final long bytes) {

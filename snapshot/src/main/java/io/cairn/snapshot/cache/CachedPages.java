@@ -52,7 +52,7 @@ import static io.cairn.snapshot.cache.PageLocations.EXTENT_SHIFT;
  * <p>Two rules keep the cached pages equal to the files:
  * <ol>
  * <li>A page becomes evictable only after its snapshot is published. It is marked while it is still pinned, and any change clears the mark. A retired
- * page, which no later snapshot needs, is evictable after the fsync, and keeps the file open if the snapshot fails.
+ * page is evictable after the fsync, and so is every page if the snapshot needs the spill file's space. Those keep the file open if it fails.
  * <li>Every read is checked against the page's checksum and id. A read that races with a move to another file or with the reuse of the id fails that
  * check or its compare-and-set, and is repeated.
  * </ol>
@@ -81,6 +81,8 @@ public final class CachedPages implements PageMemory, MissTimes {
     private final AtomicLong modifyCount = new AtomicLong();
     private final AtomicLong freeCount = new AtomicLong();
     private final AtomicLong retired = new AtomicLong();
+    /** The live pages that {@link #onSynced} has made clean since the last publication. */
+    private final AtomicLong unpublished = new AtomicLong();
     private volatile long[][] table = new long[1][];
     private volatile int pageCount;
     private volatile boolean isClosed;
@@ -110,6 +112,20 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     public long dirtyBytes() {
         return dirty.get() * pool.pageSize;
+    }
+
+    /** Returns at most how much the next snapshot must store beyond the dirty pages, unless the running one is published. */
+    public long unpublishedBytes() {
+        return unpublished.get() * pool.pageSize;
+    }
+
+    public long spillFileBytes() {
+        return spill.fileBytes();
+    }
+
+    /** Does one step of giving the spill file's unused space back. Returns false if that freed nothing. Runs on the store's thread. */
+    public boolean shrinkSpillFile() {
+        return spill.shrinkFile();
     }
 
     /** Returns the cumulative size of the pages allocated or changed in this arena, counting each once per epoch. */
@@ -434,13 +450,20 @@ public final class CachedPages implements PageMemory, MissTimes {
      */
     public void onPublished(final SnapshotChain chain) {
         locations.attach(chain, false, this::markClean);
+        unpublished.set(0);
         closeUnneededFiles();
     }
 
-    /** Makes an old page version evictable once it is in the fsynced part of a snapshot that is still being written. Runs on the store's thread. */
-    public void onSynced(final int pageId, final UnpublishedFile file, final long place, final int checksum) {
+    /**
+     * Makes a page evictable once it is in the fsynced part of a snapshot that is still being written. Runs on the store's thread.
+     *
+     * @param includesLive false to do that only for an old page version.
+     */
+    public void onSynced(final int pageId, final UnpublishedFile file, final long place, final int checksum, final boolean includesLive) {
         final long entry = entry(pageId);
-        if (entry > 0 && (entry & (STATE | WRITTEN)) == (RETAINED | WRITTEN)) {
+        final long state = includesLive && (entry & STATE) == DIRTY ? DIRTY : RETAINED;
+        if (entry > 0 && (entry & (STATE | WRITTEN)) == (state | WRITTEN)) {
+            unpublished.getAndAdd(state == DIRTY ? 1 : 0);
             locations.locateUnpublished(pageId, file, place, checksum);
             markClean(pageId);
         }

@@ -222,7 +222,8 @@ public final class PageLocations {
      */
     synchronized void locateUnpublished(final int pageId, final UnpublishedFile file, final long location, final int checksum) {
         expandAll();
-        if (file.open == null) {
+        // The file is closed whenever no page needs it.
+        if (file.open == null || file.open.pages == 0 && !files.contains(file.open)) {
             PageDecoder.prepare();
             file.open = new OpenFile(file.snapshot, file.opener.get(), OpenFile.Kind.UNPUBLISHED, null);
             files.add(file.open);

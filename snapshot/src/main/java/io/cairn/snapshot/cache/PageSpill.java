@@ -23,6 +23,7 @@ final class PageSpill {
     private final CachedPages pages;
     private final FramePool pool;
     private final SpillFile file;
+    private final SpillCompaction compaction;
     private final int[] pageIds;
     private final int[] slots;
     private final int[] checksums;
@@ -37,6 +38,15 @@ final class PageSpill {
         pageIds = new int[(int)Math.min(STEP_BYTES / pool.pageSize, pool.capacityFrames() / STEP_SHARE)];
         slots = new int[pageIds.length];
         checksums = new int[pageIds.length];
+        compaction = new SpillCompaction(pages, file, pool.pageSize, STEP_BYTES / pool.pageSize);
+    }
+
+    long fileBytes() {
+        return file.lengthBytes();
+    }
+
+    boolean shrinkFile() {
+        return compaction.doStep();
     }
 
     /** The writer calls this while it holds no page address. */
@@ -83,7 +93,7 @@ final class PageSpill {
                 hand = hand + 1 < pages.pageCount() ? hand + 1 : 0;
                 final long entry = pages.entry(hand);
                 if (PageEntry.isSpillable(entry)) {
-                    slots[count] = file.allocate(space);
+                    slots[count] = file.allocate(space, hand);
                     pageIds[count++] = hand;
                     checksums[count - 1] = file.write(slots[count - 1], entry & ADDRESS);
                 }

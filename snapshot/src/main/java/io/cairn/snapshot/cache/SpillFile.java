@@ -5,31 +5,75 @@ import io.cairn.snapshot.format.Checksums;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.CloseHelper;
+import org.agrona.collections.IntArrayList;
 
 import java.util.BitSet;
 
-/** An unlinked file with one page in each slot. It exists only while a slot is in use. Only the arena's writer writes; any thread reads and frees. */
+/**
+ * An unlinked file with one page in each slot. It exists only while a slot is in use. Only the thread that has allocated a slot writes it; any thread
+ * reads and frees.
+ */
 final class SpillFile {
+    static final int NO_SLOT = -1;
+
     /** A device error may be transient. */
     private static final int READ_ATTEMPTS = 3;
 
     private final int pageSize;
     private final BitSet used = new BitSet();
+    /** The id of the page in each used slot. */
+    private final IntArrayList pageIds = new IntArrayList();
     private volatile StorageFile file;
-    private int slotCount;
+    private volatile int slotCount;
 
     SpillFile(final int pageSize) {
         this.pageSize = pageSize;
     }
 
-    synchronized int allocate(final SpillSpace space) {
+    synchronized int allocate(final SpillSpace space, final int pageId) {
         if (file == null) {
             file = space.createFile();
         }
+        return use(used.nextClearBit(0), pageId);
+    }
+
+    /** Allocates a slot before {@code endSlot}, or returns {@link #NO_SLOT} if none is free. */
+    synchronized int allocateBefore(final int endSlot, final int pageId) {
         final int slot = used.nextClearBit(0);
+        return slot < endSlot && used.get(endSlot) ? use(slot, pageId) : NO_SLOT;
+    }
+
+    private int use(final int slot, final int pageId) {
+        if (slot == pageIds.size()) {
+            pageIds.addInt(pageId);
+        } else {
+            pageIds.setInt(slot, pageId);
+        }
         used.set(slot);
         slotCount = Math.max(slotCount, slot + 1);
         return slot;
+    }
+
+    /** Returns the last used slot before {@code endSlot}, or {@link #NO_SLOT}. */
+    synchronized int lastUsedBefore(final int endSlot) {
+        return used.previousSetBit(endSlot - 1);
+    }
+
+    /** Returns the page for which a slot was last allocated. */
+    synchronized int pageId(final int slot) {
+        return pageIds.getInt(slot);
+    }
+
+    /** Cuts off the free slots at the end. */
+    synchronized void truncate() {
+        if (used.length() < slotCount) {
+            file.truncate((long)used.length() * pageSize);
+            slotCount = used.length();
+        }
+    }
+
+    long lengthBytes() {
+        return (long)slotCount * pageSize;
     }
 
     synchronized void free(final int slot) {

@@ -46,6 +46,15 @@ public final class PageFileWriter implements AutoCloseable {
     private long unsyncedBytes;
     private int syncedPages;
     private int syncedEndPage;
+    /** Where {@link #syncAndVisitNew} goes on. */
+    private final Cursor unvisited = new Cursor();
+
+    /** A place among the written pages: how many precede it, the lowest id that may follow, and the end of the preceding records. */
+    private static final class Cursor {
+        private int rank;
+        private int pageId;
+        private long position = PageFile.HEADER_LENGTH;
+    }
 
     /**
      * Creates both files. The buffers must already hold the live and stored page sets.
@@ -203,13 +212,26 @@ public final class PageFileWriter implements AutoCloseable {
 
     /** Visits each page that has been written and fsynced. */
     public void forEachSynced(final LocationConsumer consumer) {
-        long next = PageFile.HEADER_LENGTH;
-        for (int rank = 0, page = stored.next(0); rank < syncedPages; rank++, page = stored.next(page + 1)) {
-            final long record = UnsafeApi.getLong(records.address() + (long)rank * Long.BYTES);
+        visitSynced(new Cursor(), consumer);
+    }
+
+    /** Fsyncs the written pages, and visits those that no earlier call has visited. */
+    public void syncAndVisitNew(final LocationConsumer consumer) {
+        if (syncedPages < writtenPages) {
+            sync();
+        }
+        visitSynced(unvisited, consumer);
+    }
+
+    private void visitSynced(final Cursor cursor, final LocationConsumer consumer) {
+        for (; cursor.rank < syncedPages; cursor.rank++) {
+            final int page = stored.next(cursor.pageId);
+            final long record = UnsafeApi.getLong(records.address() + (long)cursor.rank * Long.BYTES);
             final int entry = (int)record;
-            final long place = PageRecord.location(header.isDense() ? next : PageFile.position(page, header.pageSize()), entry);
+            final long place = PageRecord.location(header.isDense() ? cursor.position : PageFile.position(page, header.pageSize()), entry);
             consumer.onPage(page, place, (int)(record >>> Integer.SIZE));
-            next += PageRecord.length(entry);
+            cursor.position += PageRecord.length(entry);
+            cursor.pageId = page + 1;
         }
     }
 

@@ -19,6 +19,8 @@ public final class DiskUse {
     public boolean isSurplusLeft;
     /** The size of loaders' spill files, which count as another program's. */
     public long spilledBytes;
+    /** The size of the file of spilled pages. It does not count under {@code disk.max}, and the next snapshot frees it. */
+    public long pageSpillBytes;
 
     /** Whether the log is on a separate volume, the free space there, what the log uses, and what it keeps once it is compacted completely. */
     public boolean isLogOnOtherVolume;
@@ -94,6 +96,11 @@ public final class DiskUse {
     /** Returns the space that both the volume and {@code disk.max} leave; negative beyond that limit. */
     public long roomBytes() {
         return Math.min(freeBytes, limitRoomBytes);
+    }
+
+    /** Returns that room once the spilled pages have left their file. */
+    long roomWithoutSpillBytes() {
+        return Math.min(freeBytes + pageSpillBytes, limitRoomBytes);
     }
 
     /** Returns the space that can be written if {@code disk.max} may be exceeded by this much. */

@@ -168,7 +168,7 @@ final class SpaceTerms {
     }
 
     private void deriveCapacity() {
-        final long potentialBytes = use.roomBytes() + model.reusableBytes(fileBytesMax) - use.keptBytes();
+        final long potentialBytes = use.roomWithoutSpillBytes() + model.reusableBytes(fileBytesMax) - use.keptBytes();
         // Without slack, cleaning would copy far more than it frees.
         final long roomToCleanBytes = margin + use.liveStoredBytes / LIVE_BYTES_PER_SLACK_BYTE;
         final long roomToDeleteBytes = use.largestDeleteBytes + margin / 2;

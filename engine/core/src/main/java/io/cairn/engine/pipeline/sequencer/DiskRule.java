@@ -9,6 +9,7 @@ import io.cairn.engine.storage.PageRoom;
  * the cheaper remedies come first. The entry of a session needs only room in the log, because a client needs a session to delete data.
  *
  * <p>The cost includes every page that the entry may change. So whatever is admitted can also be spilled, if it exceeds the memory.
+ * That needs no second reservation, because the spill file gives its space to the snapshot that stores those pages.
  */
 record DiskRule(SpaceLedger ledger, PageRoom room) implements WriteRule {
     @Override

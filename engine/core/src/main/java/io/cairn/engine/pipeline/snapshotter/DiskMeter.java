@@ -184,7 +184,7 @@ final class DiskMeter {
     private void measureWriter(final LocalSnapshots snapshots) {
         final SnapshotWriter writer = snapshots.writer();
         final boolean hasChosenPages = writer != null && writer.state() != SnapshotWriter.State.WALKING;
-        use.nextDirtyBytes = withParity(input.dirtyBytes);
+        use.nextDirtyBytes = withParity(input.dirtyBytes + storage.cache().unpublishedBytes(storage.state().tables().arena()));
         use.capturedDirtyBytes = 0;
         // A page that changes after the capture is written twice. The dirty bytes were read first, so they are complete if there is no capture yet.
         if (snapshots.isCaptured()) {
@@ -263,6 +263,7 @@ final class DiskMeter {
             // The old values stay. On a broken volume the next write fails and reports it.
             return;
         }
+        use.pageSpillBytes = storage.cache().spillFileBytes(storage.state().tables().arena());
         use.writtenMachineBytes = writer == null ? 0 : withParity(writer.machineBytesWritten());
         use.unwrittenBytes = maintenance.unwrittenBytes();
         use.logUsedBytes = log.diskBytes();
