@@ -17,6 +17,8 @@ final class Waiting {
     /** An entry that is not offered for this long has lost its client. */
     private static final long ABANDONED_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    final TimeLimit timeLimit;
+
     private final SpaceDemands demands;
     private final WriteStalls stalls;
     private final NanoClock clock;
@@ -35,18 +37,10 @@ final class Waiting {
     /** When the last entry that blocked others was decided. */
     private long unblockedNs;
 
-    /**
-     * The last wait with a time limit, or null; whether a command that adds data began it; when; and when it was last seen. It outlasts its command,
-     * so that a queue of commands does not wait that long once for each.
-     */
-    private Verdict timed;
-    private boolean isTimedGrowth;
-    private long timedSinceNs;
-    private long timedSeenNs;
-
     Waiting(final PipelinePositions positions, final NanoClock clock, final LongSupplier leadingTerm) {
         this.clock = clock;
         this.leadingTerm = leadingTerm;
+        timeLimit = new TimeLimit(clock);
         demands = positions.space.demands;
         stalls = positions.stalls;
         unblockedNs = clock.nanoTime() - ABANDONED_NS;
@@ -78,7 +72,12 @@ final class Waiting {
     boolean await(final CommandNeeds needs, final Verdict next) {
         record(needs.id, next);
         // The entry of a session is not blocked, but must not restart the time limit of the command that blocks.
-        return next.waitMaxNs == 0 || blocksOthers && !isFor(needs.id) || isInTime(next, needs.isGrowth());
+        final boolean isBehindAnother = blocksOthers && !isFor(needs.id);
+        if (next.waitMaxNs == 0 || isBehindAnother) {
+            return true;
+        }
+        timeLimit.onWaiting(next, needs.isGrowth());
+        return !timeLimit.isReached();
     }
 
     /** Records whether a client waits for the {@link CommitWindow}. That is asked before its command is read, so the client identifies the wait. */
@@ -105,29 +104,6 @@ final class Waiting {
             blocksOthers |= next.blocksOthers;
             absentNs = 0;
             stalls.onLogging(next.cause, clock);
-        }
-    }
-
-    private boolean isInTime(final Verdict next, final boolean isGrowth) {
-        final long nowNs = clock.nanoTime();
-        if (next != timed || nowNs - timedSeenNs >= next.waitMaxNs) {
-            timed = next;
-            isTimedGrowth = isGrowth;
-            timedSinceNs = nowNs;
-        }
-        timedSeenNs = nowNs;
-        return nowNs - timedSinceNs < next.waitMaxNs;
-    }
-
-    /** Gives the next command that waits its whole time. */
-    void restartTimeLimit() {
-        timed = null;
-    }
-
-    /** A delete that passes does not show that there is room to grow. */
-    void onLogged(final CommandNeeds needs) {
-        if (timed != null && needs.isCommand() && (needs.pages >= 0 || !isTimedGrowth)) {
-            restartTimeLimit();
         }
     }
 

@@ -62,8 +62,15 @@ final class WriteGate {
         if (!waiting.blocksOthers()) {
             return false;
         }
+        if (!waiting.isFor(needs.id)) {
+            return true;
+        }
         final FootprintRequest asked = demands.footprintRequest;
-        return !waiting.isFor(needs.id) || asked != null && !asked.isAnswered && waiting.await(needs, Verdict.AWAIT_FOOTPRINT);
+        final boolean awaitsFootprint = asked != null && !asked.isAnswered;
+        if (awaitsFootprint) {
+            waiting.await(needs, Verdict.AWAIT_FOOTPRINT);
+        }
+        return awaitsFootprint;
     }
 
     /** Returns what the first rule that objects says about an entry. It starts no wait. */
@@ -90,10 +97,14 @@ final class WriteGate {
         }
         if (verdict == Verdict.AWAIT_CENSUS) {
             ledger.requestCensus();
-        } else if (verdict == Verdict.AWAIT_FOOTPRINT && !ledger.tryRequestFootprint(buffer, offset, needs.length, mustCopy, tail.lastIndex())) {
-            return WAIT;
+        } else if (verdict == Verdict.AWAIT_FOOTPRINT) {
+            final boolean isRequested = ledger.tryRequestFootprint(buffer, offset, needs.length, mustCopy, tail.lastIndex());
+            if (!isRequested) {
+                return WAIT;
+            }
         }
-        return waiting.await(needs, verdict) ? WAIT : objector.refuse(needs, reserved);
+        final boolean isInTime = waiting.await(needs, verdict);
+        return isInTime ? WAIT : objector.refuse(needs, reserved);
     }
 
     /** Asks the Snapshotter for room, in its grants or in the log. The request outlasts the time limit, so that a later command gets that room. */
@@ -113,7 +124,7 @@ final class WriteGate {
     }
 
     private long refuse(final WriteRule rule, final CommandNeeds needs) {
-        waiting.restartTimeLimit();
+        waiting.timeLimit.restart();
         withdrawRequest(needs);
         return rule.refuse(needs, reserved);
     }
@@ -121,7 +132,7 @@ final class WriteGate {
     void onLogged(final CommandNeeds needs) {
         reserved.add(needs);
         withdrawRequest(needs);
-        waiting.onLogged(needs);
+        waiting.timeLimit.onLogged(needs);
     }
 
     /** A command that is decided was not blocked, so any other entry's request is left over from a wait that has timed out. */
