@@ -151,9 +151,9 @@ public final class PageCache {
         return dirtyBytes() > capacityBytes() / 8 * 3;
     }
 
-    /** Returns 0 where unevictable pages fill three eighths of the cache, 1 where they fill half and writers are slowed, and so on linearly. */
-    public double dirtyShare() {
-        return 3 - dirtyRoomBytes() / (capacityBytes() / 8.0);
+    /** Returns the fraction of the cache that cannot be evicted, as {@link #dirtyRoomBytes()} counts it. */
+    public double unevictableFraction() {
+        return 0.75 - (double)dirtyRoomBytes() / capacityBytes();
     }
 
     /** Returns the capacity from which this many bytes of dirty pages do not {@linkplain #needsSnapshot() need a snapshot}. */

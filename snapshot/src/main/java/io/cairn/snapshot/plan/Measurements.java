@@ -6,8 +6,9 @@ public final class Measurements {
     long logPosition;
     long entries;
     long logBytes;
-    /** The time since the newest snapshot was published. */
+    /** The time since the newest snapshot would have been published without the pace, and since the first plan. */
     long ageNs;
+    long uptimeNs;
     /** The estimated time to replay the log after a crash. */
     public long replayNs;
     /** The part of {@link #replayNs} that is due to log from before this start. */
@@ -45,6 +46,10 @@ public final class Measurements {
     public boolean isAwaited;
     /** True if a snapshot may exceed its rate limit to free old page versions. */
     public boolean exceedsRateForMemory;
+    /** The fraction of the cache that cannot be evicted. */
+    public double unevictableFraction;
+    /** True if the state and its old page versions have taken most of the pages that writers may use. */
+    public boolean isStateNearlyFull;
 
     /** True if a snapshot is in progress. The remaining fields describe that snapshot. */
     public boolean isWriting;
@@ -59,7 +64,6 @@ public final class Measurements {
     public long nextLogBytes;
     /** The memory of the old page versions that copy-on-write keeps for the snapshot. */
     public long oldVersionBytes;
-    /** The used share of the cache between making a snapshot due and slowing writers, and of the pages that old versions may take. */
-    public double cacheShare;
-    public double pagesShare;
+    /** True once a write has waited for the pages of those old versions. */
+    public boolean lacksPages;
 }

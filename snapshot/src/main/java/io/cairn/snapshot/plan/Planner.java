@@ -1,5 +1,8 @@
 package io.cairn.snapshot.plan;
 
+import static io.cairn.snapshot.plan.SnapshotRooms.REPLAY_DUE;
+import static io.cairn.snapshot.plan.SnapshotRooms.REPLAY_THROTTLE;
+
 /**
  * Decides what the Snapshotter does next and why, and how fast writers may write. It leaves disk space to its {@link DiskBudget}, and speed to its
  * {@link SnapshotPace}. It does no I/O and allocates nothing. Owned by the Snapshotter.
@@ -12,10 +15,7 @@ public final class Planner {
      * horizons if that is longer.
      */
     private static final long MIN_RATE_PERIOD_NS = 4_000_000_000L;
-    /** A snapshot starts at this fraction of the replay limit. Starting earlier would throttle writers less, but write much more. */
-    private static final double REPLAY_DUE = 0.65;
-    /** Writers are throttled between these fractions of the replay limit. The remainder allows for the minimum write rate. */
-    private static final double REPLAY_THROTTLE = 0.85;
+    /** Writers are throttled up to this fraction of the replay limit. The remainder allows for the minimum write rate. */
     private static final double REPLAY_STOP = 0.95;
     private static final int IDLE_WASTE_UNITS = 4;
     /** Beside a fallback, a snapshot starts once the new log is this many times as large as a copy of the state, else a little later. */
@@ -74,8 +74,8 @@ public final class Planner {
         budget.decide(plan.action != Plan.Action.NONE);
         plan.continuesCompaction = input.isIdle || triggers.needsCompactionFinished();
         plan.isFullSnapshot = prefersFullSnapshot();
-        final double replayUsed = limits.replayNs() == 0 ? 0 : (double)input.replayNs / limits.replayNs();
-        pace.decide((replayUsed - REPLAY_DUE) / (REPLAY_THROTTLE - REPLAY_DUE), limitReplay());
+        final boolean slowsWriters = limitReplay();
+        pace.decide(slowsWriters);
     }
 
     private Plan.Action action(final Reason snapshot, final Reason compaction) {

@@ -17,6 +17,9 @@ public final class SnapshotHistory {
     private long snapshotIndex;
     private long snapshotLogPosition;
     private long snapshotNs;
+    /** The time of the first plan. It is valid once {@link #hasPlanned} is true. */
+    private long startNs;
+    private boolean hasPlanned;
     /** The number of consecutive failed snapshots, and when the last one failed. */
     private int failures;
     private long failedNs;
@@ -61,8 +64,10 @@ public final class SnapshotHistory {
         input.isRequested = false;
     }
 
+    /** The snapshot's age includes the time for which the pace has held it back, or the pace would delay the next one. */
     public void onPublished(final long index, final long logPosition, final long chainBytes, final long nowNs) {
-        onRestored(index, logPosition, chainBytes, nowNs);
+        final long heldNs = input.elapsedNs - input.writingNs;
+        onRestored(index, logPosition, chainBytes, nowNs - heldNs);
         input.isWriting = false;
         failures = 0;
     }
@@ -90,6 +95,9 @@ public final class SnapshotHistory {
         input.logPosition = logPosition;
         input.logBytes = Math.max(0, logPosition - snapshotLogPosition);
         input.ageNs = nowNs - snapshotNs;
+        startNs = hasPlanned ? startNs : nowNs;
+        hasPlanned = true;
+        input.uptimeNs = nowNs - startNs;
         final long urgentMaxNs = input.isCacheDirty || isVolumeFull ? URGENT_BACKOFF_MAX_NS : Long.MAX_VALUE;
         final double backoffNs = Math.min(Math.scalb((double)limits.backoffMinNs(), failures - 1), Math.min(limits.backoffMaxNs(), urgentMaxNs));
         hasLackedRoom |= !hasRoom && nowNs - failedNs >= FAILED_FILES_FREED_NS;

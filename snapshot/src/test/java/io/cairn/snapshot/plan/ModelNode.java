@@ -21,11 +21,12 @@ final class ModelNode {
     private static final double FREED_BYTES_MAX = 330 * MIB;
 
     final WriteLimit writeLimit = new WriteLimit();
-    final PlanLimits limits = new PlanLimits(0, 4096 * MIB, 400, 64 * MIB, 0, REPLAY_LIMIT_NS, 4 * MIB, FallbackMode.NONE, true, SECOND, SECOND);
-    final Planner planner = new Planner(limits, writeLimit);
+    final Planner planner;
 
     double putsPerSecond = 20_000;
     double applyNs = 5_000;
+    /** The part of the state that the puts change. */
+    double hotBytes = STATE_BYTES;
     /** The chance that a tick charges a pause of the process, of up to 20 ms, to the time of applying. */
     double pauseChance;
     double cacheBytes = 2048 * MIB;
@@ -39,6 +40,8 @@ final class ModelNode {
     int snapshots;
     long stalledNs;
     long replayNsMax;
+    boolean wasShort;
+    double logBytesMax;
     double unevictableBytesMax;
     double oldVersionBytesMax;
     double usedBytesMax;
@@ -48,8 +51,8 @@ final class ModelNode {
 
     /** True for the schedule of release 0.4.0, which never waits, and lifts the rate by rules that are on or off. */
     private final boolean isEager;
-    private final Measurements input = planner.input;
-    private final DiskUse use = planner.budget.use;
+    private final Measurements input;
+    private final DiskUse use;
     private final SplittableRandom random = new SplittableRandom(1);
     /** What has changed since the newest snapshot, and since the capture of the running one. */
     private Changes unsaved = new Changes();
@@ -65,14 +68,14 @@ final class ModelNode {
     private double writtenInSecond;
     private double freedInSecond;
 
-    private static final class Changes {
+    private final class Changes {
         private double logBytes;
         private double dirtyBytes;
         private double applyNs;
 
         void add(final double count, final double durationNs) {
             logBytes += count * LOG_BYTES_PER_PUT;
-            dirtyBytes += count * PAGE_BYTES * (1 - dirtyBytes / STATE_BYTES);
+            dirtyBytes += count * PAGE_BYTES * Math.max(0, 1 - dirtyBytes / hotBytes);
             applyNs += durationNs;
         }
 
@@ -83,7 +86,16 @@ final class ModelNode {
     }
 
     ModelNode(final boolean isEager) {
+        this(isEager, 0, 4096 * MIB, REPLAY_LIMIT_NS);
+    }
+
+    /** The arguments after the first are the triggers of a snapshot. */
+    ModelNode(final boolean isEager, final long entries, final long logBytes, final long replayNs) {
         this.isEager = isEager;
+        planner = new Planner(
+            new PlanLimits(entries, logBytes, 400, 64 * MIB, 0, replayNs, 4 * MIB, FallbackMode.NONE, true, SECOND, SECOND), writeLimit);
+        input = planner.input;
+        use = planner.budget.use;
         planner.history.onRestored(0, 0, (long)(STORED_PER_BYTE * STATE_BYTES), 0);
         input.exceedsRateForMemory = true;
     }
@@ -124,7 +136,7 @@ final class ModelNode {
 
     /** A page that changes before the snapshot has written it is kept until then. */
     private double oldVersionBytes() {
-        return isWriting() ? next.dirtyBytes * (capturedBytes - doneBytes) / STATE_BYTES : 0;
+        return isWriting() ? next.dirtyBytes * (capturedBytes - doneBytes) / hotBytes : 0;
     }
 
     private double unevictableBytes() {
@@ -139,7 +151,7 @@ final class ModelNode {
         input.replayNs = unsaved.replayNs();
         input.dirtyBytes = (long)unsaved.dirtyBytes;
         input.isCacheDirty = unsaved.dirtyBytes > cacheBytes * 3 / 8;
-        input.cacheShare = 8 * unevictableBytes() / cacheBytes - 3;
+        input.unevictableFraction = unevictableBytes() / cacheBytes;
         input.progress = progress();
         input.awaitsMachine = isWriting() && progress() >= 1 && machineLeftNs > 0;
         input.nextLogBytes = isWriting() ? (long)next.logBytes : 0;
@@ -152,6 +164,8 @@ final class ModelNode {
         use.writingBytes = (long)(STORED_PER_BYTE * capturedBytes);
         use.unwrittenBytes = (long)(STORED_PER_BYTE * (capturedBytes - doneBytes));
         use.nextDirtyBytes = (long)(isWriting() ? next.dirtyBytes : unsaved.dirtyBytes);
+        wasShort |= planner.budget.state().isShort();
+        logBytesMax = Math.max(logBytesMax, unsaved.logBytes);
         replayNsMax = Math.max(replayNsMax, input.replayNs);
         unevictableBytesMax = Math.max(unevictableBytesMax, unevictableBytes());
         oldVersionBytesMax = Math.max(oldVersionBytesMax, oldVersionBytes());

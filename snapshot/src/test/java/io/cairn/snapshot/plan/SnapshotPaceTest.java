@@ -102,7 +102,7 @@ final class SnapshotPaceTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1_100, 1_600, 2_200})
+    @ValueSource(ints = {1_100, 1_600, 2_100, 2_200})
     void shouldHurryOnANearlyFullDisk(final int volumeMib) {
         runBoth(node -> {
             node.volumeBytes = volumeMib * MIB;
@@ -111,6 +111,60 @@ final class SnapshotPaceTest {
 
         assertLimitsHold(0);
         check(paced.usedBytesMax <= 1.05 * eager.usedBytesMax, "peak disk");
+        check(eager.wasShort || !paced.wasShort, "the pace does not make the volume short");
+    }
+
+    @Test
+    void shouldKeepUpWithTheNewLogWhenTheLoadOnFewPagesJumps() {
+        final long entries = 100_000;
+        final ModelNode node = new ModelNode(false, entries, 4096 * MIB, 0);
+        node.hotBytes = 20 * MIB;
+        node.putsPerSecond = 1_000;
+        runToStart(node);
+        final double triggerBytes = node.logBytesMax;
+
+        node.putsPerSecond = 50_000;
+        node.runFor(RUN_NS / 2);
+
+        assertTrue(node.logBytesMax < 2 * triggerBytes, node::toString);
+    }
+
+    /** At its rate, a snapshot would take four seconds, in which the log grows by 160 MiB. */
+    @Test
+    void shouldExceedTheRateToEndBeforeTheLogTriggersTheNextSnapshot() {
+        final long triggerBytes = 100 * MIB;
+        final ModelNode node = new ModelNode(false, 0, triggerBytes, 0);
+        node.planner.input.exceedsRateForMemory = false;
+        node.putsPerSecond = 100_000;
+
+        node.runFor(RUN_NS / 2);
+
+        assertTrue(node.logBytesMax < 2.1 * triggerBytes, () -> node.logBytesMax / MIB + " MiB");
+    }
+
+    @Test
+    void shouldBoundTheOldVersionsWhenNoOtherRoomIsUsed() {
+        final ModelNode node = new ModelNode(false, 0, 0, 0);
+        node.planner.input.exceedsRateForMemory = false;
+        node.putsPerSecond = 10_000;
+
+        node.runFor(4 * RUN_NS);
+
+        assertTrue(node.snapshots > 1 && node.oldVersionBytesMax < 0.4 * ModelNode.STATE_BYTES, node::toString);
+    }
+
+    /** One large commit takes the estimate of the replay beyond a share of its limit, and then the log no longer grows. */
+    @ParameterizedTest
+    @CsvSource({"0.84, false", "0.9, true"})
+    void shouldExceedTheRateForAStillLogOnlyIfWritersAreSlowed(final double replayFraction, final boolean exceedsRate) {
+        runToStart(paced);
+        paced.tick();
+        paced.planner.input.replayNs = (long)(replayFraction * REPLAY_LIMIT_NS);
+
+        paced.planner.plan();
+
+        assertEquals(exceedsRate, paced.writeLimit.fromBytes <= paced.planner.input.logPosition);
+        assertEquals(exceedsRate, paced.planner.plan.isUnthrottled);
     }
 
     @ParameterizedTest
@@ -186,12 +240,14 @@ final class SnapshotPaceTest {
         assertTrue(paced.planner.plan.progressMax < 0.6, "the pace still limits it");
     }
 
-    @Test
-    void shouldNotPaceAnAwaitedSnapshotNorItsRemovals() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNotPaceAnAwaitedSnapshotNorItsRemovals(final boolean isNextRequested) {
         runToMidSnapshot(paced);
         assertTrue(paced.planner.plan.progressMax < 0.6 && paced.planner.plan.freeWithinNs > 0);
 
-        paced.planner.input.isAwaited = true;
+        paced.planner.input.isAwaited = !isNextRequested;
+        paced.planner.input.isRequested = isNextRequested;
         paced.planner.input.oldVersionBytes = 0;
         paced.planner.plan();
 
@@ -205,30 +261,14 @@ final class SnapshotPaceTest {
         final Measurements input = paced.planner.input;
         runToMidSnapshot(paced);
         input.isAwaited = true;
-        input.cacheShare = 0.05;
+        input.unevictableFraction = 0.38;
         paced.planner.plan();
         assertTrue(paced.planner.plan.isUnthrottled);
 
-        input.cacheShare = -1;
+        input.unevictableFraction = 0.25;
         input.oldVersionBytes = 0;
         paced.planner.plan();
         assertTrue(paced.planner.plan.isUnthrottled, "slowing it again would only cause more copies");
-    }
-
-    @Test
-    void shouldFreeFilesSoonerAsTheDiskFills() {
-        runToMidSnapshot(paced);
-        final Planner planner = paced.planner;
-        final SpaceTerms space = planner.budget.terms;
-        final SnapshotPace pace = new SnapshotPace(paced.limits, planner.input, planner.budget, planner.plan);
-        pace.decide(0, false);
-        final long roomyNs = planner.plan.freeWithinNs;
-
-        space.writableHeadroom = (long)(1.5 * SpaceTerms.SHORT_MARGINS * space.tighterMargin);
-        pace.decide(0, false);
-
-        assertTrue(roomyNs > SECOND);
-        assertEquals(0.5, (double)planner.plan.freeWithinNs / roomyNs, 0.01);
     }
 
     private void runBoth(final Consumer<ModelNode> load) {

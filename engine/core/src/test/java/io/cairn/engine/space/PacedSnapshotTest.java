@@ -4,10 +4,17 @@ import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.fixture.RowsMachine;
 import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.format.PageFile;
+import io.cairn.wal.io.FaultPlan;
+import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.StorageException;
 import org.agrona.CloseHelper;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,7 +34,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** A snapshot that is due every five seconds of virtual time takes four, unless somebody waits for it. At its rate it takes a tenth of a second. */
+/** A snapshot that is due every ten seconds of virtual time takes four, unless somebody waits for it. At its rate it takes a tenth of a second. */
 @Tag("full")
 final class PacedSnapshotTest {
     private static final int KEYS = 600;
@@ -43,7 +50,7 @@ final class PacedSnapshotTest {
 
     private void create(final int members) {
         rig = new VolumeRig(members, 1L << 40).set("snapshot.trigger.ratio", "0").set("snapshot.trigger.bytes", "0")
-            .set("snapshot.trigger.interval", "5s").set("snapshot.rate", "8m");
+            .set("snapshot.trigger.interval", "10s").set("snapshot.rate", "8m");
     }
 
     private StorageEngine beginSnapshot() {
@@ -151,10 +158,12 @@ final class PacedSnapshotTest {
         }
     }
 
-    @Test
-    void shouldNotPaceASnapshotThatKeepsAMemberFromInstallingOne() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNotPaceASnapshotThatKeepsAMemberFromInstallingOne(final boolean isIncremental) {
         create(3);
-        rig.set("snapshot.trigger.interval", "15s").set("cluster.snapshot.rate", "0").launch().load(KEYS);
+        rig.set("snapshot.trigger.interval", "29s").set("cluster.snapshot.rate", "0").set("cluster.snapshot.increments", "" + isIncremental)
+            .launch().load(KEYS);
         rig.verify();
         final int leader = rig.leader();
         final int behind = (leader + 1) % 3;
@@ -173,17 +182,110 @@ final class PacedSnapshotTest {
     }
 
     @Test
-    void shouldEndBeforeOldVersionsTakeThePagesThatWritersNeed() {
-        final int keys = 840;
+    void shouldNotPaceASnapshotThatAnotherMemberWaitsFor() {
+        create(3);
+        rig.set("snapshot.trigger.interval", "29s").set("cluster.snapshot.rate", "0").set("cluster.snapshot.increments", "false").launch();
+        final int leader = rig.leader();
+        final int behind = (leader + 1) % 3;
+        rig.stop(behind);
+        rig.load(KEYS);
+        final SnapshotManifest first = rig.await(rig.members[leader].takeSnapshot());
+        rig.load(KEYS);
+        awaitWriting(leader);
+        damagePages(leader, first);
+        final long index = rig.members[leader].appliedIndex();
+
+        rig.launch(behind);
+        final long tookMs = timeMs(() -> rig.driveUntil("the member catches up", () -> rig.members[behind].appliedIndex() >= index));
+
+        assertTrue(tookMs < PACED_MS, tookMs + " ms, where the leader's snapshot would take 12 s");
+        rig.verify();
+    }
+
+    /** Makes a snapshot's pages unusable, beyond the repair by parity. */
+    private void damagePages(final int id, final SnapshotManifest manifest) {
+        final SimulatedStorageIo disk = rig.disks[id];
+        final Path file = fileOf(id, manifest);
+        IntStream.range(0, (int)disk.sizeOf(file) / 1_000).skip(8).forEach(at -> disk.damage(file, 1_000 * at, (byte)at));
+    }
+
+    private Path fileOf(final int id, final SnapshotManifest manifest) {
+        return rig.disks[id].files().stream().filter(file -> file.endsWith(Path.of(manifest.name(), PageFile.FILE_NAME))).findAny().orElseThrow();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"suspect", "deleted file", "damaged page"})
+    void shouldNotPaceASnapshotThatTheHandlingOfDamageWaitsFor(final String damage) {
         create(1);
-        rig.set("state.memory.max", "1m").launch().load(keys);
+        rig.set("snapshot.trigger.interval", "100s").set("snapshot.trigger.idle", "0").set("snapshot.fallback", "true")
+            .set("snapshot.incremental", "false").launch().load(4 * KEYS);
+        final SnapshotManifest fallback = rig.await(rig.members[0].takeSnapshot());
+        rig.overwrite(1, KEYS);
+        final SnapshotManifest newest = rig.await(rig.members[0].takeSnapshot());
+        rig.stop(0);
+        rig.set("snapshot.incremental", "true").set("state.cache.size", "1m").launch().load(KEYS / 3);
+        rig.nowNs += TimeUnit.SECONDS.toNanos(100);
         awaitWriting(0);
+
+        switch (damage) {
+            case "suspect" -> rig.snapshots(0).damage().suspect(newest.name());
+            case "deleted file" -> {
+                rig.disks[0].damageByLoss(fileOf(0, fallback));
+                rig.driveUntil("the loss is found", () -> !EngineInternals.errors(rig.members[0]).isEmpty());
+            }
+            default -> {
+                damagePages(0, newest);
+                readUncachedRow();
+            }
+        }
+
+        final long tookMs = timeMs(() -> rig.driveUntil("the snapshot ends", () -> !isWriting(0)));
+        assertTrue(tookMs < PACED_MS, tookMs + " ms, where the snapshot would take 40 s");
+        rig.verify();
+    }
+
+    private void readUncachedRow() {
+        try (AsyncKeyValue client = rig.members[0].newClient()) {
+            assertTrue(client.get(AsyncKeyValue.DEFAULT_TABLE, new UnsafeBuffer(VolumeRig.key(3 * KEYS)), 0, Integer.BYTES) >= 0);
+            rig.driveFor(10);
+        }
+    }
+
+    @Test
+    void shouldNotPaceTheSnapshotAfterOneThatFailed() {
+        create(1);
+        beginSnapshot();
+        rig.disks[0].faults((number, operation, path) -> path.startsWith(VolumeRig.DATA.resolve("snapshots")) ? StorageException.Kind.IO : null);
+        rig.driveUntil("the snapshot fails", () -> EngineInternals.positions(rig.members[0]).snapshotsFailing.get() != 0);
+        rig.disks[0].faults(FaultPlan.NONE);
+        awaitWriting(0);
+
+        assertTrue(timeMs(this::awaitPublished) < UNPACED_MS_MAX);
+    }
+
+    @Test
+    void shouldNotPaceThePagesOfAMachineWithFilesOfItsOwn() {
+        create(1);
+        rig.machine(() -> new RowsMachine(() -> { }).withOwnFile());
+        beginSnapshot();
+
+        assertTrue(timeMs(() -> rig.driveUntil("the pages are written", () -> !isWriting(0))) < UNPACED_MS_MAX);
+    }
+
+    @Test
+    void shouldEndBeforeOldVersionsTakeThePagesThatWritersNeed() {
+        final int keys = 2_600;
+        create(1);
+        rig.set("state.memory.max", "4m").launch().load(keys);
+        awaitWriting(0);
+        final long stalledNs = EngineInternals.positions(rig.members[0]).stalls.totalNs();
 
         while (isWriting(0)) {
             rig.overwrite(1, keys);
-            rig.driveFor(20);
+            rig.driveFor(4);
         }
 
+        assertEquals(stalledNs, EngineInternals.positions(rig.members[0]).stalls.totalNs(), "no write has waited");
         rig.verify();
     }
 

@@ -50,8 +50,10 @@ public final class PipelinePositions {
     public final Position rebuiltIndex = new Position(-1);
     /** 1 if the last snapshot failed. Writer: Snapshotter. */
     public final Position snapshotsFailing = new Position(0);
+    /** Grows with each step of the snapshot in progress, and is 0 while there is none. Writer: Snapshotter. */
+    public volatile long snapshotSteps;
     /**
-     * True while old page versions are kept only by a pace: that of a snapshot, or of their freeing. The Snapshotter sets it only while it
+     * True from a snapshot's capture until its old page versions are freed, and while others are being freed. The Snapshotter sets it only while it
      * has a frozen state, and the Applier clears it only while it has none.
      */
     public volatile boolean isFreeingPages;

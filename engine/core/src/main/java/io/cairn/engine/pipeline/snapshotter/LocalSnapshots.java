@@ -11,7 +11,6 @@ import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.fsm.StateAdmission;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.SnapshotRequest;
@@ -60,7 +59,6 @@ final class LocalSnapshots {
     private final OutcomeWriter outcomes;
     private final Compaction compaction;
     private final LongConsumer onPublished;
-    private final long unadmittedPages;
     private final Span span = new Span(Operation.SNAPSHOT);
 
     /** It is IDLE exactly while {@link #handover} has no request. */
@@ -74,8 +72,8 @@ final class LocalSnapshots {
     private SnapshotWriter writer;
     /** The memory held by old page versions before the capture. Those are kept for read views, and do not count against this snapshot. */
     private long retiredBytesBefore;
-    private long sparePagesBefore;
     private long pageShortagesBefore;
+    private long steps;
     /** True if the snapshot in progress was requested, or has been found to be in somebody's way. */
     private boolean isAwaited;
     /** For how long the snapshot has waited because it was ahead, up to {@link #measuredNs}, and whether it was ahead then. */
@@ -109,8 +107,6 @@ final class LocalSnapshots {
         handover = applier.snapshot();
         history = schedule.planner.history;
         replay = schedule.replay;
-        final int admittedPages = storage.admittedPages();
-        unadmittedPages = storage.state().tables().arena().pagesMax() - admittedPages + StateAdmission.headroomFor(admittedPages);
         rewrites = new RewriteWatch(statistics);
         machineThread = new MachineSnapshotThread(settings, statistics::onError);
     }
@@ -148,8 +144,7 @@ final class LocalSnapshots {
 
     /** Returns true if something waits for the snapshot in progress. A new request does too, because the next snapshot answers it. */
     boolean isAwaited() {
-        final boolean keepsNeededPages = isActive() && positions.space.demands.pageShortages != pageShortagesBefore;
-        return isAwaited || keepsNeededPages || requests.isWaiting() || requests.hasQueued();
+        return isAwaited || requests.hasQueued();
     }
 
     /** Returns true while the snapshot in progress is ahead of its schedule, and waits. */
@@ -167,8 +162,7 @@ final class LocalSnapshots {
         input.progress = writer == null ? 0 : writer.progress();
         input.nextLogBytes = writer == null ? 0 : replay.nextLogBytes();
         input.oldVersionBytes = writer == null ? 0 : retiredBytes() - retiredBytesBefore;
-        // The other half is left for the pages that commands reserve.
-        input.pagesShare = writer == null ? 0 : 2 * (1 - (double)sparePages() / Math.max(1, sparePagesBefore));
+        input.lacksPages = positions.space.demands.pageShortages != pageShortagesBefore;
     }
 
     /** Passes the plan's limit on the progress to the snapshot in progress. */
@@ -177,14 +171,6 @@ final class LocalSnapshots {
             writer.limitProgress(progressMax);
         }
         wasAhead = isAhead();
-        if (wasAhead && !positions.isFreeingPages) {
-            positions.isFreeingPages = true;
-        }
-    }
-
-    /** Returns how many pages may be allocated before commands are refused. An old version keeps its page until the snapshot ends. */
-    private long sparePages() {
-        return storage.state().tables().arena().availablePages() - unadmittedPages;
     }
 
     private long retiredBytes() {
@@ -194,7 +180,6 @@ final class LocalSnapshots {
     void begin(final Plan plan, final long nowNs) {
         history.onStarted();
         retiredBytesBefore = retiredBytes();
-        sparePagesBefore = sparePages();
         pageShortagesBefore = positions.space.demands.pageShortages;
         isAwaited = plan.reason == Reason.ON_DEMAND;
         heldNs = 0;
@@ -207,6 +192,7 @@ final class LocalSnapshots {
         formatVersionMax = FeatureLevel.snapshotFormat(positions.stateFeatureLevel.get());
         statistics.onSnapshotBegun(reason);
         settings.hooks().onSnapshotBegun(reason);
+        positions.snapshotSteps = ++steps;
         handover.request();
         applier.wakeup().signal();
         state = State.CAPTURING;
@@ -231,6 +217,7 @@ final class LocalSnapshots {
         if (!handover.isCaptured()) {
             return 0;
         }
+        positions.isFreeingPages = true;
         final FrozenState frozen = handover.captured();
         replay.onCaptured(frozen.index(), frozen.logBytes());
         syncer.requestSnapshotSync(frozen.index());
@@ -268,6 +255,9 @@ final class LocalSnapshots {
     private int write(final long nowNs) {
         final long damagedBefore = store.damage().damagedCount();
         final int work = store.doWork(nowNs) + writer.doWork(nowNs);
+        if (work > 0) {
+            positions.snapshotSteps = ++steps;
+        }
         if (writer.isDone()) {
             final SnapshotWriter done = writer;
             if (done.state() == SnapshotWriter.State.PUBLISHED) {
@@ -326,9 +316,8 @@ final class LocalSnapshots {
         writer = null;
         isAwaited = false;
         handover.finish();
-        if (positions.isFreeingPages) {
-            applier.wakeup().signal();
-        }
+        positions.snapshotSteps = 0;
+        applier.wakeup().signal();
         state = State.IDLE;
     }
 

@@ -403,7 +403,7 @@ public final class SnapshotterAgent implements Agent {
             if (positions.snapshotsFailing.get() != 0 && positions.applied.get() <= store.newestIndex()) {
                 positions.snapshotsFailing.set(0);
             }
-        } else if (hasLogGap || deletions.isPending() || transfers != null && transfers.awaitsSnapshot()) {
+        } else if (deletions.isPending() || isAwaitedByPeer()) {
             localSnapshots.onAwaited();
         }
         final boolean isFollowing = transfers != null && !transferMailbox.isLeading() && transferMailbox.leaderId() >= 0;
@@ -425,6 +425,10 @@ public final class SnapshotterAgent implements Agent {
             store.upkeep().onClosing();
             isLogShrunk = transfers != null || isIdle() && compaction.ofLog.shrinkForClose();
         }
+    }
+
+    private boolean isAwaitedByPeer() {
+        return transfers != null && transfers.awaitsSnapshot();
     }
 
     private void acceptRequests() {
