@@ -125,6 +125,14 @@ public final class StateAdmission {
     }
 
     /**
+     * Returns true if a command may fit once all old page versions and dropped pages are freed. May be called from any thread, but the answer may be
+     * slightly stale.
+     */
+    public boolean mayFitWithoutOldVersions(final int pagesBound, final int pagesGrowth) {
+        return arena.hasDroppedPages() || fits((long)arena.pagesMax() - arena.livePages(), pagesBound, pagesGrowth);
+    }
+
+    /**
      * Returns true while the pages of a deleted range or dropped table are being freed, so that more room may soon be available. May be called from
      * any thread.
      */

@@ -141,7 +141,7 @@ public final class PageArena implements AutoCloseable {
 
     /**
      * Returns the number of pages in the current state, including those of dropped tables, ranges and values that have not been freed yet.
-     * Writer thread only.
+     * Threads other than the writer may get a stale value.
      */
     public int livePages() {
         return livePages;

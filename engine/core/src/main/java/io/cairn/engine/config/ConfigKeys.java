@@ -190,8 +190,9 @@ public final class ConfigKeys {
     public static final ConfigKey SNAPSHOT_RATE = register(ConfigKey.size("snapshot.rate", "128m").between("64k", "1024g").zeroIsOff()
         .auto().doc("The most bytes per second a snapshot may write, counted before compression, and less while commits wait for the disk. A "
             + "snapshot that nobody waits for takes the time that it has, and so usually goes slower; 0 always writes at full speed. A snapshot goes "
-            + "faster if it would not end before the next one is due, when the cache or the disk is nearly full, and at close. auto is 128m, and is "
-            + "also exceeded to free memory that old page versions hold, unless durability is group or the profile sets a rate.")
+            + "faster if it would not end before the next one is due, when the cache or the disk is nearly full, while a write waits for its pages, "
+            + "and at close. auto is 128m, and is also exceeded to free memory that old page versions hold, unless durability is group or the "
+            + "profile sets a rate.")
         .cost("Higher lets requested snapshots compete with the log's fsyncs; lower keeps old page versions in memory for longer."));
 
     /** Number of threads that read a snapshot when a node opens. */

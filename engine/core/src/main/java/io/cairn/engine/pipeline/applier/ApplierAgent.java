@@ -73,7 +73,7 @@ public final class ApplierAgent implements Agent {
     private static final int FREEING_STEPS_PER_ENTRY = 4;
     private static final int FREEING_STEPS_MAX = 256;
     private static final Outlined<ApplierAgent> FREE_WHEN_IDLE = (applier, steps) ->
-        applier.flush() + applier.freePages(steps, true) + applier.captures.releaseDroppedPages();
+        applier.flush() + applier.captures.releaseOldPages() + applier.freePages(steps, true);
     /** Frees pages, and thus their files, even if the load allocates none and leaves no idle time. Disk reads are left for idle time. */
     private static final Outlined<ApplierAgent> RECLAIM = (applier, entries) -> applier.freePages(entries * FREEING_STEPS_PER_ENTRY, false);
 

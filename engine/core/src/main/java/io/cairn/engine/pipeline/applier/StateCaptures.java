@@ -42,6 +42,8 @@ final class StateCaptures {
 
     /** The applied index when the current state was last frozen, or -1. */
     private long frozenIndex;
+    /** The count of waits for a snapshot's pages, as last seen. */
+    private long pageShortages;
     /** When the state was last frozen for a read view. */
     private long lastViewNs;
     /** The encoded configuration that {@link #raiseSingleNodeLevel} last left, and the state's level then. */
@@ -183,9 +185,15 @@ final class StateCaptures {
         }
     }
 
-    /** Replaces a frozen state that keeps the pages of deleted data, and so their files. On a full disk no entry would come to do that. */
-    int releaseDroppedPages() {
-        if (!state.tables.arena().needsFreezeToReclaim()) {
+    /**
+     * Replaces a frozen state that keeps the pages of deleted data, and so their files, or old page versions that a write waits for. No entry would
+     * come to do that.
+     */
+    int releaseOldPages() {
+        final long shortages = positions.space.demands.pageShortages;
+        final boolean isAwaited = shortages != pageShortages && frozenIndex != state.index;
+        pageShortages = shortages;
+        if (!isAwaited && !state.tables.arena().needsFreezeToReclaim()) {
             return 0;
         }
         freeze();

@@ -6,7 +6,11 @@ import io.cairn.engine.pipeline.space.SpaceDemands;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.StateAdmission;
 
-/** Keeps the state within its limit, because applying a logged entry must never run out of pages. */
+/**
+ * Keeps the state within its limit, because applying a logged entry must never run out of pages.
+ *
+ * <p>Pages pass from a snapshot to the Applier, which frees them. They are looked for in that order, so that none is missed on its way.
+ */
 record PageRule(StateAdmission state, SpaceDemands demands, PipelinePositions positions, Position refusalCount) implements WriteRule {
     @Override
     public Verdict check(final CommandNeeds needs, final Reserved reserved) {
@@ -18,11 +22,15 @@ record PageRule(StateAdmission state, SpaceDemands demands, PipelinePositions po
         if (needs.pages == 0 || state.fitsBeside(reserved.pages(), needs.pages, growth)) {
             return Verdict.FITS;
         }
+        final boolean hasSnapshot = positions.snapshotSteps != 0;
+        final boolean isFreeing = state.isFreeing() || positions.isFreeingPages;
         if (!state.isFull(needs.pages, growth)) {
             return Verdict.AWAIT_RESERVED_PAGES;
         }
-        demands.pageShortages++;
-        return state.isFreeing() || positions.isFreeingPages || needs.isTimerDue ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;
+        if (hasSnapshot && state.mayFitWithoutOldVersions(needs.pages, growth)) {
+            return Verdict.AWAIT_SNAPSHOT;
+        }
+        return isFreeing || needs.isTimerDue ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;
     }
 
     @Override

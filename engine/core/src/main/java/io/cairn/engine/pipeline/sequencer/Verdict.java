@@ -12,6 +12,8 @@ enum Verdict {
     AWAIT_RESERVED_PAGES(StallCause.PAGES), AWAIT_RESERVED_SPACE(StallCause.SPACE),
     /** Expired keys, dropped pages or old page versions are being freed. */
     AWAIT_FREE_PAGES(StallCause.PAGES, false, 1),
+    /** A snapshot holds the pages, as old versions. It is asked to end at full speed, and each of its steps restarts the time limit. */
+    AWAIT_SNAPSHOT(StallCause.PAGES, true, 30),
     /** The Applier is asked to count the state's pages, or those that the batch reaches, because that may lower the bound. */
     AWAIT_CENSUS(StallCause.SPACE), AWAIT_FOOTPRINT(StallCause.FOOTPRINT, true, 0),
     /** The Snapshotter is asked to make room. */

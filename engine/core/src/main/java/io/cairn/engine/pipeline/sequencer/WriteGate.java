@@ -39,6 +39,8 @@ final class WriteGate {
     private final boolean mustCopy;
     /** The rule that gave the last verdict other than {@link Verdict#FITS}. */
     private WriteRule objector;
+    /** How far the snapshot had come when a command last waited for it. */
+    private long snapshotSteps;
 
     WriteGate(
         final NodeSettings settings, final MemberCore member, final CommandPath path, final LogTail tail, final Waiting waiting,
@@ -97,6 +99,8 @@ final class WriteGate {
         }
         if (verdict == Verdict.AWAIT_CENSUS) {
             ledger.requestCensus();
+        } else if (verdict == Verdict.AWAIT_SNAPSHOT) {
+            hurrySnapshot();
         } else if (verdict == Verdict.AWAIT_FOOTPRINT) {
             final boolean isRequested = ledger.tryRequestFootprint(buffer, offset, needs.length, mustCopy, tail.lastIndex());
             if (!isRequested) {
@@ -105,6 +109,15 @@ final class WriteGate {
         }
         final boolean isInTime = waiting.await(needs, verdict);
         return isInTime ? WAIT : objector.refuse(needs, reserved);
+    }
+
+    private void hurrySnapshot() {
+        demands.pageShortages++;
+        final long steps = positions.snapshotSteps;
+        if (steps != snapshotSteps) {
+            snapshotSteps = steps;
+            waiting.timeLimit.restart();
+        }
     }
 
     /** Asks the Snapshotter for room, in its grants or in the log. The request outlasts the time limit, so that a later command gets that room. */

@@ -10,7 +10,7 @@ public final class SpaceDemands {
     public volatile FootprintRequest footprintRequest;
     /** For how long timers have been late, because their ticks add data and there is no room; 0 if they are not. */
     public volatile long timersWaitedMs;
-    /** Grows whenever a command finds too few free pages in the state. */
+    /** Grows whenever a command waits for the pages that a snapshot holds. */
     public volatile long pageShortages;
 
     /** The cost of the last refused command, or 0 if this volume was not the cause. */
