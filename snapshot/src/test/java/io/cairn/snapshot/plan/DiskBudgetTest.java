@@ -81,6 +81,22 @@ final class DiskBudgetTest {
     }
 
     @Test
+    void shouldNotTakeTheSpaceOfSpilledPagesForALackOfCapacity() {
+        planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, FallbackMode.NONE, false, 0, 0), new WriteLimit());
+        use = planner.budget.use;
+        use.usedBytes = 600;
+        use.liveStoredBytes = 600;
+        use.freeBytes = 100;
+        use.pageSpillBytes = 400;
+        planner.plan();
+        assertFalse(planner.budget.state().refusesGrowth(), planner.budget.state()::name);
+
+        use.pageSpillBytes = 0;
+        planner.plan();
+        assertTrue(planner.budget.state().refusesGrowth(), planner.budget.state()::name);
+    }
+
+    @Test
     void shouldNotBlameViewsThatHoldNothing() {
         planner = new Planner(new PlanLimits(0, 0, 0, 0, 0, 0, 1, FallbackMode.NONE, false, 0, 0), new WriteLimit());
         use = planner.budget.use;
