@@ -155,6 +155,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 12115295);
     }
 
+    /** A backup asks a follower for the log time just after an entry has moved that follower's clock forward. */
+    @Tag("full")
+    @Test
+    void shouldBackUpTheLogTimeThatAFollowerHasJustAdopted() {
+        runAll(Reduction.NONE, 9111342);
+    }
+
     private static void runAll(final Reduction reduction, final long... seeds) {
         assertEquals(List.of(),
             LongStream.of(seeds).parallel().mapToObj(seed -> Simulate.failure(seed, reduction.without())).filter(Objects::nonNull).toList());

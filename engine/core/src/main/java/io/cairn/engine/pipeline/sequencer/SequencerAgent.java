@@ -198,7 +198,7 @@ public final class SequencerAgent implements Agent {
         if (isMember ? isPollDue() : isNewMillisecond()) {
             work += (int)Outlined.call(POLL, this, 0);
         }
-        work += peers.receive();
+        work += receive();
         requests.beginCycle(lastPollNs);
         work += requests.admitLocalWrites();
         work += (int)Outlined.call(READ_INGRESS, this, INGRESS_LIMIT);
@@ -269,6 +269,15 @@ public final class SequencerAgent implements Agent {
     /** Returns true if a member's periodic work is due. Elections and heartbeats depend only on monotonic time. */
     private boolean isPollDue() {
         return nanoClock.nanoTime() - lastPollNs >= POLL_NS;
+    }
+
+    /** A received entry may move log time. A backup that sees the entry committed must see that time too, which the next poll would be late for. */
+    private int receive() {
+        final int work = peers.receive();
+        if (work > 0) {
+            counts.monotonicOffsetMs.set(logClock.monotonicOffsetMs());
+        }
+        return work;
     }
 
     /**
