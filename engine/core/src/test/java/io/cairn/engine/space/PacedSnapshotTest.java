@@ -274,7 +274,7 @@ final class PacedSnapshotTest {
 
     @Test
     void shouldEndBeforeOldVersionsTakeThePagesThatWritersNeed() {
-        final int keys = 2_600;
+        final int keys = 3_100;
         create(1);
         rig.set("state.memory.max", "4m").launch().load(keys);
         awaitWriting(0);
@@ -282,7 +282,7 @@ final class PacedSnapshotTest {
 
         while (isWriting(0)) {
             rig.overwrite(1, keys);
-            rig.driveFor(4);
+            rig.driveFor(8);
         }
 
         assertEquals(stalledNs, EngineInternals.positions(rig.members[0]).stalls.totalNs(), "no write has waited");
