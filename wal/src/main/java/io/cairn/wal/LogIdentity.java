@@ -56,9 +56,12 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
         page.putLong(CREATED_OFFSET, createdMs);
         page.putLong(INCARNATION_OFFSET, incarnation);
         SegmentDescriptor.putSectorCrc(page.addressOffset());
-        try (StorageFile file = storageIo.open(temporary, OpenMode.CREATE_NEW)) {
-            file.write(0, page, 0, FILE_LENGTH);
-            file.force();
+        try {
+            try (StorageFile file = storageIo.open(temporary, OpenMode.CREATE_NEW)) {
+                file.write(0, page, 0, FILE_LENGTH);
+                file.force();
+            }
+            storageIo.rename(temporary, dir.resolve(FILE_NAME));
         } catch (final StorageException failure) {
             if (failure.kind() != StorageException.Kind.NO_SPACE || !storageIo.exists(dir.resolve(FILE_NAME))) {
                 throw failure;
@@ -66,7 +69,6 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
             replace(storageIo, dir, page);
             return;
         }
-        storageIo.rename(temporary, dir.resolve(FILE_NAME));
         storageIo.forceDirectory(dir);
     }
 

@@ -207,8 +207,7 @@ final class LogJudgement {
     private void adoptSpares() {
         final List<SegmentScan> begun = new ArrayList<>();
         for (final String name : log.spareFiles) {
-            final SegmentScan scan =
-                metadata.truncateFromIndex() == LogMetadata.NONE && directory.isBegun(name, metadata.generation()) ? log.open(name) : null;
+            final SegmentScan scan = mayContinueLog(name) ? log.open(name) : null;
             if (scan != null) {
                 if (scan.end() == null) {
                     scan.scan(Long.MAX_VALUE);
@@ -225,6 +224,16 @@ final class LogJudgement {
             remaining = begun.size();
             begun.removeIf(this::tryAdopt);
         } while (begun.size() < remaining);
+    }
+
+    /** A truncation in progress may keep unnamed segments if it removes no named one. They may still have the generation before it. */
+    private boolean mayContinueLog(final String spare) {
+        final long generation = metadata.generation();
+        final long cut = metadata.truncateFromIndex();
+        if (cut == LogMetadata.NONE) {
+            return directory.isBegun(spare, generation);
+        }
+        return metadata.activeBase() <= cut && (directory.isBegun(spare, generation - 1) || directory.isBegun(spare, generation));
     }
 
     private boolean tryAdopt(final SegmentScan spare) {

@@ -197,10 +197,28 @@ final class LogMetadata {
     }
 
     synchronized void recordActiveSegment(final long durable, final long base, final long segmentId) {
-        record.putLong(DURABLE_INDEX_OFFSET, durable);
         record.putLong(ACTIVE_BASE_OFFSET, base);
         record.putLong(ACTIVE_SEGMENT_ID_OFFSET, segmentId);
+        raiseDurableIndex(durable);
+    }
+
+    synchronized void raiseDurableIndex(final long durable) {
+        record.putLong(DURABLE_INDEX_OFFSET, Math.max(durable, durableIndex()));
         file.store(RECORD, record);
+    }
+
+    /** Records the last segment as the active one, unless it is unnamed. */
+    private void putActiveSegment(final Segment tail) {
+        if (tail.isActivated()) {
+            record.putLong(ACTIVE_BASE_OFFSET, tail.baseIndex());
+            record.putLong(ACTIVE_SEGMENT_ID_OFFSET, tail.id());
+        }
+    }
+
+    /** Like {@link #recordFirstIndex}, for a log that will have no named segment left. */
+    synchronized void recordUnnamedFirst(final long firstIndex) {
+        record.putLong(ACTIVE_BASE_OFFSET, NONE);
+        recordFirstIndex(firstIndex);
     }
 
     synchronized void recordFirstIndex(final long firstIndex) {
@@ -300,9 +318,10 @@ final class LogMetadata {
         file.store(RECORD, record);
     }
 
-    synchronized void endTruncation(final long durable, final long activeBase, final long activeSegmentId) {
+    synchronized void endTruncation(final Segment tail) {
         record.putLong(TRUNCATE_FROM_OFFSET, NONE);
-        recordActiveSegment(durable, activeBase, activeSegmentId);
+        putActiveSegment(tail);
+        file.store(RECORD, record);
     }
 
     /** Durably records the intent to discard the entire log after a snapshot has been installed. */
@@ -319,9 +338,10 @@ final class LogMetadata {
         file.store(RECORD, record);
     }
 
-    synchronized void endReset(final long activeBase, final long activeSegmentId) {
+    synchronized void endReset(final Segment tail) {
         record.putLong(RESET_INDEX_OFFSET, NONE);
-        recordActiveSegment(durableIndex(), activeBase, activeSegmentId);
+        putActiveSegment(tail);
+        file.store(RECORD, record);
     }
 
     /** Returns a segment id that this directory has never used. Ids are reserved durably, in blocks, before they are used. */

@@ -26,7 +26,8 @@ import java.nio.file.Path;
  * <li>Store the new segment and the durable index in the metadata.</li>
  * </ol>
  * No entry in the next segment counts as durable before step (6). A crash before step (5) leaves a spare segment that is already in use. Recovery
- * adopts that spare if it continues the log, and discards it otherwise.
+ * adopts that spare if it continues the log, and discards it otherwise. {@link SegmentActivation} takes steps (3) to (6), and postpones the rename on
+ * a full disk.
  */
 final class LogSyncer {
     /** Stepping over a record costs a cache miss, so the end of a group with more records than this is found through the sparse index. */
@@ -41,6 +42,7 @@ final class LogSyncer {
     private final ByteBuffer markSector;
     private final boolean writesBehind;
     private final LogMetadata metadata;
+    private final SegmentActivation activation;
     private final LogPositions positions;
     private final Span span = new Span(Operation.FSYNC);
     /** The segment that holds {@link #offset}. All records of earlier segments are durable. */
@@ -69,6 +71,7 @@ final class LogSyncer {
         this.health = health;
         this.metadata = metadata;
         this.positions = positions;
+        activation = new SegmentActivation(context, metadata, this::sealIfEnded);
         storageIo = context.storageIo();
         dir = context.dir();
         method = context.forceMethod();
@@ -134,6 +137,7 @@ final class LogSyncer {
             return 0;
         }
         try {
+            activation.retry();
             while (index < target || includesEmpty && hasSegmentEndedBy(target)) {
                 // Read the link before the last index. A roll can interleave like this: (1) the Sequencer sets the segment's last index; (2) this
                 // thread sees that index, and that it is published; (3) the Sequencer links the next segment. Sealing and advancing between (2) and
@@ -172,6 +176,7 @@ final class LogSyncer {
                     markSync(segment);
                     syncRecords(segment, offset);
                 }
+                recordDurable();
                 publishDurable();
                 if (span.end()) {
                     span.commit(index < firstIndex ? "end of a segment" :
@@ -197,7 +202,7 @@ final class LogSyncer {
      * would bring its old bytes back, and in a cleanly closed log those count as damage.
      */
     void syncUnused() {
-        if (method != ForceMethod.MSYNC_RANGE || !segment.isActivated() || segment.isSealed()) {
+        if (method != ForceMethod.MSYNC_RANGE || !hasActivated(segment) || segment.isSealed()) {
             return;
         }
         try {
@@ -210,6 +215,15 @@ final class LogSyncer {
 
     private boolean hasSegmentEndedBy(final long target) {
         return segment.next() != null && segment.lastIndex() <= target;
+    }
+
+    /** Stores the evidence of the last fsync that the segments cannot give. */
+    private void recordDurable() {
+        if (!segment.isActivated() && index >= segment.baseIndex() && metadata.durableIndex() < segment.baseIndex()) {
+            metadata.raiseDurableIndex(index);
+            // That has cancelled the announcement.
+            endMarksAnnouncedIn = null;
+        }
     }
 
     /** Publishes {@link #index} as the durable index, after which entries up to it may be acknowledged. */
@@ -313,8 +327,8 @@ final class LogSyncer {
     }
 
     private void seal(final Segment full) {
-        if (faultyRanges.isAnyIn(full)) {
-            // A footer asserts that every record is durable, so it is written only after the damaged records have been repaired.
+        if (faultyRanges.isAnyIn(full) || !full.isActivated()) {
+            // A footer asserts that every record is durable, so it waits for the repair of damaged records. It also waits for the segment's name.
             return;
         }
         if (full.isIndexIncomplete()) {
@@ -323,6 +337,16 @@ final class LogSyncer {
             full.indexIncomplete(false);
         }
         putFooter(full, index, lastTerm, lastChain, offset);
+    }
+
+    /** Seals a segment that has got its name late, unless the fsync position has not left it yet or it is damaged. */
+    private void sealIfEnded(final Segment named) {
+        if (named != segment) {
+            final SegmentScan scan = SegmentScan.scanOpenSegment(named, generation, named.lastIndex());
+            if (scan.ranges().isEmpty() && scan.end().index() == named.lastIndex()) {
+                seal(named, scan);
+            }
+        }
     }
 
     /** Seals a segment after its last damaged record has been repaired. Its records must already be fsynced. */
@@ -365,17 +389,18 @@ final class LogSyncer {
         full.index().onSealed(footer, offset);
     }
 
-    /** Durably renames a spare that has come into use to its final name, and records it in the metadata. */
+    /** Makes a spare that has come into use a durable part of the log. */
     void activate(final Segment begun) {
-        if (begun.isActivated()) {
-            return;
-        }
-        begun.region().force(0, SegmentDescriptor.PAGE_LENGTH);
-        final Path named = dir.resolve(SegmentNames.active(begun.baseIndex(), begun.id()));
-        storageIo.rename(begun.path(), named);
-        begun.path(named);
-        storageIo.forceDirectory(dir);
-        metadata.recordActiveSegment(begun.baseIndex() - 1, begun.baseIndex(), begun.id());
-        begun.activated(true);
+        activation.activate(begun);
+    }
+
+    /** Clears the intent of a truncation that is complete, and has left {@code tail} as the last segment. */
+    void endTruncation(final Segment tail) {
+        activation.endTruncation(tail);
+    }
+
+    /** Returns true if a segment is a durable part of the log, with or without its name. All entries before it are then durable. */
+    boolean hasActivated(final Segment candidate) {
+        return candidate.isActivated() || activation.isUnnamed(candidate);
     }
 }

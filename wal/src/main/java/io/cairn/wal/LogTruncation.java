@@ -5,6 +5,7 @@ import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.UnsafeApi;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -82,7 +83,7 @@ final class LogTruncation {
             newTail.setLoadedFromFooter(newTail.isLoadedFromFooter() && kept.isDamaged());
             appender.positionAt(newTail, kept.end().offset(), from, kept.end().term(), (int)kept.end().chain(), metadata.generation());
             syncer.positionAt(newTail, kept.end().offset(), from - 1, kept.end().term(), (int)kept.end().chain(), metadata.generation());
-            metadata.endTruncation(from - 1, newTail.baseIndex(), newTail.id());
+            syncer.endTruncation(newTail);
         } catch (final StorageException failure) {
             throw failLog("the suffix from index " + from + " could not be removed", failure);
         } catch (final RuntimeException | Error failure) {
@@ -180,7 +181,7 @@ final class LogTruncation {
         }
         for (Segment next = newFirst.next(); next != null && next.baseIndex() <= bound; next = newFirst.next()) {
             final boolean leavesTrailingBytes = removableBytes - trailingBytesOf(newFirst) >= trailingBytes;
-            final boolean mayRemove = leavesTrailingBytes && isCompactable(newFirst) && next.isActivated();
+            final boolean mayRemove = leavesTrailingBytes && syncer.hasActivated(next);
             if (!mayRemove || count >= countMax) {
                 break;
             }
@@ -191,9 +192,34 @@ final class LogTruncation {
         if (newFirst != first) {
             health.check(newFirst.baseIndex() <= below, "a compaction would remove an entry that must be kept");
             health.check(newFirst.baseIndex() - 1 <= LogPositions.index(positions.durable()), "a compaction would pass the durable index");
-            metadata.recordFirstIndex(newFirst.baseIndex());
+            if (newFirst.isActivated()) {
+                metadata.recordFirstIndex(newFirst.baseIndex());
+            } else {
+                deleteBeforeUnnamed(first, newFirst);
+            }
         }
         return newFirst;
+    }
+
+    /** Deletes all files before an unnamed segment. They go oldest first, so that whatever a crash leaves still leads up to that segment. */
+    private void deleteBeforeUnnamed(final Segment first, final Segment unnamed) {
+        metadata.recordUnnamedFirst(unnamed.baseIndex());
+        try {
+            deleteCompacted();
+            for (Segment segment = first; segment != unnamed; segment = segment.next()) {
+                if (!segment.isActivated()) {
+                    deleteDurably(segment.path());
+                }
+                segment.path(null);
+            }
+        } catch (final StorageException failure) {
+            throw failLog("the entries before index " + unnamed.baseIndex() + " could not be removed", failure);
+        }
+    }
+
+    private void deleteDurably(final Path file) {
+        context.storageIo().delete(file);
+        context.storageIo().forceDirectory(context.dir());
     }
 
     /** Returns what a segment counts as trailing log: its length, or only its records if it was rolled early, as at a close. */
@@ -201,14 +227,6 @@ final class LogTruncation {
         final int unusedBytes = segment.limit() - SegmentDescriptor.RECORDS_OFFSET - segment.recordBytes();
         final boolean wasRolledEarly = unusedBytes > context.segmentBytesMin() && !segment.index().isFilledByTerms();
         return wasRolledEarly ? segment.recordBytes() : segment.length();
-    }
-
-    /**
-     * Returns true if the segment may be compacted. Its footer proves that it is fully fsynced. If damage prevents sealing it, the name of the next
-     * segment proves that instead.
-     */
-    private boolean isCompactable(final Segment segment) {
-        return segment.isSealed() || faultyRanges.isAnyIn(segment);
     }
 
     /** Passes the segments before {@code newFirst} to the allocator, which marks them as retired so that cursors no longer enter them. */
@@ -256,7 +274,10 @@ final class LogTruncation {
             appender.positionAt(fresh, SegmentDescriptor.RECORDS_OFFSET, index + 1, term, chain, metadata.generation());
             syncer.positionAt(fresh, SegmentDescriptor.RECORDS_OFFSET, index, term, chain, metadata.generation());
             first.next(fresh);
-            metadata.endReset(fresh.baseIndex(), fresh.id());
+            if (!fresh.isActivated()) {
+                deleteCompacted();
+            }
+            metadata.endReset(fresh);
             allocator.retire(first);
             return fresh;
         } catch (final StorageException failure) {
@@ -268,11 +289,14 @@ final class LogTruncation {
         }
     }
 
-    /** A compacted segment keeps its name until it is recycled. If the first index goes back, an open would take it for a part of the log. */
+    /**
+     * Durably deletes all named files, oldest first. A compacted segment keeps its name until it is recycled. If the first index goes back, or no
+     * named segment follows, an open would take it for a part of the log.
+     */
     private void deleteCompacted() {
         allocator.forgetCompacted();
-        context.storageIo().list(context.dir()).stream().filter(SegmentNames::isActive).map(context.dir()::resolve)
-            .forEach(context.storageIo()::delete);
+        context.storageIo().forceDirectory(context.dir());
+        context.storageIo().list(context.dir()).stream().filter(SegmentNames::isActive).map(context.dir()::resolve).forEach(this::deleteDurably);
     }
 
     /** Prepares, initialises and durably names the first segment of a log that has none. */

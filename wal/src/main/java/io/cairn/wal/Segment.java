@@ -160,6 +160,16 @@ final class Segment {
         SegmentDescriptor.putSectorCrc(address);
     }
 
+    /** Replaces the generation in the header and fsyncs it. This is one write, because a kill between two stores would leave a bad checksum. */
+    void storeGeneration(final long generation) {
+        final UnsafeBuffer header = new UnsafeBuffer(BufferUtil.allocateDirectAligned(SegmentDescriptor.SECTOR_LENGTH, Long.BYTES));
+        file.read(0, header, 0, SegmentDescriptor.SECTOR_LENGTH);
+        header.putLong(SegmentDescriptor.GENERATION_OFFSET, generation);
+        SegmentDescriptor.putSectorCrc(header.addressOffset());
+        file.write(0, header, 0, SegmentDescriptor.SECTOR_LENGTH);
+        file.force();
+    }
+
     /** Initialises this segment's fields from the valid header at the given address. */
     void loadHeader(final long header) {
         version = UnsafeApi.getInt(header + SegmentDescriptor.VERSION_OFFSET);

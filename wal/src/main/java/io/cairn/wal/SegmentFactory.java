@@ -244,6 +244,8 @@ final class SegmentFactory {
     private Segment recycle(final StorageFile file, final MappedRegion region, final Path path, final boolean isOld) {
         final int segmentBytes = region.buffer().capacity();
         Segment recycled = null;
+        Path current = path;
+        boolean isDiskFull = false;
         try {
             if (isOld && !(isReadable(file, segmentBytes) && tryAllocate(file, segmentBytes))) {
                 storageIo.delete(path);
@@ -253,6 +255,7 @@ final class SegmentFactory {
             final long id = metadata.takeSegmentId();
             final Path temporary = dir.resolve(SegmentNames.temporary(id));
             storageIo.rename(path, temporary);
+            current = temporary;
             for (int at = 0; at < segmentBytes; at += SLICE_LENGTH) {
                 final int length = Math.min(SLICE_LENGTH, segmentBytes - at);
                 if (!writeZeros(file, region, at, length)) {
@@ -271,9 +274,14 @@ final class SegmentFactory {
             recycled = segment;
             return segment;
         } catch (final StorageException failure) {
+            isDiskFull = failure.kind() == StorageException.Kind.NO_SPACE;
             return onPreparationFailed(failure, "a segment could not be recycled");
         } finally {
-            if (recycled == null) {
+            if (isDiskFull) {
+                // A full XFS refuses to rename but not to delete, which makes room.
+                discardFile(region, file, current);
+                diskBytes.addAndGet(-segmentBytes);
+            } else if (recycled == null) {
                 // Leave the file for the next open to discard. It must not be retried before then, because an fsync may have failed.
                 region.close();
                 file.close();

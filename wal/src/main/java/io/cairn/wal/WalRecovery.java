@@ -54,7 +54,7 @@ final class WalRecovery {
         }
     }
 
-    /** Makes one recovery pass. Returns false if member recovery has recorded a truncation or reset, which another pass must carry out. */
+    /** Makes one recovery pass. Returns false if member recovery has named segments, or recorded a truncation or reset, and needs another pass. */
     private boolean recover() {
         final LogJudgement judgement = new LogJudgement(metadata, directory, log, report, context.coveredIndex(), context.singleMember());
         if (metadata.resetIndex() != LogMetadata.NONE) {
@@ -64,6 +64,9 @@ final class WalRecovery {
         WalException damage = judgement.judge();
         if (damage != null && !context.singleMember()) {
             applySteps();
+            if (nameAdoptedSpares()) {
+                return false;
+            }
             final boolean isLinked = new MemberRecovery(context, metadata, allocator, directory, report, faultyRanges, log).run(damage);
             applySteps();
             if (!isLinked) {
@@ -80,6 +83,21 @@ final class WalRecovery {
         applySteps();
         report.recordSegmentCounts(log.linkedSegments.size(), (int)log.linkedSegments.stream().filter(scan -> !scan.segment().isSealed()).count());
         return true;
+    }
+
+    /** Names the segments that a full disk has left unnamed, because member recovery reads only named ones. Returns true if there were any. */
+    private boolean nameAdoptedSpares() {
+        final List<Segment> unnamed = log.linkedSegments.stream().map(SegmentScan::segment)
+            .filter(segment -> !segment.isActivated() && segment.baseIndex() - 1 <= metadata.durableIndex()).toList();
+        for (final Segment segment : unnamed) {
+            final String name = SegmentNames.active(segment.baseIndex(), segment.id());
+            segment.file().force();
+            context.storageIo().rename(segment.path(), directory.resolve(name));
+            directory.syncDirectory();
+            log.spareFiles.remove(segment.path().getFileName().toString());
+            log.namedFiles.add(name);
+        }
+        return !unnamed.isEmpty();
     }
 
     private void discardAll() {

@@ -161,10 +161,10 @@ public final class WriteAheadLog implements AutoCloseable {
         }
         appender.positionAt(tail, tail.isSealed() ? tail.limit() : end, last + 1, recovered.end.term(), (int)recovered.end.chain(), generation);
         if (metadata.resetIndex() != LogMetadata.NONE) {
-            metadata.endReset(tail.baseIndex(), tail.id());
+            metadata.endReset(tail);
         }
         if (metadata.truncateFromIndex() != LogMetadata.NONE) {
-            metadata.endTruncation(last, tail.baseIndex(), tail.id());
+            syncer.endTruncation(tail);
         }
         report.recordRange(firstIndex, last, recovered.evidence.durableIndex(), metadata.isEndLost());
         renewIncarnationIfNeeded(identity);

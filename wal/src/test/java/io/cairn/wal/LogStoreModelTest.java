@@ -1,9 +1,13 @@
 package io.cairn.wal;
 
+import io.cairn.wal.io.SimulatedOperation;
+import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -18,15 +22,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Compares a {@link LogStore} with a list through random calls, wrong ones too, full disks and crashes. {@code -Dseeds=N} runs more seeds. */
 final class LogStoreModelTest {
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     @Tag("full")
-    void shouldMatchAListThroughRandomCallsAndCrashes() {
+    void shouldMatchAListThroughRandomCallsAndCrashes(final boolean refusesRenames) {
         final int seeds = Integer.getInteger("seeds", 60);
         int crashes = 0;
         int refusals = 0;
         for (int seed = 1; seed <= seeds; seed++) {
             try (RandomCalls model = new RandomCalls(seed)) {
-                final Calls calls = new Calls(model);
+                final Calls calls = new Calls(model, refusesRenames);
                 model.run(calls);
                 crashes += model.crashes;
                 refusals += calls.refusals;
@@ -39,13 +44,17 @@ final class LogStoreModelTest {
         private final RandomCalls model;
         private final SplittableRandom random;
         private final Map<String, byte[]> values = new HashMap<>();
+        /** True if the disk is at times too full to name a segment, as XFS can be. */
+        private final boolean refusesRenames;
+        private boolean isRefusing;
         private LogStore store;
         private boolean syncsAppends;
         private int refusals;
         /** Applies the call that a crash has interrupted to the model, if the reopened store shows its effect. */
         private Runnable settle = () -> { };
 
-        Calls(final RandomCalls model) {
+        Calls(final RandomCalls model, final boolean refusesRenames) {
+            this.refusesRenames = refusesRenames;
             this.model = model;
             random = model.random;
         }
@@ -54,6 +63,7 @@ final class LogStoreModelTest {
         public void open() {
             syncsAppends = random.nextBoolean();
             model.disk.capacityBytes(1L << 30);
+            model.disk.faults((number, operation, path) -> isRefusing && isNaming(operation, path) ? StorageException.Kind.NO_SPACE : null);
             store = LogStore.open(RandomCalls.DIR, new LogStore.Options().storageIo(model.disk).syncAppends(syncsAppends)
                 .segmentBytes(16 << 10 << random.nextInt(3)).epochClockMs(() -> model.nowMs));
             settle.run();
@@ -65,6 +75,10 @@ final class LogStoreModelTest {
             values.forEach((name, value) -> assertArrayEquals(value, store.getValue(name)));
         }
 
+        private static boolean isNaming(final SimulatedOperation operation, final Path path) {
+            return operation == SimulatedOperation.RENAME && path.toString().endsWith(SegmentNames.SUFFIX) && path.toString().contains("spare-");
+        }
+
         @Override
         public void close() {
             store.close();
@@ -74,6 +88,7 @@ final class LogStoreModelTest {
 
         @Override
         public void step() {
+            isRefusing ^= refusesRenames && random.nextInt(30) == 0;
             final long index = model.index();
             switch (random.nextInt(20)) {
                 case 0, 1 -> deleteFrom(index);
@@ -136,7 +151,7 @@ final class LogStoreModelTest {
                 return true;
             } catch (final WalException refusal) {
                 assertEquals(WalException.Kind.NO_SPACE, refusal.kind(), refusal::getMessage);
-                assertTrue(model.disk.usableSpaceBytes(RandomCalls.DIR) < 1 << 20, refusal::getMessage);
+                assertTrue(isRefusing || model.disk.usableSpaceBytes(RandomCalls.DIR) < 1 << 20, refusal::getMessage);
                 refusals++;
                 return false;
             }
