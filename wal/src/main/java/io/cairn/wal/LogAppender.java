@@ -89,7 +89,7 @@ final class LogAppender {
         payloadMax = context.recordBytesMax();
         dir = context.dir();
         verifiesPayloads = !context.isManaged();
-        endsEmptySegments = context.endsEmptySegments();
+        endsEmptySegments = context.isStore();
         usesEndMarks = context.usesEndMarks();
         final int usualPayload = Math.min(payloadMax, context.usualRecordBytes());
         stagingBuffer = context.forceMethod() == ForceMethod.PWRITE_FDATASYNC ?

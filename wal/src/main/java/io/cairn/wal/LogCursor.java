@@ -463,8 +463,8 @@ public final class LogCursor implements AutoCloseable {
         return new WalException(
             WalException.Kind.CORRUPT,
             segment.path() + ": offset " + at + ": the record of index " + index +
-                " is damaged" + (pages.unreadableReason() == null ? "" : ", " + pages.unreadableReason()) +
-                "; restore the file from a copy, or the node from a snapshot taken after that index");
+                " is damaged" + (pages.unreadableReason() == null ? "" : ", " + pages.unreadableReason()),
+            "restore the file from a copy, or the node from a snapshot taken after that index");
     }
 
     /** Returns true if the requested entry has been removed by compaction. */

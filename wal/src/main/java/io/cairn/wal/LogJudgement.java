@@ -22,12 +22,13 @@ final class LogJudgement {
     private final RecoveredLog log;
     private final RecoveryReport report;
     private final boolean isSingleNode;
+    private final boolean isStore;
     /** The damage for which the log was last refused, or null. */
     private WalFinding refused;
     /** True once the named segments have linked without a warning, so that any later finding concerns the end of the log. */
     private boolean isLinkedCleanly;
 
-    /** @param coveredIndex the last index that a valid snapshot covers. */
+    /** @param coveredIndex the last index that a valid snapshot covers, or that a {@link LogStore} has deleted. */
     LogJudgement(
         final LogMetadata metadata,
         final SegmentDirectory directory,
@@ -40,6 +41,7 @@ final class LogJudgement {
         this.log = log;
         this.report = report;
         this.isSingleNode = isSingleNode;
+        isStore = LogStore.isStoreId(directory.clusterId());
         log.firstIndex = metadata.firstIndex();
         log.evidence = new SyncEvidence(metadata, Math.max(coveredIndex, log.firstIndex - 1));
     }
@@ -179,8 +181,12 @@ final class LogJudgement {
 
     private void reportCovered(final Path path, final long offset, final long index, final String why) {
         // Damage below the stored first index was reported by the open that stored it, and is found again until its segment is compacted.
-        report.addFinding(new WalFinding(path, offset, index, why + "; a valid snapshot covers it, so the log begins at index " + log.firstIndex),
-            log.firstIndex > metadata.firstIndex());
+        final String outcome = isStore ? "" : ", so the log begins at index " + log.firstIndex;
+        report.addFinding(new WalFinding(path, offset, index, why + whyCovered() + outcome), !isStore && log.firstIndex > metadata.firstIndex());
+    }
+
+    private String whyCovered() {
+        return isStore ? "; that entry is deleted" : "; a valid snapshot covers it";
     }
 
     /**
@@ -276,7 +282,7 @@ final class LogJudgement {
         final Verdict verdict = evidence.verdict(missing, evidence.durableIndex());
         final Verdict.RecoveryAction done = verdict.action(isSingleNode);
         if (verdict == Verdict.COVERED) {
-            report.addFinding(new WalFinding(tail.path(), end, missing, scan.intactEndReason() + "; a valid snapshot covers it"), true);
+            report.addFinding(new WalFinding(tail.path(), end, missing, scan.intactEndReason() + whyCovered()), true);
         } else if (done == Verdict.RecoveryAction.KEPT_ASIDE) {
             report.recordUndecided(missing);
             report.addFinding(undecidedFinding(scan, missing), true);
@@ -305,8 +311,14 @@ final class LogJudgement {
     private boolean isEndMarkMissing(final SegmentScan scan) {
         final Segment tail = scan.segment();
         final boolean endsAtOnlyEndMark = scan.unusedFrom() == log.end.offset() + EndMark.LENGTH && !scan.hasBytesAfterIntactEnd();
-        return !endsAtOnlyEndMark && scan.marks().announcesEndMarks(metadata.durableIndex()) &&
+        return !endsAtOnlyEndMark && expectsEndMark(scan.marks()) &&
             !EndMark.provesEnd(log.bytes.open(tail.file(), tail.length()), tail, log.end.offset());
+    }
+
+    /** A store raises its durable index with each fsync, which cancels nothing. It writes end marks whenever it syncs its appends. */
+    private boolean expectsEndMark(final SegmentMarks marks) {
+        final boolean wasSyncingAppends = isStore && !metadata.isClean() && !metadata.acknowledgedBeforeSync();
+        return marks.announcesEndMarks(metadata.durableIndex()) || wasSyncingAppends && marks.endsWithAnnouncement();
     }
 
     private WalFinding undecidedFinding(final SegmentScan scan, final long index) {

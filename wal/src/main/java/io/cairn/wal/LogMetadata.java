@@ -207,6 +207,14 @@ final class LogMetadata {
         file.store(RECORD, record);
     }
 
+    /** Raises the durable index without an fsync. The entries up to it must be durable, so it is true whether or not it reaches the disk. */
+    synchronized void noteDurableIndex(final long durable) {
+        if (durable > durableIndex()) {
+            record.putLong(DURABLE_INDEX_OFFSET, durable);
+            file.note(RECORD, record);
+        }
+    }
+
     /** Records the last segment as the active one, unless it is unnamed. */
     private void putActiveSegment(final Segment tail) {
         if (tail.isActivated()) {

@@ -112,6 +112,8 @@ public final class LogStore implements AutoCloseable {
     /** The bounds of what readers see. The log may still hold earlier entries, and later ones whose append has not succeeded yet. */
     private volatile long firstIndex;
     private volatile long lastIndex;
+    /** True if the log may have segments left below {@link #firstIndex}. Written by the Syncer. */
+    private volatile boolean hasDeletedSegments;
     private volatile boolean closed;
 
     private LogStore(final WalContext context, final WriteAheadLog log, final StoreValues values, final long idleNs) {
@@ -159,6 +161,8 @@ public final class LogStore implements AutoCloseable {
         } catch (final StorageException failure) {
             final WalException.Kind kind = failure.kind() == StorageException.Kind.NO_SPACE ? WalException.Kind.NO_SPACE : WalException.Kind.IO;
             throw new WalException(kind, failure.getMessage() + "; the store cannot be opened", failure);
+        } catch (final WalException failure) {
+            throw failure.withRemedyForDamage("replace the whole directory with a backup, or move it aside to start with an empty store");
         } finally {
             if (!isOpen) {
                 CloseHelper.quietCloseAll(values, log);
@@ -168,7 +172,11 @@ public final class LogStore implements AutoCloseable {
 
     /** Returns true if the log in a directory belongs to a store. Throws if its identity cannot be read. */
     static boolean isStore(final StorageIo storageIo, final Path dir) {
-        return WriteAheadLog.clusterIdOf(storageIo, dir) >>> 32 == ID_PREFIX;
+        return isStoreId(WriteAheadLog.clusterIdOf(storageIo, dir));
+    }
+
+    static boolean isStoreId(final long clusterId) {
+        return clusterId >>> 32 == ID_PREFIX;
     }
 
     private static WalContext context(final Path dir, final Options options) {
@@ -180,7 +188,7 @@ public final class LogStore implements AutoCloseable {
             .sizingByLoad(true)
             .recordBytesMax(ENTRY_BYTES_MAX)
             .usualRecordBytes(Math.min(USUAL_ENTRY_BYTES, SegmentDescriptor.payloadMax(options.segmentBytes)))
-            .endEmptySegments()
+            .forStore()
             .recycledMax(4)
             .forceMethod(options.syncsAppends ? ForceMethod.PWRITE_FDATASYNC : ForceMethod.MSYNC_RANGE)
             .acknowledgesUnforced(!options.syncsAppends)
@@ -194,9 +202,10 @@ public final class LogStore implements AutoCloseable {
         if (values.isResetting() || stored > log.lastIndex() + 1) {
             finishReset(stored);
         }
-        log.releasePrefix(stored);
+        releaseSegments(stored);
         firstIndex = Math.max(stored, log.firstIndex());
         lastIndex = log.lastIndex();
+        log.recovery().recordRange(firstIndex, lastIndex);
     }
 
     /** Returns what the open found and did. Its warnings name any entries that a crash left incomplete. */
@@ -323,7 +332,7 @@ public final class LogStore implements AutoCloseable {
                 syncs.asSyncer(() -> {
                     syncs.sync();
                     log.publish();
-                    truncate(from);
+                    deleteSuffix(from);
                 });
             }
         }
@@ -419,7 +428,7 @@ public final class LogStore implements AutoCloseable {
             syncs.sync();
             values.storeFirstIndex(index, false);
             withoutReaders(() -> firstIndex = index);
-            log.releasePrefix(index);
+            releaseSegments(index);
         }
     }
 
@@ -437,7 +446,7 @@ public final class LogStore implements AutoCloseable {
                 throw outOfRange("delete from", index);
             }
             syncs.sync();
-            truncate(index);
+            deleteSuffix(index);
         } finally {
             syncs.unlock();
             sequencer.unlock();
@@ -445,11 +454,23 @@ public final class LogStore implements AutoCloseable {
         upkeep.request();
     }
 
+    /** A truncation needs the entry before it. If that one is damaged but deleted, the store becomes empty anyway, and can start again instead. */
+    private void deleteSuffix(final long from) {
+        try {
+            truncate(from);
+        } catch (final WalException failure) {
+            if (failure.kind() != WalException.Kind.CORRUPT || from > firstIndex) {
+                throw failure.withRemedyForDamage("delete the damaged entry too, with deleteBefore or a lower index");
+            }
+            restartAt(from);
+        }
+    }
+
     private void truncate(final long from) {
         readers.writeLock().lock();
         try {
             reader.releaseCursors();
-            log.truncateSuffix(from);
+            log.truncateSuffix(from, firstIndex);
         } finally {
             lastIndex = Math.min(lastIndex, log.lastIndex());
             readers.writeLock().unlock();
@@ -525,9 +546,20 @@ public final class LogStore implements AutoCloseable {
 
     private void keepUp() {
         runAllocator();
+        while (hasDeletedSegments) {
+            syncs.asSyncer(() -> releaseSegments(firstIndex));
+            runAllocator();
+        }
         if (!syncsAppends) {
             syncs.asSyncer(log::forceFull);
         }
+    }
+
+    /** One pass releases only as many segments as may wait for the allocator. The background work repeats it until one releases nothing. */
+    private void releaseSegments(final long belowIndex) {
+        final long before = log.firstIndex();
+        log.releasePrefix(belowIndex);
+        hasDeletedSegments = log.firstIndex() > before || allocator.retireCapacity() == 0;
     }
 
     private void runAllocator() {

@@ -41,6 +41,7 @@ final class LogSyncer {
     /** The buffer from which marks are written with {@code pwrite}, or null if marks are stored through the mapping. */
     private final ByteBuffer markSector;
     private final boolean writesBehind;
+    private final boolean notesDurableIndex;
     private final LogMetadata metadata;
     private final SegmentActivation activation;
     private final LogPositions positions;
@@ -75,6 +76,7 @@ final class LogSyncer {
         storageIo = context.storageIo();
         dir = context.dir();
         method = context.forceMethod();
+        notesDurableIndex = context.isStore();
         writesBehind = context.isPreparationThrottled();
         markSector = method == ForceMethod.PWRITE_FDATASYNC ? ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH) : null;
     }
@@ -223,6 +225,8 @@ final class LogSyncer {
             metadata.raiseDurableIndex(index);
             // That has cancelled the announcement.
             endMarksAnnouncedIn = null;
+        } else if (notesDurableIndex) {
+            metadata.noteDurableIndex(index);
         }
     }
 

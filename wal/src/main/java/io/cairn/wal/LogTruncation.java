@@ -59,15 +59,16 @@ final class LogTruncation {
      * Removes the entries from an index on.
      *
      * @param from the first index to remove, between the log's first and last index inclusive.
+     * @param neededFrom damage below this index is tolerated, except in the last entry that stays.
      */
-    void truncateSuffix(final Segment first, final long from) {
+    void truncateSuffix(final Segment first, final long from, final long neededFrom) {
         syncer.sync(false);
         Segment newTail = first;
         for (Segment next = newTail.next(); next != null && next.baseIndex() <= from; next = newTail.next()) {
             newTail = next;
         }
         final LogEnd end = findInActive(newTail, from - 1);
-        final Kept kept = end == null ? scanUpTo(newTail, from - 1) :
+        final Kept kept = end == null ? scanUpTo(newTail, from - 1, neededFrom) :
             new Kept(end, newTail.index().copyUpTo(from - 1, newTail.length()), false, appender.untouchedFrom());
         health.check(from - 1 <= LogPositions.index(positions.durable()), "a truncation would record entries as durable before their fsync");
         try {
@@ -143,11 +144,11 @@ final class LogTruncation {
             offset + RecordDescriptor.alignedLength(length - RecordDescriptor.HEADER_LENGTH));
     }
 
-    /** Scans the segment up to the last entry that stays, which must be intact. Earlier damage is tolerated only in a cluster member's log. */
-    private Kept scanUpTo(final Segment newTail, final long last) {
+    /** Scans the segment up to the last entry that stays, which must be intact. Only a cluster member tolerates damage in needed entries. */
+    private Kept scanUpTo(final Segment newTail, final long last, final long neededFrom) {
         final SegmentScan scan = SegmentScan.scanOpenSegment(newTail, metadata.generation(), last);
         final boolean isLastDamaged = scan.end().index() != last || faultyRanges.find(last) != null;
-        final boolean hasUnrepairableDamage = !scan.ranges().isEmpty() && context.singleMember();
+        final boolean hasUnrepairableDamage = context.singleMember() && scan.ranges().stream().anyMatch(range -> range.last() >= neededFrom);
         if (isLastDamaged || hasUnrepairableDamage) {
             throw new WalException(
                 WalException.Kind.CORRUPT,

@@ -128,6 +128,11 @@ public final class RecoveryReport {
         floor = knownDurableIndex;
     }
 
+    /** Narrows the range to the entries of a {@link LogStore}, whose log may still hold deleted ones. */
+    void recordRange(final long first, final long last) {
+        recordRange(first, last, Math.min(floor, last), endLost);
+    }
+
     void recordTorn(final long index) {
         tornIndex = index;
     }

@@ -61,4 +61,9 @@ record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isU
     boolean announcesEndMarks(final long durableIndex) {
         return announcedIndex > durableIndex;
     }
+
+    /** Returns true if no fsync has written a mark since end marks were announced. */
+    boolean endsWithAnnouncement() {
+        return announcedIndex >= 0 && announcedIndex == index();
+    }
 }

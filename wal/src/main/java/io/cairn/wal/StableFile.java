@@ -205,6 +205,16 @@ final class StableFile implements AutoCloseable {
         }
     }
 
+    /**
+     * Writes one copy of the record's next version without an fsync, so that it survives a kill and perhaps a power loss. The last stored version is
+     * in the other slot and stays intact, and the next {@link #store} overwrites this one.
+     */
+    synchronized void note(final int record, final UnsafeBuffer src) {
+        final long sequence = sequences[record] + 1;
+        encode(record, src, sequence);
+        file.write(offset(record, (int)(sequence & 1), 0), page, 0, PAGE_LENGTH);
+    }
+
     private long read(final int record, final int slot, final int copy, final UnsafeBuffer dst, final long newest) {
         final UnsafeBuffer found = new UnsafeBuffer(bytes.addressOf(offset(record, slot, copy), PAGE_LENGTH), PAGE_LENGTH);
         if (!isValid(found, record)) {
@@ -217,7 +227,7 @@ final class StableFile implements AutoCloseable {
         return sequence;
     }
 
-    private void put(final int record, final UnsafeBuffer src, final long sequence) {
+    private void encode(final int record, final UnsafeBuffer src, final long sequence) {
         page.setMemory(0, PAGE_LENGTH, (byte)0);
         page.putBytes(0, src, 0, COPY_LENGTH);
         page.putLong(0, MAGIC);
@@ -225,6 +235,10 @@ final class StableFile implements AutoCloseable {
         page.putInt(RECORD_OFFSET, record);
         page.putLong(SEQUENCE_OFFSET, sequence);
         SegmentDescriptor.putSectorCrc(page.addressOffset());
+    }
+
+    private void put(final int record, final UnsafeBuffer src, final long sequence) {
+        encode(record, src, sequence);
         final int slot = (int)(sequence & 1);
         file.write(offset(record, slot, 0), page, 0, PAGE_LENGTH);
         file.write(offset(record, slot, 1), page, 0, PAGE_LENGTH);

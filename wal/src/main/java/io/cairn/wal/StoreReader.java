@@ -10,6 +10,7 @@ import java.util.List;
  */
 final class StoreReader {
     private static final int IDLE_MAX = 16;
+    private static final String REMEDY = "delete the entry with deleteBefore or deleteFrom before you close the store";
 
     private final Path dir;
     private final WriteAheadLog log;
@@ -49,17 +50,24 @@ final class StoreReader {
     }
 
     private byte[] copyNext(final LogCursor cursor, final long index) {
-        if (cursor.nextIndex() != index || !cursor.next()) {
+        if (cursor.nextIndex() != index || !moveOn(cursor)) {
             throw new WalException(WalException.Kind.IO, dir + ": entry " + index + " is gone after a deletion that failed; open the store again");
         }
         if (!cursor.verifyRecord()) {
             final String location = cursor.location();
             // The record's length may be wrong too, so the next entry is looked up anew.
             cursor.release();
-            throw new WalException(
-                WalException.Kind.CORRUPT, location + ": the record of index " + index + " is damaged", "restore the file from a copy");
+            throw new WalException(WalException.Kind.CORRUPT, location + ": the record of index " + index + " is damaged", REMEDY);
         }
         return cursor.copyPayload();
+    }
+
+    private static boolean moveOn(final LogCursor cursor) {
+        try {
+            return cursor.next();
+        } catch (final WalException failure) {
+            throw failure.withRemedyForDamage(REMEDY);
+        }
     }
 
     private LogCursor take(final long index) {

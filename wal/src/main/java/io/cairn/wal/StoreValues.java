@@ -88,17 +88,11 @@ final class StoreValues implements AutoCloseable {
 
     private void load() {
         file.loadAll(records);
-        final int version = records[0].getInt(VERSION_OFFSET);
-        if (version > VERSION) {
-            throw new WalException(
-                WalException.Kind.NEWER_VERSION,
-                file.path() + ": the file has format version " + version + ", this program knows " + VERSION + "; use a newer program");
-        }
-        checkPossible(0, firstIndex() >= 1 && firstIndex() <= LogPositions.INDEX_MASK);
+        checkFirstRecord(file, records[0]);
         for (int record = 1; record < RECORD_COUNT; record++) {
             final int nameLength = records[record].getInt(NAME_LENGTH_OFFSET);
             final int length = records[record].getInt(VALUE_LENGTH_OFFSET);
-            checkPossible(record, (nameLength | length) >= 0 && nameLength <= LogStore.NAME_BYTES_MAX && length <= LogStore.VALUE_BYTES_MAX);
+            checkPossible(file, record, (nameLength | length) >= 0 && nameLength <= LogStore.NAME_BYTES_MAX && length <= LogStore.VALUE_BYTES_MAX);
             if (nameLength > 0) {
                 final byte[] bytes = new byte[length];
                 records[record].getBytes(VALUE_OFFSET, bytes);
@@ -107,7 +101,32 @@ final class StoreValues implements AutoCloseable {
         }
     }
 
-    private void checkPossible(final int record, final boolean isPossible) {
+    /** Returns the index up to which recovery needs no entry: all of them during a reset, and none if the file is missing. Changes no file. */
+    static long lastDeletedIndex(final StorageIo storageIo, final Path dir) {
+        final Path path = dir.resolve(FILE_NAME);
+        if (!storageIo.exists(path)) {
+            return 0;
+        }
+        final UnsafeBuffer[] first = {new UnsafeBuffer(new byte[StableFile.COPY_LENGTH])};
+        try (StableFile file = StableFile.open(storageIo, path, RECORD_COUNT, null)) {
+            file.loadAll(first);
+            checkFirstRecord(file, first[0]);
+        }
+        return first[0].getInt(RESETTING_OFFSET) != 0 ? LogPositions.INDEX_MAX : first[0].getLong(FIRST_INDEX_OFFSET) - 1;
+    }
+
+    private static void checkFirstRecord(final StableFile file, final UnsafeBuffer record) {
+        final int version = record.getInt(VERSION_OFFSET);
+        if (version > VERSION) {
+            throw new WalException(
+                WalException.Kind.NEWER_VERSION,
+                file.path() + ": the file has format version " + version + ", this program knows " + VERSION + "; use a newer program");
+        }
+        final long firstIndex = record.getLong(FIRST_INDEX_OFFSET);
+        checkPossible(file, 0, firstIndex >= 1 && firstIndex <= LogPositions.INDEX_MASK);
+    }
+
+    private static void checkPossible(final StableFile file, final int record, final boolean isPossible) {
         if (!isPossible) {
             throw new WalException(
                 WalException.Kind.CORRUPT,

@@ -29,7 +29,7 @@ public final class WalContext {
     private boolean singleMember = true;
     private boolean prepareInline;
     private boolean isPreparationChosen;
-    private boolean endsEmptySegments;
+    private boolean isStore;
     private boolean isPreparationThrottled;
     private boolean pollingWrites;
     private boolean acknowledgesUnforced;
@@ -413,14 +413,17 @@ public final class WalContext {
         return !isPreparationChosen && !isManaged();
     }
 
-    /** Lets a long record end an empty segment, instead of getting {@link WriteAheadLog#SEGMENT_EMPTY}. That segment must have its final name. */
-    WalContext endEmptySegments() {
-        endsEmptySegments = true;
+    /**
+     * Marks the log as that of a {@link LogStore}. Recovery then needs no deleted entry, each fsync is noted in the metadata, and a long record ends
+     * an empty segment instead of getting {@link WriteAheadLog#SEGMENT_EMPTY}.
+     */
+    WalContext forStore() {
+        isStore = true;
         return this;
     }
 
-    boolean endsEmptySegments() {
-        return endsEmptySegments;
+    boolean isStore() {
+        return isStore;
     }
 
     int segmentBytesMin() {

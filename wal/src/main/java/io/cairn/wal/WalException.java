@@ -58,6 +58,16 @@ public final class WalException extends RuntimeException {
         finding = message;
     }
 
+    /** Returns this failure with another remedy if it reports a damaged or missing file, and otherwise unchanged. */
+    WalException withRemedyForDamage(final String remedy) {
+        if (kind != Kind.CORRUPT && kind != Kind.LOST) {
+            return this;
+        }
+        final WalException reworded = new WalException(kind, finding, remedy);
+        reworded.setStackTrace(getStackTrace());
+        return reworded;
+    }
+
     /** Returns the category of the failure. */
     public Kind kind() {
         return kind;

@@ -56,7 +56,8 @@ final class WalRecovery {
 
     /** Makes one recovery pass. Returns false if member recovery has named segments, or recorded a truncation or reset, and needs another pass. */
     private boolean recover() {
-        final LogJudgement judgement = new LogJudgement(metadata, directory, log, report, context.coveredIndex(), context.singleMember());
+        final long coveredIndex = context.isStore() ? StoreValues.lastDeletedIndex(context.storageIo(), context.dir()) : context.coveredIndex();
+        final LogJudgement judgement = new LogJudgement(metadata, directory, log, report, coveredIndex, context.singleMember());
         if (metadata.resetIndex() != LogMetadata.NONE) {
             discardAll();
             return true;

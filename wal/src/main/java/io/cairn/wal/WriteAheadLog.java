@@ -118,9 +118,10 @@ public final class WriteAheadLog implements AutoCloseable {
             isOpen = true;
         } catch (final StorageException failure) {
             final boolean isFull = failure.kind() == StorageException.Kind.NO_SPACE;
+            final String remedy = context.isStore() ? ": free some space" : " for writing: free some space, or open it read-only";
             throw new WalException(
                 isFull ? WalException.Kind.NO_SPACE : WalException.Kind.IO,
-                failure.getMessage() + "; the log cannot be opened" + (isFull ? " for writing: free some space, or open it read-only" : ""),
+                failure.getMessage() + "; the log cannot be opened" + (isFull ? remedy : ""),
                 failure);
         } finally {
             if (!isOpen) {
@@ -471,6 +472,11 @@ public final class WriteAheadLog implements AutoCloseable {
      * @param fromIndex the first index to remove. Passing {@code lastIndex() + 1} removes nothing.
      */
     public void truncateSuffix(final long fromIndex) {
+        truncateSuffix(fromIndex, 0);
+    }
+
+    /** @param neededFromIndex damage below this index does not prevent the truncation. */
+    void truncateSuffix(final long fromIndex, final long neededFromIndex) {
         health.checkOpen(dir);
         final long last = lastIndex();
         if (fromIndex == last + 1) {
@@ -487,7 +493,7 @@ public final class WriteAheadLog implements AutoCloseable {
                 dir + ": the suffix from index " + fromIndex + " cannot be removed while a cursor is positioned in it; release the cursor first");
         }
         try {
-            truncation.truncateSuffix(firstSegment, fromIndex);
+            truncation.truncateSuffix(firstSegment, fromIndex, neededFromIndex);
         } finally {
             cursors.onEntriesRemoved();
         }

@@ -7,6 +7,7 @@ import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -136,6 +137,32 @@ final class LogStoreTest {
             assertTrue(store.await(last + 1, Duration.ZERO));
             assertFalse(store.await(last + 2, Duration.ofMillis(1)));
         }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldFreeMoreSegmentsThanMayWaitForTheAllocator() {
+        try (LogStore store = open()) {
+            store.deleteBefore(store.append(Collections.nCopies(SegmentAllocator.RETIRED_CAPACITY + 50, new byte[3_000])));
+            assertTrue(disk.files().size() < 12, disk.files().size() + " files");
+        }
+    }
+
+    @Test
+    void shouldReportNoDeletedEntryAsRecovered() {
+        try (LogStore store = open()) {
+            store.deleteBefore(store.append(List.of(ONE, ONE, ONE)));
+        }
+        try (LogStore store = open()) {
+            assertEquals(List.of(3L, 3L), List.of(store.recovery().firstIndex(), store.recovery().lastIndex()));
+        }
+    }
+
+    @Test
+    void shouldAdviseNoReadOnlyOpenOnAFullDisk() {
+        disk.capacityBytes(0);
+        final WalException full = assertThrows(WalException.class, this::open);
+        assertTrue(full.getMessage().endsWith(": free some space"), full::getMessage);
     }
 
     @Test
