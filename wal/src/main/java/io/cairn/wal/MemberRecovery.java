@@ -91,6 +91,13 @@ final class MemberRecovery {
         return true;
     }
 
+    /** Sets "end lost" if durable entries follow a sealed last segment, which shows that an unnamed one is lost. Call it after adopting spares. */
+    void checkUnnamedEnd() {
+        if (log.tail().isSealed() && log.end.index() < metadata.durableIndex() && !metadata.isEndLost()) {
+            recordEndLost(log.end.index(), "the segment that begins at index " + (log.end.index() + 1) + " is missing");
+        }
+    }
+
     private List<SegmentScan> openAll(final WalException refusal) {
         final List<SegmentScan> scans = new ArrayList<>();
         int length = context.segmentBytes();

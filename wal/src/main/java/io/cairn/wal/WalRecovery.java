@@ -68,12 +68,14 @@ final class WalRecovery {
             if (nameAdoptedSpares()) {
                 return false;
             }
-            final boolean isLinked = new MemberRecovery(context, metadata, allocator, directory, report, faultyRanges, log).run(damage);
+            final MemberRecovery member = new MemberRecovery(context, metadata, allocator, directory, report, faultyRanges, log);
+            final boolean isLinked = member.run(damage);
             applySteps();
             if (!isLinked) {
                 return false;
             }
             damage = judgement.judgeSpares();
+            member.checkUnnamedEnd();
         }
         if (damage != null) {
             throw damage;

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -115,6 +116,18 @@ final class RefusedRenameTest {
         disk.powerLoss(1);
         disk.damageByLoss(segments().get(2));
         assertEquals(WalException.Kind.CORRUPT, assertThrows(WalException.class, () -> open(fixture, true)).kind());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void shouldTellAMemberThatItsEndIsLostWithAnUnnamedSegment(final int lost) {
+        fill(false);
+        disk.powerLoss(1);
+        disk.faults(FaultPlan.NONE);
+        disk.damageByLoss(segments().get(lost));
+        try (WriteAheadLog log = open(fixture, false)) {
+            assertTrue(log.recovery().isEndLost(), log.recovery()::toString);
+        }
     }
 
     @Test
