@@ -273,8 +273,11 @@ public final class CommandReader {
         return ApplyStatus.OK;
     }
 
+    /** The optional limit on due keys follows the message, where a release that does not know it refuses the query instead of ignoring it. */
     private int count(final DirectBuffer buffer, final int block) {
         tableId = buffer.getInt(block + CountDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
+        final int limit = reader.block(Integer.BYTES);
+        number = limit < 0 ? Long.MAX_VALUE : Integer.toUnsignedLong(buffer.getInt(limit, LITTLE_ENDIAN));
         return ApplyStatus.OK;
     }
 

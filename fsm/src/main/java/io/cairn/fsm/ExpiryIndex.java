@@ -84,12 +84,20 @@ final class ExpiryIndex {
         return count;
     }
 
-    /** Counts the keys of one table that have expired but have not been evicted yet. Reads only the index rows that are due. */
-    static long countExpired(final BTreeCursor index, final int treeId, final ReadTable table, final long timestampMs) {
+    /**
+     * Counts the keys of one table that have expired but have not been evicted yet. Reads only the index rows that are due.
+     *
+     * @return the count, or -1 if more than {@code dueMax} rows of all tables are due.
+     */
+    static long countExpired(final BTreeCursor index, final int treeId, final ReadTable table, final long timestampMs, final long dueMax) {
         final ExpandableArrayBuffer row = new ExpandableArrayBuffer();
         final ValueView value = new ValueView();
         long count = 0;
+        long visited = 0;
         for (boolean isOn = index.seekFirst(); isOn && index.key().getLong(0, BIG_ENDIAN) <= timestampMs; isOn = index.next()) {
+            if (++visited > dueMax) {
+                return -1;
+            }
             final long expiryId = index.key().getLong(Long.BYTES, BIG_ENDIAN);
             row.checkLimit(index.valueLength());
             final int keyLength = index.copyValue(row, 0, row.capacity()) - Integer.BYTES;

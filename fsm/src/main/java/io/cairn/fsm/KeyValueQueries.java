@@ -114,7 +114,10 @@ final class KeyValueQueries {
     }
 
     private void count(final long logTimeMs, final Reply reply) {
-        if (!reply.appendLong(tables.keyCount(reader.tableId(), logTimeMs))) {
+        final long count = tables.keyCount(reader.tableId(), logTimeMs, reader.number());
+        if (count < 0) {
+            reply.only(ApplyStatus.NOT_MATCHED);
+        } else if (!reply.appendLong(count)) {
             reply.only(ApplyStatus.REPLY_TOO_LONG);
         }
     }

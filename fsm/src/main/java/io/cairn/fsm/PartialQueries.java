@@ -72,7 +72,12 @@ final class PartialQueries {
             case GetManyDecoder.TEMPLATE_ID -> getMany(timeMs, reply);
             case CountDecoder.TEMPLATE_ID -> {
                 final long recorded = rows.recordedCount(reader.tableId());
-                reply.appendLong(recorded >= 0 ? recorded : measure(KeySpan.ALL, timeMs).count);
+                final boolean isLimited = reader.number() != Long.MAX_VALUE;
+                if (recorded < 0 && isLimited) {
+                    reply.only(ApplyStatus.NOT_MATCHED);
+                } else {
+                    reply.appendLong(recorded >= 0 ? recorded : measure(KeySpan.ALL, timeMs).count);
+                }
             }
             case EstimateSizeDecoder.TEMPLATE_ID -> {
                 final Size size = measure(KeySpan.between(reader.key().toArray(), reader.second().toArray()), timeMs);

@@ -28,11 +28,11 @@ final class PinnedTables implements ReadTableSource {
     }
 
     @Override
-    public long keyCount(final int tableId, final long logTimeMs) {
+    public long keyCount(final int tableId, final long logTimeMs, final long dueMax) {
         final int treeId = tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTableId : tableId;
         final ReadTree expiries = tables.table(KeyValueStateMachine.EXPIRIES_TABLE_NAME);
-        final long expired = expiries == null ? 0 : ExpiryIndex.countExpired(expiries.cursor(), treeId, readTable(tableId), logTimeMs);
-        return tables.table(treeId).size() - expired;
+        final long expired = expiries == null ? 0 : ExpiryIndex.countExpired(expiries.cursor(), treeId, readTable(tableId), logTimeMs, dueMax);
+        return expired < 0 ? -1 : tables.table(treeId).size() - expired;
     }
 
     @Override

@@ -52,10 +52,11 @@ final class UserTables implements ReadTableSource {
     }
 
     @Override
-    public long keyCount(final int tableId, final long logTimeMs) {
+    public long keyCount(final int tableId, final long logTimeMs, final long dueMax) {
         final BTree tree = tree(tableId);
         final BTree expiries = tables.table(KeyValueStateMachine.EXPIRIES_TABLE_NAME);
-        return tree.size() - ExpiryIndex.countExpired(expiries.cursor(), tree.tableId(), readTable(tableId), logTimeMs);
+        final long expired = ExpiryIndex.countExpired(expiries.cursor(), tree.tableId(), readTable(tableId), logTimeMs, dueMax);
+        return expired < 0 ? -1 : tree.size() - expired;
     }
 
     @Override

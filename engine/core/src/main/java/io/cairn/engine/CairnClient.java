@@ -97,7 +97,8 @@ public final class CairnClient implements AutoCloseable {
         final Path given = context.aeronDirectory();
         driverDirectory = given == null ? DriverDirectory.temporary("client", DriverDirectory.CLIENT_FREE_BYTES) : null;
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
-        stores = StoreGroup.remote(() -> newLink(LinkKind.STORES), sessionTimeoutNs, isInvoker, this::pinVersion).inCluster(agent::historyId);
+        stores = StoreGroup.remote(() -> newLink(LinkKind.STORES), sessionTimeoutNs, isInvoker, agent.stateVersions(timeoutNs, this::doWork))
+            .inCluster(agent::historyId);
         urgentCalls = StoreGroup.remote(() -> newLink(LinkKind.URGENT), sessionTimeoutNs, isInvoker, null);
         stores.waitingWith(SystemNanoClock.INSTANCE, timeoutNs, context.failsWhenFull(), agent::leaderContactCount);
         urgentCalls.waitingWith(stores);

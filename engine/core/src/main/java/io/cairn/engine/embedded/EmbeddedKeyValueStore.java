@@ -257,7 +257,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
 
     @Override
     public ExportSummary exportTo(final OutputStream out) throws IOException {
-        return PinnedReads.export(tryPin(), out);
+        return PinnedReads.export(tryPinForExport(), out);
     }
 
     @Override

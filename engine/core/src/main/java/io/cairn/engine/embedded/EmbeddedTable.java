@@ -11,6 +11,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TimeToLive;
+import io.cairn.engine.embedded.StoreCalls.FirstReply;
 import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
@@ -42,6 +43,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     private static final byte[] ANY_NAME = {'x'};
     /** An iterator copies a range of up to this many bytes instead of pinning the state. */
     private static final int COPIED_RANGE_BYTES_MAX = 4 << 10;
+    private static final int REMOTE_PIN_TRIES_MAX = 3;
 
     final TableAdapter adapter;
 
@@ -335,19 +337,72 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (!calls.canReadBeside(isBlocking)) {
             return queryCount();
         }
+        return calls.readBeside(isBlocking, beginCount(followsWrites), blockingView::countFrom, this::queryCount);
+    }
+
+    private CompletableFuture<FirstReply<Long>> beginCount(final boolean followsWrites) {
+        if (calls.isRemote()) {
+            final RemoteCount count = new RemoteCount(id);
+            return calls.query(isBlocking, followsWrites, count, count);
+        }
         final LiveState state = followsWrites ? null : stateOfSingleNode();
+        if (state != null) {
+            return CompletableFuture.completedFuture(new FirstReply<>(state.index(), null));
+        }
         // Any query gives a read index. This one needs no rows, which may be lost.
-        final CompletableFuture<Long> readIndex = state != null ? CompletableFuture.completedFuture(state.index()) :
-            calls.query(isBlocking, followsWrites, out -> out.client().tableByName(out.wrap(KEY, ANY_NAME)), (status, index, answer) -> index);
-        return calls.readBeside(isBlocking, readIndex, blockingView::countFrom, this::queryCount);
+        return calls.query(
+            isBlocking, followsWrites, out -> out.client().tableByName(out.wrap(KEY, ANY_NAME)), (status, at, answer) -> new FirstReply<>(at, null));
     }
 
     /** Counts without the Applier, which would have to look up every expired key that is not evicted yet, while all writes wait. */
     private long countFrom(final long readIndex) {
+        final Long count = calls.isRemote() ? countRemotely(readIndex) : countLocally(readIndex);
+        return count != null ? count : await(queryCount());
+    }
+
+    private Long countLocally(final long readIndex) {
         final LocalReads reads = calls.localReads();
         final Long live = reads == null ? null : reads.count(id);
-        final Long count = live != null ? live : readPinned(() -> readIndex, pinned -> pinned.count(id));
-        return count != null ? count : await(queryCount());
+        return live != null ? live : readPinned(() -> readIndex, pinned -> pinned.count(id));
+    }
+
+    /** Returns null if the caller should send a query instead, as {@link #readPinned} does. */
+    private Long countRemotely(final long readIndex) {
+        try {
+            return readBriefly(readIndex == RemoteCount.NO_READ_INDEX ? indexToPin() : readIndex, pinned -> pinned.count(id));
+        } catch (final KeyValueException ex) {
+            if (ex.status() == ReplyStatus.UNKNOWN || ex.status() == ReplyStatus.UNAVAILABLE) {
+                throw ex;
+            }
+            return null;
+        } catch (final HistoryChangedException ex) {
+            return null;
+        }
+    }
+
+    /** Runs a read that can be repeated on a pinned version, blocking. Returns null if no version can be pinned or kept. */
+    <T> T readBriefly(final Function<PinnedReads, T> read) {
+        return readBriefly(indexToPin(), read);
+    }
+
+    /** If a member is lost, the read begins again. Its new read index waits for the failover, as a get does. */
+    private <T> T readBriefly(final long firstIndex, final Function<PinnedReads, T> read) {
+        final int triesMax = calls.isRemote() ? REMOTE_PIN_TRIES_MAX : 1;
+        for (int tries = 0; tries < triesMax; tries++) {
+            final long index = tries == 0 ? firstIndex : indexToPin();
+            final PinnedReads pinned = PinnedReads.timed(calls.versionTimeoutNs(), () -> group.tryPinBriefly(index));
+            if (pinned == null) {
+                continue;
+            }
+            try (pinned) {
+                return read.apply(pinned);
+            } catch (final KeyValueException ex) {
+                if (pinned.versionFailure() == null) {
+                    throw ex;
+                }
+            }
+        }
+        return null;
     }
 
     private CompletableFuture<Long> queryCount() {
@@ -451,6 +506,11 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     /** Pins a version of all tables that is at least as recent as a read that begins now. Returns null if no version can be pinned. */
     PinnedReads tryPin() {
         return PinnedReads.timed(calls.versionTimeoutNs(), () -> group.tryPin(this::indexToPin));
+    }
+
+    /** Like {@link #tryPin}, but takes none of the permits of transactions, because an export may keep it for long. */
+    PinnedReads tryPinForExport() {
+        return PinnedReads.timed(calls.versionTimeoutNs(), () -> PinnedReads.tryOpenWithoutPermit(this::indexToPin, group::version));
     }
 
     /** Like {@link #tryPin}, but competes only with other open transactions. */

@@ -91,19 +91,18 @@ final class MultiGet {
      * call because it then runs as a callback.
      */
     private int reread() {
-        Arrays.fill(rows, groupStart, rows.length, null);
         groupSpan = new ReadSpan();
-        try (PinnedReads pinned = canPin ? table.tryPin() : null) {
-            canPin = pinned != null;
-            if (!canPin) {
-                return rereadLive();
-            }
-            return readPinned(pinned).size();
+        if (canPin && table.readBriefly(this::readPinned) != null) {
+            return keys.size();
         }
+        canPin = false;
+        Arrays.fill(rows, groupStart, rows.length, null);
+        return rereadLive();
     }
 
     /** Reads the current group and all later keys from a pinned version, blocking. Returns all rows. */
     List<Row> readPinned(final PinnedReads pinned) {
+        Arrays.fill(rows, groupStart, rows.length, null);
         int next = groupStart;
         while (next < keys.size()) {
             final int until = endOfQuery(next);

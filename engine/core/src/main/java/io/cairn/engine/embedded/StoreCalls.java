@@ -146,24 +146,40 @@ final class StoreCalls {
         return commands.isRemote() ? isBlocking || !isInvoker : group.hasLiveState();
     }
 
+    boolean isRemote() {
+        return commands.isRemote();
+    }
+
     /**
-     * Runs a read that may take long, once the index that it must include is known. It runs on this thread if the caller blocks and needs no
-     * timeout for the disk, and otherwise on the group's thread for such reads.
+     * The reply with which a read that may take long begins.
+     *
+     * @param value the result of the read, or null if it must be read from a version that includes the read index.
+     */
+    record FirstReply<T>(long readIndex, T value) {
+    }
+
+    /**
+     * Runs a read that may take long, unless its first reply has the result. It runs on this thread if the caller blocks and needs no timeout for the
+     * disk, and otherwise on the group's thread for such reads.
      *
      * @param query reads through the pipeline instead, if a thread cannot start.
      */
     <T> CompletableFuture<T> readBeside(
-        final boolean isBlocking, final CompletableFuture<Long> readIndex, final LongFunction<T> read, final Supplier<CompletableFuture<T>> query) {
-        if (isBlocking && (timeoutNs == 0 || commands.isRemote())) {
-            return CompletableFuture.completedFuture(read.apply(await(readIndex)));
-        }
+        final boolean isBlocking, final CompletableFuture<FirstReply<T>> first, final LongFunction<T> read,
+        final Supplier<CompletableFuture<T>> query) {
         if (isBlocking) {
-            final long index = await(readIndex);
-            final CompletableFuture<T> beside = group.longReads.trySubmit(() -> read.apply(index));
+            final FirstReply<T> reply = await(first);
+            if (reply.value() != null) {
+                return CompletableFuture.completedFuture(reply.value());
+            }
+            if (timeoutNs == 0 || commands.isRemote()) {
+                return CompletableFuture.completedFuture(read.apply(reply.readIndex()));
+            }
+            final CompletableFuture<T> beside = group.longReads.trySubmit(() -> read.apply(reply.readIndex()));
             return beside != null ? awaitWithinTimeout(beside) : query.get();
         }
-        if (readIndex.isCompletedExceptionally()) {
-            return readIndex.thenApply(read::apply);
+        if (first.isCompletedExceptionally()) {
+            return first.thenApply(FirstReply::value);
         }
         final ReadResult<T> result = new ReadResult<>();
         if (timeoutNs != 0) {
@@ -171,8 +187,11 @@ final class StoreCalls {
         }
         commands.reserve();
         openCalls.increment();
-        readIndex.thenCompose(index -> {
-            final CompletableFuture<T> beside = group.longReads.trySubmit(() -> result.future.isDone() ? null : read.apply(index));
+        first.thenCompose(reply -> {
+            if (reply.value() != null) {
+                return CompletableFuture.completedFuture(reply.value());
+            }
+            final CompletableFuture<T> beside = group.longReads.trySubmit(() -> result.future.isDone() ? null : read.apply(reply.readIndex()));
             return beside != null ? beside : query.get();
         }).whenComplete(result);
         return result.future;

@@ -1,8 +1,11 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.BulkLoader;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.load.LoadTarget;
 import io.cairn.engine.load.StoreLoader;
@@ -18,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -297,6 +301,11 @@ public final class StoreGroup implements AutoCloseable {
         return PinnedReads.tryOpen(pins, readIndex, this::version);
     }
 
+    /** Like {@link #tryPin}, for a version that is {@linkplain Version.Source#openBriefly opened briefly}. */
+    PinnedReads tryPinBriefly(final long readIndex) {
+        return versions == null ? null : PinnedReads.tryOpen(pins, () -> readIndex, versions::openBriefly);
+    }
+
     PinnedReads tryPinForOpenTransaction(final LongSupplier readIndex, final boolean mayWait) {
         return PinnedReads.tryOpenWithoutPermit(readIndex, kind != Kind.REMOTE ? this::version :
             index -> openTransactionVersions.borrow(this::version, historyId(), index, mayWait && !isInvoker ? silence.timeoutNs() : 0));
@@ -309,6 +318,23 @@ public final class StoreGroup implements AutoCloseable {
 
     TransactionGroup transactions() {
         return transactions;
+    }
+
+    /**
+     * Passes an iterator to a reader that can begin again, so that a remote table need not wait for a member that is lost.
+     *
+     * @param reader may run several times, and must not return null.
+     */
+    public static <T> T readRange(final KeyValueTable table, final KeyRange range, final Function<RowIterator, T> reader) {
+        if (table instanceof EmbeddedTable own && own.group().kind == Kind.REMOTE) {
+            final T result = own.readBriefly(pinned -> reader.apply(new VersionRows(pinned, own.id(), range)));
+            if (result != null) {
+                return result;
+            }
+        }
+        try (RowIterator rows = table.iterate(range)) {
+            return reader.apply(rows);
+        }
     }
 
     /** Must precede a read that bypasses the stores, so that it sees all that a transaction's body on this thread has seen. */

@@ -16,6 +16,7 @@ import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.embedded.EmbeddedMachineClient;
+import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.lease.port.Backend;
 import io.cairn.engine.lease.port.Scheduler;
 import io.cairn.engine.lease.port.Watch;
@@ -121,11 +122,11 @@ final class StoreBackend implements Backend {
     public Loaded load(final String name, final byte[] prefix) {
         final KeyValueTable table = store.table(name);
         final long history = historyId();
-        try (RowIterator iterator = table.iterate(KeyRange.prefix(prefix))) {
+        return StoreGroup.readRange(table, KeyRange.prefix(prefix), iterator -> {
             final Loaded loaded = emptyAt(iterator, table.id(), history);
             iterator.forEachRemaining(row -> loaded.rows().put(row.key(), row.value()));
             return loaded;
-        }
+        });
     }
 
     private static Loaded emptyAt(final RowIterator iterator, final int tableId, final long history) {

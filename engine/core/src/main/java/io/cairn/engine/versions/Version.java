@@ -23,6 +23,14 @@ public interface Version extends AutoCloseable {
         /** Pins the newest state, which must include the entry at {@code leastIndex}. The caller must close it. */
         Version open(long leastIndex);
 
+        /**
+         * Like {@link #open}, for one call that can begin again or do without a version. A remote version is then pinned where the client's gets go,
+         * and waits neither for a member that is lost nor for one that has no room.
+         */
+        default Version openBriefly(final long leastIndex) {
+            return open(leastIndex);
+        }
+
         /** Returns the position of a state that was read in this process without a pin, or null if it is unknown. */
         default StreamPosition positionOf(final long index) {
             return null;

@@ -207,7 +207,8 @@ final class LongEntriesTest {
         final StoreCalls limited = new StoreCalls(group.newStoreCalls(), TimeUnit.MILLISECONDS.toNanos(20));
         group.longReads.trySubmit(finished::join);
         try {
-            final CompletableFuture<Long> count = limited.readBeside(true, CompletableFuture.completedFuture(1L), index -> index, null);
+            final CompletableFuture<Long> count =
+                limited.readBeside(true, CompletableFuture.completedFuture(new StoreCalls.FirstReply<Long>(1, null)), index -> index, null);
             assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> store.await(count)).status());
         } finally {
             finished.complete(null);

@@ -23,6 +23,9 @@ import java.util.concurrent.locks.LockSupport;
  * <p>After a lost connection, the open requests are sent to that member again. A version's id is random and exists only in the memory of the process
  * that made it, so a restarted member, or another one at its address, can only answer that the version is gone.
  *
+ * <p>A <i>brief</i> version serves one call that can begin again. It starts at the member that answers the stores' gets, and ends when they go to
+ * another, when its connection is lost, or when every member has been asked once.
+ *
  * <p>The reader queues requests and waits for their answers. The client's network thread owns all other state. While the reader is idle, that thread
  * sends keep-alives so that the member keeps the version.
  */
@@ -46,10 +49,11 @@ final class MemberVersion implements ClientTask {
     /** The history that the minimum index belongs to, or 0 for the history of the client's cluster. */
     private final long historyId;
     private final long timeoutNs;
+    private final boolean isBrief;
     private final Queue<Request> unsent = new ConcurrentLinkedQueue<>();
     /** The reply that has ended the version, or null. */
     private volatile VersionReply failure;
-    private volatile boolean isResumable = true;
+    private volatile boolean isResumable;
     private volatile long answeredNs = System.nanoTime();
     private volatile boolean isEnded;
     private volatile long versionId;
@@ -64,6 +68,8 @@ final class MemberVersion implements ClientTask {
     private long gapSinceNs;
     /** The member that holds the version, or that is being asked for one. */
     private String target;
+    /** True while the target is the one that was taken from the stores. */
+    private boolean followsStores;
     private int failureCount;
     private long lastRequestNs;
     private boolean isPaused;
@@ -71,11 +77,13 @@ final class MemberVersion implements ClientTask {
     private final Set<String> unsupportedMembers = new HashSet<>();
     private final Set<String> otherHistoryMembers = new HashSet<>();
 
-    MemberVersion(final RemoteAgent agent, final int kind, final long historyId, final long timeoutNs) {
+    MemberVersion(final RemoteAgent agent, final int kind, final long historyId, final long timeoutNs, final boolean isBrief) {
         this.agent = agent;
         this.kind = kind;
         this.historyId = historyId;
         this.timeoutNs = timeoutNs;
+        this.isBrief = isBrief;
+        isResumable = !isBrief;
     }
 
     /**
@@ -159,12 +167,23 @@ final class MemberVersion implements ClientTask {
         if (isReleased) {
             return queuedCount == 0 ? release(nowNs) : 0;
         }
+        if (haveStoresMoved()) {
+            explanation = "the client has left member " + target;
+            fail(VersionReply.empty(VersionReply.GONE, explanation));
+            return 1;
+        }
         final Request next = unsent.poll();
         if (next != null) {
             return enqueue(next, nowNs);
         }
         final boolean isKeepAliveDue = queuedCount == 0 && versionId != 0 && nowNs - lastRequestNs > KEEP_ALIVE_NS;
         return isKeepAliveDue ? enqueue(new Request(new VersionRequest(versionId, kind, 0, false, NO_QUERY)), nowNs) : 0;
+    }
+
+    /** The stores hear of a new leader long before the connection to the old one times out. */
+    private boolean haveStoresMoved() {
+        final String current = followsStores ? agent.storesTarget() : null;
+        return current != null && !current.equals(target);
     }
 
     private int release(final long nowNs) {
@@ -176,6 +195,10 @@ final class MemberVersion implements ClientTask {
     }
 
     private int enqueue(final Request request, final long nowNs) {
+        if (target == null && isBrief) {
+            target = agent.storesTarget();
+            followsStores = target != null;
+        }
         target = target == null ? agent.view().versionTarget() : target;
         isPaused = false;
         queuedCount++;
@@ -284,11 +307,15 @@ final class MemberVersion implements ClientTask {
             }
             explanation = why;
             queuedCount--;
-            agent.view().onVersionLost(target);
+            if (!isBrief) {
+                agent.view().onVersionLost(target);
+            }
             gapSinceNs = isInGap ? gapSinceNs : nowNs;
             isInGap = versionId != 0;
-            if (versionId == 0) {
+            final boolean hasAskedAll = isBrief && failureCount + 1 >= agent.targets().size();
+            if (versionId == 0 && !hasAskedAll) {
                 target = agent.view().targetAfter(target, ++failureCount);
+                followsStores = false;
             } else if (isRejected || isReleased || !isResumable || nowNs - gapSinceNs > GAP_MAX_NS) {
                 fail(VersionReply.empty(VersionReply.GONE, why));
                 return;

@@ -71,6 +71,7 @@ public final class RemoteAgent implements Agent {
     private final Watches watches;
     private final Wakeup wakeup;
     private Aeron aeron;
+    private RemoteLink storesLink;
     /** When there was last more to do than heartbeats, which start no short timer. An idle client gets about sixty of those a second. */
     private long lastWorkNs;
     private volatile String refusal;
@@ -184,6 +185,11 @@ public final class RemoteAgent implements Agent {
             }
         }
         return false;
+    }
+
+    /** Returns the endpoint of the member that answers the stores' gets, or null while there is none. */
+    String storesTarget() {
+        return storesLink == null ? null : storesLink.target();
     }
 
     private int runStandbys(final long nowNs) {
@@ -352,6 +358,7 @@ public final class RemoteAgent implements Agent {
         submit(() -> {
             survey.enable();
             links.add(kind == LinkKind.URGENT ? 0 : links.size(), link);
+            storesLink = kind == LinkKind.STORES ? link : storesLink;
         });
         return new ClientLink(
             link.ingress(), link.channel(), sizes.inFlightMax(), () -> !closed, this::isClosed, this::signal, driver, () -> remove(link));
@@ -424,7 +431,29 @@ public final class RemoteAgent implements Agent {
      * @param driver runs while the caller waits: this agent in invoker mode, otherwise a no-op.
      */
     public Version version(final int kind, final long leastIndex, final long timeoutNs, final Runnable driver) {
-        final MemberVersion held = new MemberVersion(this, kind, leastIndex > 0 ? historyId : 0, timeoutNs);
+        return open(new MemberVersion(this, kind, leastIndex > 0 ? historyId : 0, timeoutNs, false), leastIndex, driver);
+    }
+
+    /** Returns a source of versions of the state. See {@link #version} for the parameters. Any thread may call this. */
+    public Version.Source stateVersions(final long timeoutNs, final Runnable driver) {
+        return new Version.Source() {
+            @Override
+            public Version open(final long leastIndex) {
+                return version(VersionRequest.STATE, leastIndex, timeoutNs, driver);
+            }
+
+            @Override
+            public Version openBriefly(final long leastIndex) {
+                return briefVersion(leastIndex, timeoutNs, driver);
+            }
+        };
+    }
+
+    private Version briefVersion(final long leastIndex, final long timeoutNs, final Runnable driver) {
+        return open(new MemberVersion(this, VersionRequest.STATE, leastIndex > 0 ? historyId : 0, timeoutNs, true), leastIndex, driver);
+    }
+
+    private Version open(final MemberVersion held, final long leastIndex, final Runnable driver) {
         submit(survey::enable);
         submit(() -> tasks.add(held));
         if (closed) {

@@ -125,6 +125,11 @@ final class RemoteLink implements ControlledMessageHandler, MemberConnection.Lis
         return isConnected ? connection.memberId() : -1;
     }
 
+    /** Returns the endpoint that this link has an open connection to, or null if there is none. */
+    String target() {
+        return isConnected ? connection.target() : null;
+    }
+
     /** Returns the age of the oldest unanswered request, or -1 if there is none. */
     long waitedNs() {
         return store.head() < store.tail() ? expiry.ageNs(store.head(), nowNs) : -1;
