@@ -41,13 +41,16 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -72,6 +75,7 @@ public final class CairnClient implements AutoCloseable {
     private static final long PAUSE_NS = 20_000_000;
     private static final long ROUND_PAUSE_NS = 100_000_000;
     private static final long PROBE_NS = 4_000_000_000L;
+    private static final long DIGEST_ROUND_NS = 250_000_000;
 
     private final RemoteSettings settings;
     /** Null if the media driver is external. */
@@ -241,7 +245,11 @@ public final class CairnClient implements AutoCloseable {
     }
 
     private void await(final CompletableFuture<?> future) {
-        while (!future.isDone()) {
+        await(future, () -> false);
+    }
+
+    private void await(final CompletableFuture<?> future, final BooleanSupplier isOver) {
+        while (!future.isDone() && !isOver.getAsBoolean()) {
             requireOpen();
             if (doWork() == 0) {
                 if (Thread.currentThread().isInterrupted()) {
@@ -449,26 +457,28 @@ public final class CairnClient implements AutoCloseable {
     public StorageEngine.Digest digest(final boolean includeSystem) {
         final long deadlineNs = System.nanoTime() + timeoutNs;
         final byte[] request = {(byte)(includeSystem ? 1 : 0)};
+        final CompletableFuture<byte[]> found = new CompletableFuture<>();
+        final Map<String, CompletableFuture<?>> asked = new HashMap<>();
         do {
-            // Each round may take as long as all before it and more, so that a slow leader gets to answer.
+            // Each request may take as long as all before it and more, so that a slow leader gets to answer.
             final long leftNs = deadlineNs - System.nanoTime();
-            final long roundNs = Math.min(leftNs, PROBE_NS + timeoutNs - leftNs);
-            final CompletableFuture<byte[]> found = new CompletableFuture<>();
-            final CompletableFuture<?>[] asked = agent.targets().stream()
-                .map(target -> agent.sendAdminToOwnCluster(target, request, roundNs).handle((answer, failure) -> {
-                    if (answer != null && answer.length == AdminFrames.DIGEST_ANSWER_LENGTH && answer[0] != 0) {
+            final long requestNs = Math.min(leftNs, PROBE_NS + timeoutNs - leftNs);
+            // A member that has answered is asked again without waiting for the others, because it may have replaced a leader that is lost.
+            asked.values().removeIf(CompletableFuture::isDone);
+            for (final String member : agent.targets()) {
+                asked.computeIfAbsent(member, target -> agent.sendAdminToOwnCluster(target, request, requestNs).thenAccept(answer -> {
+                    if (answer.length == AdminFrames.DIGEST_ANSWER_LENGTH && answer[0] != 0) {
                         found.complete(answer);
                     }
-                    return null;
-                }))
-                .toArray(CompletableFuture[]::new);
-            await(CompletableFuture.anyOf(found, CompletableFuture.allOf(asked)));
+                }));
+            }
+            final long roundEndNs = System.nanoTime() + Math.min(leftNs, DIGEST_ROUND_NS);
+            await(found, () -> System.nanoTime() - roundEndNs >= 0);
             if (found.isDone()) {
                 final UnsafeBuffer answer = new UnsafeBuffer(found.join());
                 return new StorageEngine.Digest(
                     answer.getLong(1, ByteOrder.LITTLE_ENDIAN), answer.getLong(1 + Long.BYTES, ByteOrder.LITTLE_ENDIAN));
             }
-            LockSupport.parkNanos(PAUSE_NS);
         } while (System.nanoTime() - deadlineNs < 0);
         final String conflict = agent.conflict();
         throw conflict == null ? new KeyValueException(ReplyStatus.UNAVAILABLE) : new KeyValueException(ReplyStatus.UNAVAILABLE, conflict);
