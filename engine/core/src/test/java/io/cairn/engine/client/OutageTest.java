@@ -89,7 +89,7 @@ final class OutageTest {
 
     @Test
     void shouldListEveryPublicMethod() {
-        assertEquals(List.of(), RemoteCalls.LIST.stream().flatMap(RemoteCalls.Api::unlistedMethods).toList(), "add these to RemoteCalls.LIST");
+        assertEquals(List.of(), RemoteCalls.unlistedMethods(), "add these to RemoteCalls.LIST");
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.cairn.engine.lease.Lease;
 import io.cairn.engine.lease.Leases;
 import io.cairn.engine.lease.PrefixCache;
 import io.cairn.fsm.Bytes;
+import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.ScanRange;
 import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.CloseHelper;
@@ -26,6 +27,8 @@ import java.lang.reflect.Parameter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -35,9 +38,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** The list of a remote client's public methods for {@link OutageTest}, and a prepared call of each overload that needs the cluster. */
+/** The list of a remote client's public methods, and a prepared call of each overload that needs the cluster. */
 final class RemoteCalls implements AutoCloseable {
     /** For each type, the methods that need the cluster, and then those that do not or are reached through others. */
     static final List<Api> LIST = List.of(
@@ -76,9 +80,8 @@ final class RemoteCalls implements AutoCloseable {
     final List<Call> calls = new ArrayList<>();
 
     private final List<AutoCloseable> opened = new ArrayList<>();
-    private final ByteArrayOutputStream export = new ByteArrayOutputStream();
+    private final byte[] export;
     private final KeyValueStore store;
-    private final TypedTable<String, String> typed;
     private final Duration timeout;
     private String endpoint;
 
@@ -100,15 +103,29 @@ final class RemoteCalls implements AutoCloseable {
     record Call(String name, Callable<Object> body) {
     }
 
+    static List<Method> unlistedMethods() {
+        return LIST.stream().flatMap(Api::unlistedMethods).toList();
+    }
+
     /** Prepares the calls of a store, and of all that it returns. Its default table must have more than eight rows. */
     RemoteCalls(final KeyValueStore store, final Duration timeout) throws IOException {
+        this(store, timeout, exportOf(store), call -> "typed");
+    }
+
+    /**
+     * @param export what an import reads.
+     * @param tables gives the name of the typed table for the name of a method.
+     */
+    RemoteCalls(final KeyValueStore store, final Duration timeout, final byte[] export, final UnaryOperator<String> tables) {
         this.store = store;
         this.timeout = timeout;
-        store.exportTo(export);
-        typed = store.table("typed", KeyCodec.STRING, KeyCodec.STRING, List.of(INDEX));
+        this.export = export;
+        final Map<String, TypedTable<String, String>> typed = new HashMap<>();
+        final Function<Method, TypedTable<String, String>> typedFor = method ->
+            typed.computeIfAbsent(tables.apply(method.getName()), name -> store.table(name, KeyCodec.STRING, KeyCodec.STRING, List.of(INDEX)));
         add(KeyValueStore.class, () -> store);
-        add(TypedTable.class, () -> typed);
-        add(TableIndex.class, () -> typed.by(INDEX));
+        addForEach(TypedTable.class, typedFor::apply);
+        addForEach(TableIndex.class, method -> typedFor.apply(method).by(INDEX));
         add(OpenTransaction.class, () -> {
             final OpenTransaction transaction = own(store.begin());
             transaction.put(new byte[] {'t'}, KEY);
@@ -125,6 +142,12 @@ final class RemoteCalls implements AutoCloseable {
         calls.add(new Call("pinned.count", pinned::count));
         calls.add(new Call("pinned.tableNames", pinned::tableNames));
         calls.add(new Call("pinned.iterate", () -> pinned.iterate(KeyRange.all())));
+    }
+
+    static byte[] exportOf(final KeyValueStore store) throws IOException {
+        final ByteArrayOutputStream out = new ByteArrayOutputStream();
+        store.exportTo(out);
+        return out.toByteArray();
     }
 
     /** Adds the calls that no store leads to. */
@@ -167,8 +190,12 @@ final class RemoteCalls implements AutoCloseable {
     }
 
     private <T> void add(final Class<T> type, final Supplier<T> subjects) {
+        addForEach(type, method -> subjects.get());
+    }
+
+    private <T> void addForEach(final Class<T> type, final Function<Method, T> subjects) {
         for (final Method method : methodsOf(type)) {
-            final T subject = subjects.get();
+            final T subject = subjects.apply(method);
             calls.add(new Call(type.getSimpleName() + "." + method.getName(), () -> invoke(subject, method)));
         }
     }
@@ -176,7 +203,7 @@ final class RemoteCalls implements AutoCloseable {
     /** Also uses a result that is lazy. */
     private Object invoke(final Object subject, final Method method) throws Exception {
         final Object result;
-        final boolean needsNumbers = subject == typed && "increment".equals(method.getName());
+        final boolean needsNumbers = subject instanceof TypedTable && "increment".equals(method.getName());
         final Object target = needsNumbers ? new TypedTable<>(store, KeyCodec.STRING, Codec.DECIMAL) : subject;
         try {
             result = method.invoke(target, Stream.of(method.getParameters()).map(parameter -> argument(subject, method, parameter)).toArray());
@@ -187,20 +214,22 @@ final class RemoteCalls implements AutoCloseable {
             return stream.toList();
         }
         if (result instanceof RowIterator rows) {
-            return rows.hasNext();
+            try (rows) {
+                return rows.hasNext();
+            }
         }
         return result instanceof Map<?, ?> map ? map.remove("k") : result;
     }
 
     private Object argument(final Object subject, final Method method, final Parameter parameter) {
         final String name = method.getName();
-        final boolean isTyped = subject == typed;
+        final boolean isTyped = subject instanceof TypedTable;
         return switch (parameter.getType().getSimpleName()) {
-            case "byte[]" -> KEY;
-            case "Object" -> "k";
+            case "byte[]" -> bytesFor(name);
+            case "Object" -> "increment".equals(name) ? "n" : "k";
             case "String" -> name.startsWith("admin") ? endpoint : "page".equals(name) ? null : "spare";
             case "int" -> 1;
-            case "long" -> LeaseRules.idOf(1);
+            case "long" -> name.startsWith("increment") ? 1L : LeaseRules.idOf(1);
             case "boolean" -> true;
             case "Duration" -> "grant".equals(name) ? Duration.ofHours(1) : timeout;
             case "KeyRange" -> KeyRange.all();
@@ -217,7 +246,7 @@ final class RemoteCalls implements AutoCloseable {
             case "BiConsumer" -> (BiConsumer<Object, Object>)(key, value) -> { };
             case "ObjIntConsumer" -> (ObjIntConsumer<Object>)(key, table) -> { };
             case "Handler" -> (ChangeStream.Handler)(index, term, timeMs, command, offset, length) -> { };
-            case "InputStream" -> new ByteArrayInputStream(export.toByteArray());
+            case "InputStream" -> new ByteArrayInputStream(export);
             case "OutputStream" -> OutputStream.nullOutputStream();
             case "AdminRequest" -> AdminRequest.withOperation(AdminRequest.STATUS);
             case "DirectBuffer" -> new UnsafeBuffer(new byte[2]);
@@ -225,6 +254,18 @@ final class RemoteCalls implements AutoCloseable {
             case "ScanRange" -> new ScanRange();
             default -> throw new AssertionError("add an argument for " + method);
         };
+    }
+
+    private static byte[] bytesFor(final String method) {
+        final UnsafeBuffer request = new UnsafeBuffer(new byte[64]);
+        if (method.startsWith("query")) {
+            return Arrays.copyOf(request.byteArray(), new KeyValueCommands().encodeCount(request, 0, KeyValueCommands.DEFAULT_TABLE));
+        }
+        if (method.startsWith("command")) {
+            final int length = new KeyValueCommands().encodeDelete(request, 0, KeyValueCommands.DEFAULT_TABLE, new UnsafeBuffer(KEY), 0, KEY.length);
+            return Arrays.copyOf(request.byteArray(), length);
+        }
+        return method.startsWith("increment") ? new byte[] {'n'} : KEY;
     }
 
     private static CompletableFuture<byte[]> read(final Object source) {
