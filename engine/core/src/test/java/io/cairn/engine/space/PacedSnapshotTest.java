@@ -92,10 +92,19 @@ final class PacedSnapshotTest {
     @Test
     void shouldNotPaceWithAnUnlimitedRate() {
         create(1);
-        rig.set("snapshot.rate", "0");
-        beginSnapshot();
+        rig.set("snapshot.rate", "0").launch().load(5 * KEYS);
+        awaitWriting(0);
 
         assertTrue(timeMs(this::awaitPublished) < UNPACED_MS_MAX);
+    }
+
+    @Test
+    void shouldNotPaceARequestedSnapshot() {
+        create(1);
+        rig.launch().load(KEYS);
+        rig.driveFor(2 * PACED_MS);
+
+        assertTrue(timeMs(() -> rig.await(rig.members[0].takeSnapshot())) < UNPACED_MS_MAX);
     }
 
     @Test

@@ -28,6 +28,10 @@ final class PagesOfASnapshotTest {
 
     @AfterEach
     void close() {
+        // A close in virtual time would wait for a write that a failed test has left open.
+        rig.check = () -> rig.nowNs += 100_000_000;
+        rig.isSnapshotterBlocked = () -> false;
+        rig.driveFor(60_000);
         rig.close();
     }
 
