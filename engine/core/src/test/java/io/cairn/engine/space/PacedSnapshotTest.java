@@ -283,7 +283,7 @@ final class PacedSnapshotTest {
 
     @Test
     void shouldEndBeforeOldVersionsTakeThePagesThatWritersNeed() {
-        final int keys = 3_100;
+        final int keys = 3_600;
         create(1);
         rig.set("state.memory.max", "4m").launch().load(keys);
         awaitWriting(0);
