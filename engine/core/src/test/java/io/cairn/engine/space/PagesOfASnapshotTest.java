@@ -13,6 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.util.ArrayList;
+import java.util.List;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -121,6 +124,24 @@ final class PagesOfASnapshotTest {
 
         assertTrue(stalledMs() >= 30_000 && stalledMs() < 40_000, stalledMs() + " ms");
         rig.isSnapshotterBlocked = () -> false;
+        rig.driveUntil("the snapshot is published", () -> rig.snapshots(0).newestIndex() > 0);
+        assertEquals(ReplyStatus.OK, writeAll(false));
+    }
+
+    @Test
+    void shouldNotWaitForAMachineThatWritesItsOwnFiles() {
+        create(1);
+        final List<Runnable> ownFiles = new ArrayList<>();
+        rig.machineSnapshots = ownFiles::add;
+        rig.machine(() -> new RowsMachine(() -> { }).withOwnFile());
+        beginSnapshot();
+
+        final int status = writeAll(false);
+
+        final long tookMs = stalledMs();
+        ownFiles.forEach(Runnable::run);
+        assertEquals(ApplyStatus.STATE_FULL, status);
+        assertTrue(tookMs < 4_000, tookMs + " ms");
         rig.driveUntil("the snapshot is published", () -> rig.snapshots(0).newestIndex() > 0);
         assertEquals(ReplyStatus.OK, writeAll(false));
     }

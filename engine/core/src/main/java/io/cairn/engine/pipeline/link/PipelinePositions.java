@@ -50,7 +50,7 @@ public final class PipelinePositions {
     public final Position rebuiltIndex = new Position(-1);
     /** 1 if the last snapshot failed. Writer: Snapshotter. */
     public final Position snapshotsFailing = new Position(0);
-    /** Grows with each step of the snapshot in progress, and is 0 while there is none. Writer: Snapshotter. */
+    /** Grows with each step of a snapshot. It is 0 while there is none, or the state machine writes its own files. Writer: Snapshotter. */
     public volatile long snapshotSteps;
     /**
      * True from a snapshot's capture until its old page versions are freed, and while others are being freed. The Snapshotter sets it only while it

@@ -255,9 +255,9 @@ final class LocalSnapshots {
     private int write(final long nowNs) {
         final long damagedBefore = store.damage().damagedCount();
         final int work = store.doWork(nowNs) + writer.doWork(nowNs);
-        if (work > 0) {
-            positions.snapshotSteps = ++steps;
-        }
+        steps += work > 0 ? 1 : 0;
+        // No write waits for the machine's own code, which may take any time and cannot be hurried.
+        positions.snapshotSteps = writer.awaitsMachine() ? 0 : steps;
         if (writer.isDone()) {
             final SnapshotWriter done = writer;
             if (done.state() == SnapshotWriter.State.PUBLISHED) {

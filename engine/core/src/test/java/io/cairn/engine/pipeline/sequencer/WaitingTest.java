@@ -63,6 +63,14 @@ final class WaitingTest {
         assertFalse(waiting.hasBlockedLately());
     }
 
+    /** Renewals may wait behind that write for seconds, and no tick expires a lease while a write has blocked lately. */
+    @Test
+    void shouldBlockOthersWhileAWriteWaitsForASnapshot() {
+        waiting.await(needs, Verdict.AWAIT_SNAPSHOT);
+
+        assertTrue(waiting.hasBlockedLately());
+    }
+
     @Test
     void shouldEndTheWaitWithItsTerm() {
         waiting.await(needs, Verdict.AWAIT_FOOTPRINT);
