@@ -143,7 +143,8 @@ final class PagesOfASnapshotTest {
         assertEquals(ApplyStatus.STATE_FULL, status);
         assertTrue(tookMs < 4_000, tookMs + " ms");
         rig.driveUntil("the snapshot is published", () -> rig.snapshots(0).newestIndex() > 0);
-        assertEquals(ReplyStatus.OK, writeAll(false));
+        rig.overwrite(KEYS / 10, KEYS);
+        rig.verify();
     }
 
     @Test
