@@ -1,18 +1,30 @@
 package io.cairn.engine.client;
 
+import java.io.Serial;
+import java.io.Serializable;
 import java.lang.constant.Constable;
 import java.util.AbstractList;
+import java.util.AbstractMap.SimpleImmutableEntry;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.RandomAccess;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
-/** The result of a call that returns several rows from a codec that reuses its object. It decodes an element each time that it is taken. */
-final class DecodingList<T> extends AbstractList<T> implements RandomAccess {
-    private final List<Supplier<T>> elements = new ArrayList<>();
+/**
+ * The result of a call that returns several rows, some of which share an object. That may be a constant or an object that the codec reuses, so it is
+ * decoded each time that it is taken. All other objects are kept, with any change that the caller makes to them.
+ */
+final class DecodingList<T> extends AbstractList<T> implements RandomAccess, Serializable {
+    @Serial
+    private static final long serialVersionUID = 1;
+
+    private final transient List<Supplier<T>> elements = new ArrayList<>();
 
     private DecodingList(final int size, final IntFunction<T> decoder) {
         for (int i = 0; i < size; i++) {
@@ -21,18 +33,33 @@ final class DecodingList<T> extends AbstractList<T> implements RandomAccess {
         }
     }
 
-    /** Returns the decoded keys or values, or a list that decodes each again if they share an object. */
+    /** Returns the decoded keys or values, or a modifiable list that decodes those again that share an object. */
     static <T> List<T> ifShared(final List<T> decoded, final IntFunction<T> decoder) {
-        return sharesObject(decoded, element -> element) ? new DecodingList<>(decoded.size(), decoder) : decoded;
+        final Set<Object> shared = sharedObjects(decoded, element -> element);
+        return shared.isEmpty() ? decoded :
+            new DecodingList<>(decoded.size(), i -> shared.contains(decoded.get(i)) ? decoder.apply(i) : decoded.get(i));
     }
 
-    /** Like {@link #ifShared}, for rows. */
+    /** Like {@link #ifShared}, for an unmodifiable list of rows. A row keeps its own value if only its key is shared, and the other way round. */
     static <K, V> List<Map.Entry<K, V>> ifRowsShare(final List<Map.Entry<K, V>> decoded, final IntFunction<Map.Entry<K, V>> decoder) {
-        final boolean isShared = sharesObject(decoded, Map.Entry::getKey) || sharesObject(decoded, Map.Entry::getValue);
-        return isShared ? new DecodingList<>(decoded.size(), decoder) : decoded;
+        final Set<Object> keys = sharedObjects(decoded, Map.Entry::getKey);
+        final Set<Object> values = sharedObjects(decoded, Map.Entry::getValue);
+        if (keys.isEmpty() && values.isEmpty()) {
+            return decoded;
+        }
+        return Collections.unmodifiableList(new DecodingList<>(decoded.size(), i -> {
+            final Map.Entry<K, V> kept = decoded.get(i);
+            final boolean sharesKey = keys.contains(kept.getKey());
+            final boolean sharesValue = values.contains(kept.getValue());
+            final Map.Entry<K, V> fresh = sharesKey || sharesValue ? decoder.apply(i) : kept;
+            final K key = (sharesKey ? fresh : kept).getKey();
+            final V value = (sharesValue ? fresh : kept).getValue();
+            return key == kept.getKey() && value == kept.getValue() ? kept : new SimpleImmutableEntry<>(key, value);
+        }));
     }
 
-    private static <T> boolean sharesObject(final List<T> decoded, final Function<T, Object> part) {
+    private static <T> Set<Object> sharedObjects(final List<T> decoded, final Function<T, Object> part) {
+        Set<Object> shared = Collections.emptySet();
         Object previous = null;
         for (final T element : decoded) {
             final Object object = part.apply(element);
@@ -41,11 +68,17 @@ final class DecodingList<T> extends AbstractList<T> implements RandomAccess {
                 continue;
             }
             if (object == previous) {
-                return true;
+                shared = shared.isEmpty() ? Collections.newSetFromMap(new IdentityHashMap<>()) : shared;
+                shared.add(object);
             }
             previous = object;
         }
-        return false;
+        return shared;
+    }
+
+    @Serial
+    private Object writeReplace() {
+        return new ArrayList<>(this);
     }
 
     @Override

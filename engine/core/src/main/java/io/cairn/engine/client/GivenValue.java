@@ -1,5 +1,6 @@
 package io.cairn.engine.client;
 
+import java.lang.constant.Constable;
 import java.util.Arrays;
 
 /** A value that a caller has passed to a {@link TableMap}, with its encoding at that time. It may be the object that the codec decodes into. */
@@ -46,7 +47,13 @@ final class GivenValue<V> {
         }
     }
 
+    /** The codec has returned this very object, so it is either a constant or reused. Strings, boxed numbers and enums are never overwritten. */
     private boolean isUnchanged() {
-        return Arrays.equals(encodeIfPossible(), encoded);
+        return value instanceof Constable || Arrays.equals(encodeIfPossible(), encoded) || encodingVaries();
+    }
+
+    /** Another encoding proves no change if the given value does not get its first one again either, as with a random IV or a timestamp. */
+    private boolean encodingVaries() {
+        return encoded != null && !Arrays.equals(table.encode(table.decodeValue(new byte[0], encoded.clone())), encoded);
     }
 }

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.AbstractMap;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -261,7 +262,7 @@ public record TypedTable<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> val
     /** Reads the keys of a range into memory, without their values. */
     public List<K> scanKeys(final KeyRange range) {
         final List<byte[]> stored = PagedIterator.ofRows(requireMatchingKeys(range), raw::pageKeys).stream().map(KeyValueTable.Row::key).toList();
-        return DecodingList.ifShared(stored.stream().map(this::decodeKey).toList(), i -> decodeKey(stored.get(i)));
+        return Collections.unmodifiableList(DecodingList.ifShared(stored.stream().map(this::decodeKey).toList(), i -> decodeKey(stored.get(i))));
     }
 
     /**
