@@ -95,10 +95,10 @@ public final class StoreDirectories {
         }
         if (!evidence.isEmpty()) {
             final String otherwise = isMember() ?
-                "or start the member with empty directories for its data, log and snapshots; only to begin a new cluster from the copy" :
-                "to give up the writes since the copy instead";
+                "or start the member with empty directories for its data, log and snapshots" :
+                "to give up the writes since the copy instead, move aside " + String.join(" and ", evidence);
             throw new EngineException(wal + ": this is an older copy of the log that " + dir + " last used at " + (isOutdated ? original : last) +
-                ": mount its disk, or set wal.dir to where it is; " + otherwise + ", move aside " + String.join(" and ", evidence));
+                ": mount its disk, or set wal.dir to where it is; " + otherwise);
         }
     }
 

@@ -22,6 +22,8 @@ import java.util.stream.Stream;
 
 import static io.cairn.engine.node.backup.BackupRig.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A member keeps its log behind a link. Its whole directory is copied while it is stopped, with the log's files in place of the link. */
 @Tag("full")
@@ -84,7 +86,9 @@ final class OutdatedMemberTest {
     void shouldBeginANewClusterFromAnOlderCopyOnceTheNewerLogIsMovedAside() throws IOException {
         addRowAndCount(context());
         putBack();
-        assertRefused("new cluster from the copy, move aside " + disk, () -> ClusterRecovery.examine(context(), 0));
+        final String refusal = assertThrows(RuntimeException.class, () -> ClusterRecovery.examine(context(), 0)).getMessage();
+        // Without the newer log, a plain start would rejoin the old cluster, so the message must not suggest that.
+        assertTrue(refusal.endsWith("start the member with empty directories for its data, log and snapshots"), refusal);
 
         Files.move(disk, root.resolve("aside"));
         ClusterRecovery.examine(context(), 0).accept();
