@@ -152,4 +152,31 @@ final class RefusedRenameTest {
             assertTrue(log.incarnation() != before);
         }
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldFinishATruncationThatRemovesNamedAndUnnamedSegments(final boolean isSingle) {
+        final WriteAheadLog log = open(fixture, isSingle);
+        fixture.appendAll(1, 100, 1);
+        log.force();
+        log.allocator().doWork();
+        log.allocator().doWork();
+        disk.faults(FULL);
+        long last = 100;
+        while (fixture.append(last + 1, 1) > 0) {
+            last++;
+        }
+        log.publish();
+        log.force();
+        disk.faults((number, operation, path) -> operation == SimulatedOperation.DELETE ? StorageException.Kind.IO : null);
+        assertThrows(WalException.class, () -> log.truncateSuffix(5));
+        disk.powerLoss(1);
+        disk.faults(FaultPlan.NONE);
+
+        try (WriteAheadLog reopened = open(fixture, isSingle)) {
+            assertEquals(4, reopened.lastIndex());
+            fixture.checkAll(1, 4, 1);
+            assertEquals(List.of(), reopened.recovery().warnings());
+        }
+    }
 }
