@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -309,5 +311,24 @@ final class ReusingCodecTest {
             loader.finish();
         }
         checkReads();
+    }
+
+    @Test
+    void shouldPutTheGivenValueAgainAfterAConflictingAttemptHasOverwrittenItsArray() {
+        final AtomicBoolean isArmed = new AtomicBoolean();
+        final Index<Cell, Integer> disturbed = Index.of("disturbed", KeyCodec.INT, cell -> {
+            final int number = cell.get();
+            if (number == 5 && isArmed.getAndSet(false)) {
+                CompletableFuture.runAsync(() -> table.raw().put(KeyCodec.INT.encode(1), cell(7).bytes)).join();
+                table.get(cell(1));
+            }
+            return number;
+        });
+        table = cairn.table("cells", keys, codec(Reuse.OBJECT_WITH_ITS_ARRAY).named("cell"), List.of(disturbed));
+        table.put(cell(1), cell(1));
+        isArmed.set(true);
+
+        table.put(cell(1), reusedValue.set(5));
+        assertEquals(List.of(false, 5), List.of(isArmed.get(), table.get(cell(1)).get()));
     }
 }

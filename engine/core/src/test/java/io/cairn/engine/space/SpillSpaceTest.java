@@ -31,6 +31,7 @@ final class SpillSpaceTest {
 
     private VolumeRig rig;
     private long commitIndex;
+    private long capacityBytes;
     private int truncations;
 
     @AfterEach
@@ -90,6 +91,29 @@ final class SpillSpaceTest {
         assertRecovers(0);
     }
 
+    @Test
+    void shouldKeepTheSpillFileWhileTheSnapshotMightNotFitEvenWithItsSpace() {
+        launch(1);
+        leaveFree(0);
+        final SimulatedStorageIo disk = rig.disks[0];
+        // Another program takes the space once the snapshot has passed its own check.
+        disk.observer((number, operation, path) -> {
+            if (path != null && path.endsWith("pages.dat")) {
+                watch(0);
+                capacityBytes -= disk.usableSpaceBytes(VolumeRig.DATA) - 300 * KIB;
+                disk.capacityBytes(capacityBytes);
+            }
+        });
+        commit();
+        rig.driveUntil("the snapshot ends", () ->
+            EngineInternals.positions(rig.members[0]).snapshotsFailing.get() != 0 || rig.snapshots(0).newestIndex() >= commitIndex);
+        assertEquals(0, truncations);
+
+        rig.disks[0].capacityBytes(AMPLE_BYTES);
+        rig.driveUntil("a snapshot holds the commit", () -> rig.snapshots(0).newestIndex() >= commitIndex);
+        rig.verify();
+    }
+
     private void launch(final int members) {
         rig = new VolumeRig(members, AMPLE_BYTES).set("wal.record.max", "30k").set("ingress.ring.size", "512k")
             .set("reply.ring.size", "256k").set("state.cache.size", "1m");
@@ -105,7 +129,8 @@ final class SpillSpaceTest {
     }
 
     private void leaveFree(final int id) {
-        rig.disks[id].capacityBytes(AMPLE_BYTES - rig.disks[id].usableSpaceBytes(VolumeRig.DATA) + FREE_BYTES);
+        capacityBytes = AMPLE_BYTES - rig.disks[id].usableSpaceBytes(VolumeRig.DATA) + FREE_BYTES;
+        rig.disks[id].capacityBytes(capacityBytes);
         // An idle node does not measure its volume.
         rig.overwrite(1, 1);
         rig.driveFor(500);
