@@ -260,7 +260,7 @@ final class SpaceTerms {
         return use.commandBytes <= (use.isCommandGrowth ? growthBytes : deleteBytes);
     }
 
-    boolean hasLargeFile() {
+    private boolean hasLargeFile() {
         return use.cleaningSpaceBytes > fileBytesMax + margin;
     }
 

@@ -48,9 +48,14 @@ final class SpaceTriggers {
 
     /** A compaction leaves the files of the newest index alone, so a large one whose reserve stops writers is divided only after a snapshot. */
     private boolean unblocksDivision() {
-        final boolean stopsWriters = terms.hasLargeFile() && (terms.isLow || terms.isAwaited);
+        return input.isCompactionBlocked && needsDivision();
+    }
+
+    /** Returns true if writers lack space while the reserve is for a larger file than the capacity assumes, and there is room to divide it. */
+    private boolean needsDivision() {
+        final boolean stopsWriters = use.cleaningSpaceBytes > terms.fileBytesMax && (terms.isLow || terms.isAwaited);
         final boolean canDivide = !terms.keepsFallback() && terms.cleaningBytes > 0 && terms.freeBytes >= terms.neededBytes + use.overheadBytes;
-        return input.isCompactionBlocked && stopsWriters && canDivide;
+        return stopsWriters && canDivide;
     }
 
     private long snapshotContentBytes() {
@@ -62,8 +67,9 @@ final class SpaceTriggers {
         final boolean isLastResort = terms.isAwaited || (wasFull && input.isIdle) || terms.writableHeadroom < terms.tighterMargin / 4;
         final long worthBytes = Math.max(use.liveStoredBytes / COPIED_PER_FREED_MAX, Math.min(terms.writableHeadroom, use.liveStoredBytes / 2));
         final long wantedBytes = Math.max(terms.tighterMargin / 8 + use.overheadBytes, isLastResort ? 0 : worthBytes);
-        // Replacing a large file with smaller ones also lowers the reserve for cleaning.
-        final long gainBytes = terms.keepsFallback() ? use.wasteBytes : use.deadBytes + Math.max(0, use.cleaningSpaceBytes - terms.fileBytesMax);
+        // Replacing a large file with smaller ones also lowers the reserve for cleaning, down to one step if there is no headroom.
+        final long dividedBytes = needsDivision() ? terms.stepBytes : terms.fileBytesMax;
+        final long gainBytes = terms.keepsFallback() ? use.wasteBytes : use.deadBytes + Math.max(0, use.cleaningSpaceBytes - dividedBytes);
         return terms.isShort && !terms.hasOptionalFallback() && (input.isCompacting || gainBytes - use.pinnedBytes >= wantedBytes || isLastChance());
     }
 
