@@ -167,12 +167,16 @@ public final class DiskBudget {
      *
      * <p>If the log is full and nothing is being reclaimed, it must leave only the space for the next snapshot. If not even that snapshot fits, it
      * may use everything, so that deletes can be logged. A follower cannot reject writes, so it falls behind instead: it also leaves half of the
-     * margin for the entries that it has yet to apply.
+     * margin for the entries that it has yet to apply. If none of those is committed, a full log may take all but the reserve, because a new leader
+     * commits nothing until a quorum has its whole log.
      */
     private long logMustLeaveBytes(final boolean isReclaiming) {
         final boolean needsDeletesFirst = !input.isFollowing && input.isFailing && terms.freeBytes < use.snapshotBytes();
         if (use.isLogOnOtherVolume || needsDeletesFirst) {
             return 0;
+        }
+        if (input.isFollowing && use.isLogFull && use.awaitsCommit && !isReclaiming) {
+            return terms.neededBytes;
         }
         if (input.isFollowing) {
             return use.hasUnapplied && use.logUsedBytes >= use.logBytesMin ? terms.takenBytes + terms.margin / 2 : terms.takenBytes;

@@ -30,8 +30,9 @@ public final class DiskUse {
     /** Whether there is no space for another log segment, and whether the log has entries that are not applied yet. */
     public boolean isLogFull;
     public boolean hasUnapplied;
-    /** Whether entries from before this start are among those. */
+    /** Whether entries from before this start are among those, and whether none of those is known to be committed. */
     public boolean isReplaying;
+    public boolean awaitsCommit;
 
     /** The live pages of the newest snapshot, uncompressed and as stored, and how much the uncompressed state has grown (+) or shrunk (-) since. */
     public long liveBytes;

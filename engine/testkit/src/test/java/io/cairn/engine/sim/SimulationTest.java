@@ -162,6 +162,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 9111342);
     }
 
+    /** After a restart, the only quorum includes two followers whose logs are full a few entries before the end of the new leader's. */
+    @Tag("soak")
+    @Test
+    void shouldStoreTheLogOfANewLeaderOnNearlyFullFollowers() {
+        runAll(Reduction.NONE, 12613116);
+    }
+
     private static void runAll(final Reduction reduction, final long... seeds) {
         assertEquals(List.of(),
             LongStream.of(seeds).parallel().mapToObj(seed -> Simulate.failure(seed, reduction.without())).filter(Objects::nonNull).toList());

@@ -202,6 +202,7 @@ final class DiskMeter {
         use.isLogFull = log.allocator().isOutOfSpace();
         use.logBytesMin = log.diskBytesMin();
         use.hasUnapplied = positions.applied.get() < positions.appended.get();
+        use.awaitsCommit = use.hasUnapplied && positions.applied.get() >= positions.committed.get();
         use.isReplaying = use.hasUnapplied && positions.applied.get() < startupLastIndex;
     }
 
