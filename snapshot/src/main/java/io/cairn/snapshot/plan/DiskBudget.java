@@ -167,7 +167,7 @@ public final class DiskBudget {
      *
      * <p>If the log is full and nothing is being reclaimed, it must leave only the space for the next snapshot. If not even that snapshot fits, it
      * may use everything, so that deletes can be logged. A follower cannot reject writes, so it falls behind instead: it also leaves half of the
-     * margin for the entries that it has yet to apply. If none of those is committed, a full log may take all but the reserve, because a new leader
+     * margin for the entries that it has yet to apply. If none of those is committed, a full log may take that too, because a new leader
      * commits nothing until a quorum has its whole log.
      */
     private long logMustLeaveBytes(final boolean isReclaiming) {
@@ -175,11 +175,10 @@ public final class DiskBudget {
         if (use.isLogOnOtherVolume || needsDeletesFirst) {
             return 0;
         }
-        if (input.isFollowing && use.isLogFull && use.awaitsCommit && !isReclaiming) {
-            return terms.neededBytes;
-        }
         if (input.isFollowing) {
-            return use.hasUnapplied && use.logUsedBytes >= use.logBytesMin ? terms.takenBytes + terms.margin / 2 : terms.takenBytes;
+            final boolean holdsUpCommit = use.isLogFull && use.awaitsCommit && !isReclaiming;
+            final boolean leavesMargin = use.hasUnapplied && use.logUsedBytes >= use.logBytesMin && !holdsUpCommit;
+            return leavesMargin ? terms.takenBytes + terms.margin / 2 : terms.takenBytes;
         }
         final boolean isStuck = use.isLogFull && !isReclaiming && !awaitsRetry() && !use.hasUnapplied && !terms.isPinned();
         return isStuck ? use.snapshotBytes() : terms.takenBytes;
