@@ -25,7 +25,7 @@ public final class Comparison {
     /** The operation that is judged by its tail, because only some of its calls meet a batch. */
     public static final String READ_BESIDE_BATCHES = "read beside batches";
     /** Result field that holds the deployment shape; see {@link Peer#deployment}. */
-    static final String SHAPE = "shape";
+    static final String SHAPE = Result.SHAPE;
 
     private final List<List<Result>> runs;
     private final List<String> cairnVariants;

@@ -114,6 +114,7 @@ final class LatencyCommand extends LoadCommand {
             final List<Result> synced = series(phases).stream().map(Series::result).filter(put -> put.waitsForFsync(durability)).toList();
             synced.forEach(put -> meter.groupCommits().prepare(put.rate(), durationNs));
             snapshotLoadedKeys(setup.engine());
+            bench.session().detectPauses(hasTimelines);
             warmUp(bench.session());
             final List<List<Result>> byRun = repeat(bench, phases, () -> {
                 meter.measureSlice();
@@ -145,6 +146,7 @@ final class LatencyCommand extends LoadCommand {
         engineOptions.overrides.put(interval, intervalSeconds + "s");
         try (EmbeddedEngine engine = EmbeddedEngine.open(setup.directory().path(), engineOptions.settings());
             Bench bench = new Bench(engine, data, progress, 1)) {
+            bench.session().detectPauses(hasTimelines);
             final SnapshotCycles cycles = new SnapshotCycles(engine, bench.session(), rate, TimeUnit.SECONDS.toNanos(intervalSeconds));
             final Series series = new Series("put", LoadOperation.PUT, rate, Map.of(Result.VARIANT, Result.THROUGH_SNAPSHOT));
             final Phase phase = new Phase(series.name(), List.of(series), cycles::runCycle);
@@ -208,9 +210,8 @@ final class LatencyCommand extends LoadCommand {
     private static List<String> compareWithGroupCommit(final List<Result> puts, final List<Latency> baselineRuns) {
         final List<String> findings = new ArrayList<>();
         for (final String key : baselineRuns.isEmpty() ? List.<String>of() : List.of("p50", "p90", "p99")) {
-            final Spread own = Spread.summarize(puts, key);
             final Spread baseline = Spread.summarize(baselineRuns.stream().mapToDouble(run -> run.percentile(key)));
-            final MetricComparison comparison = MetricComparison.ofAlternatingRuns(key, own, baseline, MetricComparison.fewestCalls(puts.stream()));
+            final MetricComparison comparison = MetricComparison.ofBaseline(key, puts, baseline, MetricComparison.fewestCalls(puts.stream()));
             findings.add(puts.get(0).label() + ": " + key + " is " + comparison.describeAgainst("of a plain group commit"));
         }
         return findings;

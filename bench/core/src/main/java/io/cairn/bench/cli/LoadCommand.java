@@ -128,7 +128,7 @@ abstract class LoadCommand extends DirectoryCommand {
                 progress.show("run " + run + " of " + runs + ": " + phase.name());
                 final PhaseOutcome outcome = phase.load().apply(keys);
                 final Histogram jitter = beforeRun == null ? null : bench.drainJitter();
-                timelines.add(phase.name() + ", run " + run, bench.isSynced(), true, List.of(bench.session().trace()));
+                timelines.add(phase.name() + ", run " + run, bench.isSynced(), true, bench.session().trace());
                 phase.series().forEach(series -> results.add(series.add(outcome, jitter)));
             }
             byRun.add(results);

@@ -1,5 +1,6 @@
 package io.cairn.bench.load;
 
+import io.cairn.bench.pause.CallSample;
 import io.cairn.bench.report.IntervalHistogram;
 import io.cairn.bench.timeline.LatencyTrace;
 import io.cairn.bench.timeline.TracedOperation;
@@ -18,6 +19,7 @@ public final class LatencyRecorder {
     private final Histogram[] histograms = new Histogram[LoadOperation.COUNT];
     private final TracedOperation[] traced = new TracedOperation[LoadOperation.COUNT];
     private final LatencyTrace trace = new LatencyTrace();
+    private final CallSample sample = new CallSample(1);
     private long failed;
 
     public LatencyRecorder() {
@@ -35,10 +37,15 @@ public final class LatencyRecorder {
     void record(final int operation, final long startNs, final long endNs) {
         histograms[operation].recordValue(Math.max(0, Math.min(endNs - startNs, HIGHEST_NS)));
         trace.record(traced[operation], startNs, endNs);
+        sample.record(operation, startNs, endNs - startNs);
     }
 
     LatencyTrace trace() {
         return trace;
+    }
+
+    CallSample sample() {
+        return sample;
     }
 
     void failed() {
@@ -60,6 +67,7 @@ public final class LatencyRecorder {
             histogram.reset();
         }
         trace.reset();
+        sample.reset();
         failed = 0;
     }
 }

@@ -1,16 +1,21 @@
 package io.cairn.bench.load;
 
-import io.cairn.bench.timeline.LatencyTrace;
+import io.cairn.bench.pause.PauseDetector;
+import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.PauseEffect;
+import io.cairn.bench.timeline.PhaseTrace;
 import org.HdrHistogram.Histogram;
 import org.agrona.concurrent.BusySpinIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
 
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 
 /**
  * Runs load phases against one target, sequentially on the calling thread. Each phase allocates its resources before the first operation, and reports
@@ -28,7 +33,8 @@ public final class LoadSession {
     private final LatencyRecorder recorder = new LatencyRecorder();
     private final AllocationMeter allocation = new AllocationMeter();
     private final CompilerTime compilers = new CompilerTime();
-    private long compilerBeforeNs;
+    private boolean detectsPauses = true;
+    private PhaseTrace trace;
 
     /**
      * Creates a session that busy-spins while idle and does not measure jitter.
@@ -53,12 +59,18 @@ public final class LoadSession {
         this.idle = idle;
     }
 
+    /** Runs later phases with or without the pause detector, whose thread wakes every millisecond. */
+    public void detectPauses(final boolean isEnabled) {
+        detectsPauses = isEnabled;
+    }
+
     /** Runs a phase at a fixed rate; see {@link OpenLoop}. */
     public PhaseOutcome openLoop(final OperationMix mix, final KeyChooser keys, final long rate, final long durationNs) {
         final OpenLoop loop = new OpenLoop(target, clock, recorder, mix, keys, inFlightMax);
-        prepare();
-        loop.start(rate, durationNs, DRAIN_TIMEOUT_NS);
-        return run(loop);
+        return measure(loop, () -> {
+            loop.start(rate, durationNs, DRAIN_TIMEOUT_NS);
+            run(loop);
+        });
     }
 
     /**
@@ -70,8 +82,13 @@ public final class LoadSession {
     public PhaseOutcome openLoopWhile(
         final OperationMix mix, final KeyChooser keys, final long rate, final long durationNsMax, final BooleanSupplier isGoingOn) {
         final OpenLoop loop = new OpenLoop(target, clock, recorder, mix, keys, inFlightMax);
-        prepare();
-        loop.start(rate, durationNsMax, DRAIN_TIMEOUT_NS);
+        return measure(loop, () -> {
+            loop.start(rate, durationNsMax, DRAIN_TIMEOUT_NS);
+            runWhile(loop, isGoingOn);
+        });
+    }
+
+    private void runWhile(final OpenLoop loop, final BooleanSupplier isGoingOn) {
         boolean isOver = false;
         long nextTurnNs = clock.nanoTime();
         while (!loop.isDone()) {
@@ -85,7 +102,6 @@ public final class LoadSession {
             }
             runCycle(loop);
         }
-        return finish(loop.tally);
     }
 
     /**
@@ -96,9 +112,10 @@ public final class LoadSession {
     public PhaseOutcome closedLoop(
         final OperationMix mix, final KeyChooser keys, final int window, final long durationNs, final long operationsMax) {
         final ClosedLoop loop = new ClosedLoop(target, clock, recorder, mix, keys, Math.min(window, inFlightMax));
-        prepare();
-        loop.start(durationNs, operationsMax, DRAIN_TIMEOUT_NS);
-        return run(loop);
+        return measure(loop, () -> {
+            loop.start(durationNs, operationsMax, DRAIN_TIMEOUT_NS);
+            run(loop);
+        });
     }
 
     /** Puts the keys with the numbers below {@code keys} once, with {@code window} puts in flight. */
@@ -108,16 +125,15 @@ public final class LoadSession {
     }
 
     /** Returns the latency over time of the last phase. The next phase overwrites it. */
-    public LatencyTrace trace() {
-        return recorder.trace();
+    public PhaseTrace trace() {
+        return trace;
     }
 
-    private PhaseOutcome run(final Generator loop) {
+    private void run(final Generator loop) {
         onWork();
         while (!loop.isDone()) {
             runCycle(loop);
         }
-        return finish(loop.tally);
     }
 
     private void runCycle(final Generator loop) {
@@ -137,19 +153,25 @@ public final class LoadSession {
         }
     }
 
-    private void prepare() {
-        compilerBeforeNs = compilers.totalNs();
+    private PhaseOutcome measure(final Generator loop, final Runnable phase) {
+        final long compilerBeforeNs = compilers.totalNs();
         System.gc();
         recorder.reset();
-        allocation.begin();
+        try (PauseDetector detector = PauseDetector.startIf(detectsPauses)) {
+            allocation.begin();
+            phase.run();
+            final Map<String, Long> allocated = allocation.end();
+            final long compilerNs = compilers.totalNs() - compilerBeforeNs;
+            trace = new PhaseTrace(List.of(recorder.trace()), loop instanceof OpenLoop, detector.stop());
+            final List<Histogram> histograms = IntStream.range(0, LoadOperation.COUNT).mapToObj(each -> recorder.histogram(each).copy()).toList();
+            return new PhaseOutcome(histograms, recorder.failedCount(), loop.tally, allocated, compilerNs, pauseEffects());
+        }
     }
 
-    private PhaseOutcome finish(final PhaseTally tally) {
-        final var allocated = allocation.end();
-        final List<Histogram> histograms = new ArrayList<>();
-        for (int operation = 0; operation < LoadOperation.COUNT; operation++) {
-            histograms.add(recorder.histogram(operation).copy());
-        }
-        return new PhaseOutcome(histograms, recorder.failedCount(), tally, allocated, compilers.totalNs() - compilerBeforeNs);
+    private Map<Integer, PauseEffect> pauseEffects() {
+        final Map<Integer, PauseEffect> effects = new HashMap<>();
+        IntStream.range(0, LoadOperation.COUNT).filter(each -> recorder.histogram(each).getTotalCount() > 0).forEach(each -> effects.put(
+            each, trace.pauses().effectOn(Latency.fromHistogram(recorder.histogram(each)), List.of(recorder.sample()), series -> series == each)));
+        return effects;
     }
 }

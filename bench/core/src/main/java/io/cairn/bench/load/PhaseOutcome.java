@@ -1,5 +1,6 @@
 package io.cairn.bench.load;
 
+import io.cairn.bench.report.PauseEffect;
 import org.HdrHistogram.Histogram;
 
 import java.util.List;
@@ -12,8 +13,10 @@ import java.util.Map;
  * @param failed the number of operations that returned an error.
  * @param allocatedBytes heap bytes allocated during the phase, by thread name.
  * @param compilerNs the time of JIT compilation during the phase; see {@link CompilerTime}.
+ * @param pauses the effect of the machine's pauses, by {@link LoadOperation}. It has none if nobody watched.
  */
-public record PhaseOutcome(List<Histogram> histograms, long failed, PhaseTally tally, Map<String, Long> allocatedBytes, long compilerNs) {
+public record PhaseOutcome(
+    List<Histogram> histograms, long failed, PhaseTally tally, Map<String, Long> allocatedBytes, long compilerNs, Map<Integer, PauseEffect> pauses) {
     /** Returns the latencies of one {@link LoadOperation}. */
     public Histogram histogram(final int operation) {
         return histograms.get(operation);

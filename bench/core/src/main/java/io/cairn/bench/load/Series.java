@@ -1,10 +1,13 @@
 package io.cairn.bench.load;
 
 import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 import org.HdrHistogram.Histogram;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** Accumulates the results of one series (an operation under one load pattern) over all runs. */
@@ -19,6 +22,7 @@ public final class Series {
     private final int operationId;
     private final Histogram total = LatencyRecorder.newHistogram();
     private final Map<String, Long> allocatedBytes = new LinkedHashMap<>();
+    private final List<Result> runs = new ArrayList<>();
     private Histogram jitter;
     private long completed;
     private long failed;
@@ -48,7 +52,9 @@ public final class Series {
         final Series single = new Series(operation, operationId, rate, extraFields);
         single.accumulate(outcome, meanwhile);
         accumulate(outcome, meanwhile);
-        return single.result();
+        final Result run = PauseEffect.addTo(single.result(), outcome.pauses().get(operationId));
+        runs.add(run);
+        return run;
     }
 
     private void accumulate(final PhaseOutcome outcome, final Histogram meanwhile) {
@@ -87,8 +93,9 @@ public final class Series {
         if (jitter != null) {
             fields.put(JITTER, Latency.fromHistogram(jitter).toJson());
         }
-        return new Result(operation, mode, rate, elapsedNs <= 0 ? 0 : completed * 1e9 / elapsedNs, completed, Latency.fromHistogram(total),
-            perOperation(bytes), fields);
+        final Result result = new Result(operation, mode, rate, elapsedNs <= 0 ? 0 : completed * 1e9 / elapsedNs, completed,
+            Latency.fromHistogram(total), perOperation(bytes), fields);
+        return PauseEffect.addTo(result, PauseEffect.ofRuns(runs));
     }
 
     private double perOperation(final long bytes) {

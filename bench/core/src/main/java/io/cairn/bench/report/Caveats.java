@@ -34,6 +34,7 @@ public final class Caveats {
             .ifPresent(result -> caveats.add(String.format(Locale.ROOT,
                 "compilation had not settled: it took %.0f %% of a core during %s; lengthen the warm-up", 100 * compilerCores(result),
                 result.label())));
+        caveats.addAll(new PauseReport(document).warnings());
         if (document.runs().size() < RUNS_MIN && ("tune".equals(document.command()) || !SeriesComparison.readAll(document).isEmpty())) {
             caveats.add(FEW_RUNS);
         }

@@ -90,6 +90,6 @@ public final class ComparisonTable {
         return String.format(Locale.ROOT, "%-5s  %-14s %-20s", metric.name(), metric.verdictText(),
             '(' + metric.format(metric.ownSpread().median()) + ", " + metric.format(metric.otherSpread().median()) + ')')
             + durability + (metric.hasRanges() ? "  ranges " + metric.ranges() : "  no range")
-            + (metric.baseline() == null ? "" : "; " + metric.baselineRange()) + (metric.shortfall().isEmpty() ? "" : "; " + metric.shortfall());
+            + (metric.baseline() == null ? "" : "; " + metric.baselineRange()) + (metric.obstacle().isEmpty() ? "" : "; " + metric.obstacle());
     }
 }

@@ -127,7 +127,8 @@ public record Differences(List<Document> documents, List<String> names, double t
     static String rule(final double tolerancePercent) {
         return "Medians of the runs, with the lowest and highest. A tie: the medians are within "
             + Figures.threeDigits(tolerancePercent).replaceFirst("\\.0+$", "")
-            + " %. Undecided: the ranges overlap, or a plain group commit had as long a tail. Too few calls: a run had under "
+            + " %. Undecided: the ranges overlap, a plain group commit had as long a tail, or the machine's pauses decide it."
+            + " Too few calls: a run had under "
             + MetricComparison.CALLS_ABOVE_MIN + " above the percentile.";
     }
 }

@@ -67,7 +67,7 @@ final class HtmlOverview {
                 out.append("<p><b class=\"").append(verdict.isInconclusive() ? "undecided" : verdict).append("\">")
                     .append(Html.escape(metric.name() + ": " + subject + metric.verdictText())).append("</b>")
                     .append(range(medians(comparison, metric))).append(metric.hasRanges() ? range(metric.ranges()) : "")
-                    .append(range(metric.baselineRange())).append(range(metric.shortfall())).append("</p>");
+                    .append(range(metric.baselineRange())).append(range(metric.obstacle())).append("</p>");
             }
             out.append("</div>\n");
         }

@@ -61,6 +61,10 @@ public final class HtmlReport {
         } else {
             verdictAndCharts(first);
         }
+        for (int i = 0; i < documents.size(); i++) {
+            final PauseReport pauses = new PauseReport(documents.get(i));
+            out.append(documents.size() == 1 && pauses.fitsFirstScreen() ? "" : pauses.html(differences.prefix(i)));
+        }
         table();
         timelines();
         renderFindings();
@@ -80,6 +84,8 @@ public final class HtmlReport {
             cards(document);
         }
         document.texts(Document.NOTES).forEach(note -> out.append("<p class=\"trust remark\">").append(escape(note)).append(".</p>\n"));
+        final PauseReport pauses = new PauseReport(document);
+        out.append(pauses.fitsFirstScreen() ? pauses.html("") : "");
         out.append(new HtmlCharts(differences).render());
         if (!compared.isEmpty()) {
             renderComparison(peers.isEmpty() ? "Cairn against this machine without it" : SeriesComparison.title(peers),

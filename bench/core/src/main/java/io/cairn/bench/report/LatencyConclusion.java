@@ -42,8 +42,8 @@ final class LatencyConclusion {
     private SeriesComparison judge(final Result one, final Baseline baseline) {
         final long calls = Math.min(MetricComparison.fewestCalls(document.runsOf(one).stream()), baseline.fewestSamples());
         final List<Latency> runs = baseline.runs().isEmpty() ? List.of(baseline.latency()) : baseline.runs();
-        final List<MetricComparison> metrics = JUDGED_PERCENTILES.stream().map(key -> MetricComparison.ofAlternatingRuns(
-            key, spread(one, key), Spread.summarize(runs.stream().mapToDouble(run -> run.percentile(key))), calls)).toList();
+        final List<MetricComparison> metrics = JUDGED_PERCENTILES.stream().map(key -> MetricComparison.ofBaseline(
+            key, document.runsOf(one), Spread.summarize(runs.stream().mapToDouble(run -> run.percentile(key))), calls)).toList();
         return new SeriesComparison(one.label(), "cairn", baseline.isGroupCommit() ? "plain group commit" : baseline.label(), null, metrics);
     }
 

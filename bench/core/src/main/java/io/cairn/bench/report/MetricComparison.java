@@ -12,14 +12,29 @@ import java.util.stream.Stream;
  * @param baseline the same percentile of the plain group commit if the metric is the tail of fsynced writes, and otherwise null.
  * @param tolerancePercent the distance from the other's median, within which the own median is a tie.
  * @param calls the fewest calls in any run of either side.
+ * @param paused null unless the machine's pauses decide the metric.
  */
-public record MetricComparison(String metric, Spread ownSpread, Spread otherSpread, Spread baseline, double tolerancePercent, long calls) {
+public record MetricComparison(
+    String metric, Spread ownSpread, Spread otherSpread, Spread baseline, double tolerancePercent, long calls, PausedComparison paused) {
     /** The tolerance for runs that took turns, and so met the same machine. */
     public static final int TOLERANCE_IN_TURNS_PERCENT = 3;
     /** A tail is judged only if each run had this many calls above it: p99 needs 1,000 calls, and p99.9 needs 10,000. */
     static final int CALLS_ABOVE_MIN = 10;
 
     private static final Map<String, Integer> CALLS_PER_CALL_ABOVE = Map.of("p90", 10, "p99", 100, "p99.9", 1_000, "p99.99", 10_000);
+
+    /** Compares runs whose metric no pauses decide. */
+    public MetricComparison(
+        final String metric, final Spread ownSpread, final Spread otherSpread, final Spread baseline, final double tolerancePercent,
+        final long calls) {
+        this(metric, ownSpread, otherSpread, baseline, tolerancePercent, calls, null);
+    }
+
+    /** Compares a series with a baseline that took turns with it. */
+    public static MetricComparison ofBaseline(final String metric, final List<Result> own, final Spread baselineSpread, final long calls) {
+        return new MetricComparison(
+            metric, Spread.summarize(own, metric), baselineSpread, null, TOLERANCE_IN_TURNS_PERCENT, calls, PausedComparison.of(metric, own));
+    }
 
     /** Compares runs that took turns, without a baseline. */
     public static MetricComparison ofAlternatingRuns(final String metric, final Spread ownSpread, final Spread otherSpread, final long calls) {
@@ -32,7 +47,7 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
         final Spread baseline =
             groupCommits.isEmpty() || !isTail(metric) ? null : Spread.summarize(groupCommits.stream().mapToDouble(run -> run.percentile(metric)));
         return new MetricComparison(metric, Spread.summarize(own, metric), Spread.summarize(other, metric), baseline, tolerancePercent,
-            fewestCalls(Stream.concat(own.stream(), other.stream())));
+            fewestCalls(Stream.concat(own.stream(), other.stream())), PausedComparison.of(metric, own, other));
     }
 
     public static long fewestCalls(final Stream<Result> runs) {
@@ -46,6 +61,9 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
     public Verdict verdict() {
         if (calls < callsNeeded(metric)) {
             return Verdict.TOO_FEW_CALLS;
+        }
+        if (paused != null) {
+            return Verdict.UNDECIDED;
         }
         if (!hasRanges()) {
             return Verdict.SINGLE_RUN;
@@ -110,10 +128,12 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
         };
     }
 
-    /** Says how many calls the percentile lacks, or returns an empty string if it has enough. */
-    String shortfall() {
-        return calls >= callsNeeded(metric) ? "" : "a run had " + Figures.count(calls) + " calls, and " + metric
-            + " needs " + Figures.count(callsNeeded(metric));
+    /** Says that the percentile lacks calls, or that the machine's pauses decide it. Returns an empty string if neither holds. */
+    String obstacle() {
+        if (calls < callsNeeded(metric)) {
+            return "a run had " + Figures.count(calls) + " calls, and " + metric + " needs " + Figures.count(callsNeeded(metric));
+        }
+        return paused == null ? "" : paused.describe();
     }
 
     /** Returns both ranges, and says if they leave the comparison undecided. */
@@ -130,7 +150,7 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
     /** Returns the ratio with both medians and ranges, such as {@code 2.00 × that without (2 ms to 1 ms, medians of the runs); ranges ...}. */
     public String describeAgainst(final String other) {
         return ratio() + " that " + other + " (" + format(ownSpread.median()) + " to " + format(otherSpread.median())
-            + ", medians of the runs); ranges " + ranges() + (shortfall().isEmpty() ? "" : "; " + shortfall());
+            + ", medians of the runs); ranges " + ranges() + (obstacle().isEmpty() ? "" : "; " + obstacle());
     }
 
     /** Returns the metric and the ratio of its medians, such as {@code p99 2.10 ×}. */
@@ -160,12 +180,16 @@ public record MetricComparison(String metric, Spread ownSpread, Spread otherSpre
         if (baseline != null) {
             json.put(Baseline.GROUP_COMMIT, baseline.toJson());
         }
+        if (paused != null) {
+            json.put(PausedComparison.FIELD, paused.toJson());
+        }
         return json;
     }
 
     static MetricComparison fromJson(final String metric, final Map<?, ?> json, final int runs, final long callsOtherwise) {
         return new MetricComparison(metric, Spread.fromJson(json.get("cairn"), runs), Spread.fromJson(json.get("peer"), runs),
             json.containsKey(Baseline.GROUP_COMMIT) ? Spread.fromJson(json.get(Baseline.GROUP_COMMIT), runs) : null, TOLERANCE_IN_TURNS_PERCENT,
-            json.get("calls") instanceof final Number calls ? calls.longValue() : callsOtherwise);
+            json.get("calls") instanceof final Number calls ? calls.longValue() : callsOtherwise,
+            PausedComparison.fromJson(json.get(PausedComparison.FIELD)));
     }
 }

@@ -31,6 +31,8 @@ public record Result(
 
     /** Field of {@link #extraFields} that distinguishes series with the same operation and mode, with a value such as "during a snapshot". */
     public static final String VARIANT = "variant";
+    /** Field of {@link #extraFields}: how a store is deployed. If it is present, the variant is the name of that store. */
+    public static final String SHAPE = "shape";
     /** The variant of puts beside the engine's own snapshots. Compiling those is part of what it measures. */
     public static final String THROUGH_SNAPSHOT = "through a snapshot";
     /** Field of {@link #extraFields}: the time of JIT compilation during the recorded load, divided by its duration. */
@@ -69,7 +71,8 @@ public record Result(
             final double merged = merge(name, runs.stream().mapToDouble(run -> ((Number) run.extraFields.getOrDefault(name, value)).doubleValue()));
             return value instanceof Long ? (Object) Math.round(merged) : (Object) merged;
         });
-        return new Result(first.operation, first.mode, first.rate, rate, count, latency, allocated, more);
+        return PauseEffect.addTo(
+            new Result(first.operation, first.mode, first.rate, rate, count, latency, allocated, more), PauseEffect.ofRuns(runs));
     }
 
     private static double merge(final String field, final DoubleStream values) {

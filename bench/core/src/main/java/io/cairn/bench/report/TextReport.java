@@ -50,6 +50,7 @@ public final class TextReport {
     private String renderRun(final Document document) {
         head(document);
         out.append(NarrowText.percentiles(document));
+        pauses(document, false);
         allocations(document);
         out.append(document.runs().size() < 2 ? "" : NarrowText.spreads(document));
         spikes(Timeline.readAll(document));
@@ -66,6 +67,21 @@ public final class TextReport {
             out.append(new TuneConclusion(document).headline()).append("\n\n");
         }
         document.texts(Document.NOTES).forEach(note -> out.append("note: ").append(note).append("\n\n"));
+        pauses(document, true);
+    }
+
+    /** The table is on the first screen if it fits there, and otherwise follows the percentiles. */
+    private void pauses(final Document document, final boolean isFirstScreen) {
+        final PauseReport pauses = new PauseReport(document);
+        if (!pauses.isEmpty() && pauses.fitsFirstScreen() == isFirstScreen) {
+            out.append(isFirstScreen ? "" : "\n");
+            final List<List<String>> rows = new ArrayList<>(pauses.rows());
+            for (int i = 1; i < rows.size(); i++) {
+                rows.set(i, prepend("  " + rows.get(i).get(0), rows.get(i).subList(1, rows.get(i).size())));
+            }
+            columns(rows);
+            out.append(PauseReport.LEGEND).append(isFirstScreen ? "\n\n" : "\n");
+        }
     }
 
     private String renderSingle(final Document document) {
@@ -82,6 +98,7 @@ public final class TextReport {
             out.append("baselines of the machine, in this run\n");
             baselines("", document);
         }
+        pauses(document, false);
         allocations(document);
         spread(document);
         spikes(Timeline.readAll(document));
@@ -246,7 +263,8 @@ public final class TextReport {
                 rows.add(List.of("    " + metric.name(), withRange(metric.otherSpread(), metric::format, hasRanges),
                     "to " + withRange(metric.ownSpread(), metric::format, hasRanges),
                     metric.ratio() + (metric.ratioRange().isEmpty() ? "" : " (" + metric.ratioRange() + ')'),
-                    metric.verdict() + (metric.baseline() == null ? "" : " (" + metric.baselineRange() + ')')));
+                    metric.verdict() + (metric.baseline() == null ? "" : " (" + metric.baselineRange() + ')')
+                        + (metric.paused() == null ? "" : " (" + metric.paused().describe() + ')')));
             }
         }
         out.append("\nagainst ").append(differences.names().get(0)).append(". ").append(differences.rule()).append('\n');

@@ -6,7 +6,7 @@ public enum Verdict {
     WORSE,
     /** The medians are within the tolerance. */
     TIE,
-    /** The medians differ, but chance or the disk could have caused that. */
+    /** Chance, the disk or the machine's pauses could have caused the difference. */
     UNDECIDED,
     /** One side has no range, so nothing can be decided. */
     SINGLE_RUN,

@@ -1,5 +1,6 @@
 package io.cairn.bench.timeline;
 
+import io.cairn.bench.pause.Pause;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Timeline;
 import io.cairn.bench.timeline.EventKind.Effect;
@@ -42,9 +43,19 @@ final class Attribution {
         this.endNs = endNs;
     }
 
-    /** Considers an event as a possible cause. {@code isSynced} is true if a write is acknowledged only after an fsync. */
-    void add(final Span span, final boolean isSynced) {
-        if (span.overlaps(startNs, endNs)) {
+    /**
+     * Considers an event as a possible cause.
+     *
+     * @param isSynced true if a write is acknowledged only after an fsync.
+     * @param isPaced true if operations are due at a fixed rate.
+     */
+    void add(final Span span, final boolean isSynced, final boolean isPaced) {
+        if (isPaced && isInBacklogOf(span)) {
+            // The operations ahead of this one take at most as long as the pause that has held them up.
+            final String detail = span.detail().isEmpty() ? "with its backlog" : span.detail() + ", with its backlog";
+            final long drainedNs = Math.max(startNs, span.endNs()) + span.durationNs();
+            blocking.add(new Span(span.kind(), span.startNs(), drainedNs, detail).clip(startNs, endNs));
+        } else if (span.overlaps(startNs, endNs)) {
             final boolean canBlock = switch (span.kind().effect) {
                 case PAUSE -> true;
                 case STALL -> operation.isWrite() || span.kind() != EventKind.WRITE_STALL;
@@ -54,6 +65,12 @@ final class Attribution {
             };
             (canBlock ? blocking : background).add(span.clip(startNs, endNs));
         }
+    }
+
+    /** Returns true if the operation was due between shortly before a pause and the end of its backlog, and was answered after that pause. */
+    private boolean isInBacklogOf(final Span span) {
+        final boolean isDueBehind = startNs > span.startNs() - span.durationNs() && startNs < span.endNs() + Pause.BACKLOG_FACTOR * span.durationNs();
+        return span.kind().effect == Effect.PAUSE && isDueBehind && endNs > span.endNs();
     }
 
     /** Returns true if the operation can wait for this I/O. Only a write waits for an fsync that its own thread does not make. */

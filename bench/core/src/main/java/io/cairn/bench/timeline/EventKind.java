@@ -15,7 +15,9 @@ enum EventKind {
     SNAPSHOT("snapshot", "io.cairn.Snapshot", Effect.BACKGROUND),
     CLEANING("cleaning", "io.cairn.Cleaning", Effect.BACKGROUND),
     SEGMENT_PREPARATION("segment preparation", "io.cairn.SegmentPreparation", Effect.BACKGROUND),
-    COMPILATION("compilation", "jdk.Compilation", Effect.BACKGROUND);
+    COMPILATION("compilation", "jdk.Compilation", Effect.BACKGROUND),
+    /** A thread that was ready to run had to wait for a processor. */
+    BUSY_CORES("busy cores", null, Effect.STALL);
 
     /** How an event delays operations. */
     enum Effect {
@@ -30,7 +32,7 @@ enum EventKind {
     }
 
     final String label;
-    /** The name of the JFR event; null for pauses, which are derived from several events. */
+    /** The name of the JFR event; null for pauses and busy cores, which are derived from several sources. */
     final String eventName;
     final Effect effect;
 

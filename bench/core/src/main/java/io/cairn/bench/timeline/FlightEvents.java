@@ -38,7 +38,6 @@ final class FlightEvents {
 
     /** Offsets from JFR time to nanoTime, keyed by JFR time. One offset is not enough, because the clocks drift and JFR's may jump between chunks. */
     private final NavigableMap<Long, Long> clockOffsets = new TreeMap<>();
-    private final List<Span> delays = new ArrayList<>();
     private final Map<Long, String> collectionDetails = new HashMap<>();
     private final Map<Long, Span> safepoints = new HashMap<>();
     private final List<Span> collections = new ArrayList<>();
@@ -51,21 +50,25 @@ final class FlightEvents {
         FlightRecorder.getFlightRecorder().getEventTypes().forEach(type -> recording.disable(type.getName()));
         KINDS.keySet().forEach(name -> recording.enable(name).withoutStackTrace());
         recording.enable(EventKind.COMPILATION.eventName).withThreshold(COMPILATION_MIN);
-        recording.enable(PauseDetector.EVENT_NAME);
+        recording.enable(ClockMarks.EVENT_NAME);
         for (final String name : List.of(GC_PAUSE, COLLECTION, SAFEPOINT_BEGIN, VM_OPERATION)) {
             recording.enable(name).withThreshold(Duration.ZERO);
         }
     }
 
-    /** Reads a recording and passes every event to the consumer, in no particular order. */
-    static void read(final Path file, final Consumer<Span> consumer) throws IOException {
+    /**
+     * Reads a recording and passes every event to the consumer, in no particular order.
+     *
+     * @param delays see {@link Pauses#classify}.
+     */
+    static void read(final Path file, final List<Span> delays, final Consumer<Span> consumer) throws IOException {
         final FlightEvents events = new FlightEvents();
         forEach(file, events::readContext);
         if (events.clockOffsets.isEmpty()) {
-            throw new IOException("the recording has no event " + PauseDetector.EVENT_NAME + " to set its clock by");
+            throw new IOException("the recording has no event " + ClockMarks.EVENT_NAME + " to set its clock by");
         }
         forEach(file, event -> events.readSpan(event, consumer));
-        Pauses.classify(List.copyOf(events.safepoints.values()), events.collections, events.delays).forEach(consumer);
+        Pauses.classify(List.copyOf(events.safepoints.values()), events.collections, delays).forEach(consumer);
     }
 
     private static void forEach(final Path file, final Consumer<RecordedEvent> consumer) throws IOException {
@@ -80,14 +83,9 @@ final class FlightEvents {
         final String name = event.getEventType().getName();
         if (COLLECTION.equals(name)) {
             collectionDetails.put(event.getLong("gcId"), event.getString("name") + ", " + event.getString("cause"));
-        } else if (PauseDetector.EVENT_NAME.equals(name)) {
-            if (event.getDuration().toNanos() <= CLOCK_ERROR_NS_MAX) {
-                final long timeNs = epochNs(event.getStartTime());
-                clockOffsets.put(timeNs, event.getLong("clockNs") - timeNs);
-            }
-            if (event.getLong("wokeNs") - event.getLong("dueNs") >= PauseDetector.LATE_NS_MIN) {
-                delays.add(new Span(EventKind.HOST_PAUSE, event.getLong("dueNs"), event.getLong("wokeNs"), ""));
-            }
+        } else if (ClockMarks.EVENT_NAME.equals(name) && event.getDuration().toNanos() <= CLOCK_ERROR_NS_MAX) {
+            final long timeNs = epochNs(event.getStartTime());
+            clockOffsets.put(timeNs, event.getLong("clockNs") - timeNs);
         }
     }
 

@@ -23,16 +23,18 @@ final class TimelineBuilder {
     private final String label;
     private final boolean isSynced;
     private final boolean hasEngineEvents;
+    private final boolean isPaced;
     private final LatencyTrace trace;
     private final List<Attribution> spikes = new ArrayList<>();
     private final Map<EventKind, Span[]> longestByInterval = new EnumMap<>(EventKind.class);
     private final long[] counts = new long[EventKind.values().length];
 
-    TimelineBuilder(final String label, final boolean isSynced, final boolean hasEngineEvents, final List<LatencyTrace> traces) {
+    TimelineBuilder(final String label, final boolean isSynced, final boolean hasEngineEvents, final PhaseTrace phase) {
         this.label = label;
         this.isSynced = isSynced;
         this.hasEngineEvents = hasEngineEvents;
-        trace = LatencyTrace.merge(traces);
+        isPaced = phase.isPaced();
+        trace = LatencyTrace.merge(phase.traces());
         pickSpikes();
     }
 
@@ -81,7 +83,7 @@ final class TimelineBuilder {
         if (longest[interval] == null || span.durationNs() > longest[interval].durationNs()) {
             longest[interval] = span;
         }
-        spikes.forEach(spike -> spike.add(span, isSynced));
+        spikes.forEach(spike -> spike.add(span, isSynced, isPaced));
     }
 
     private boolean isMeasured(final EventKind kind) {

@@ -22,8 +22,9 @@ public final class TimelineRecorder implements AutoCloseable {
     static final int TIMELINES_MAX = 40;
 
     private final List<TimelineBuilder> builders = new ArrayList<>();
+    private final List<Span> delays = new ArrayList<>();
     private Recording recording;
-    private PauseDetector detector;
+    private ClockMarks marks;
     private String failure;
     private int phaseCount;
 
@@ -37,7 +38,7 @@ public final class TimelineRecorder implements AutoCloseable {
             recorder.recording = new Recording();
             FlightEvents.enable(recorder.recording);
             recorder.recording.start();
-            recorder.detector = new PauseDetector();
+            recorder.marks = new ClockMarks();
         } catch (final IllegalStateException | InternalError ex) {
             // One of these is thrown if the JVM has no JFR, or if JFR cannot create its repository.
             recorder.failure = "JFR did not start (" + ex.getMessage() + ')';
@@ -56,15 +57,16 @@ public final class TimelineRecorder implements AutoCloseable {
      *
      * @param isSynced true if writes are acknowledged only after an fsync. Otherwise, an fsync on another thread counts as background work.
      * @param hasEngineEvents true if the store is a Cairn engine in this process.
-     * @param traces one trace per load thread. They are copied, so the caller may reset them afterwards.
+     * @param phase its traces are copied, so the caller may reset them afterwards.
      */
-    public void add(final String label, final boolean isSynced, final boolean hasEngineEvents, final List<LatencyTrace> traces) {
+    public void add(final String label, final boolean isSynced, final boolean hasEngineEvents, final PhaseTrace phase) {
         if (recording == null) {
             return;
         }
-        final TimelineBuilder builder = new TimelineBuilder(label, isSynced, hasEngineEvents, traces);
+        final TimelineBuilder builder = new TimelineBuilder(label, isSynced, hasEngineEvents, phase);
         if (!builder.isEmpty()) {
             builders.add(builder);
+            delays.addAll(Pauses.delaysOf(phase.pauses()));
             phaseCount++;
         }
         if (builders.size() > TIMELINES_MAX) {
@@ -91,12 +93,12 @@ public final class TimelineRecorder implements AutoCloseable {
     }
 
     private void readEvents() throws IOException {
-        detector.close();
+        marks.close();
         recording.stop();
         final Path file = Files.createTempFile("cairn-timeline-", ".jfr");
         try {
             recording.dump(file);
-            FlightEvents.read(file, span -> builders.forEach(builder -> builder.add(span)));
+            FlightEvents.read(file, delays, span -> builders.forEach(builder -> builder.add(span)));
         } finally {
             Files.deleteIfExists(file);
         }
@@ -104,8 +106,8 @@ public final class TimelineRecorder implements AutoCloseable {
 
     @Override
     public void close() {
-        CloseHelper.closeAll(detector, recording);
-        detector = null;
+        CloseHelper.closeAll(marks, recording);
+        marks = null;
         recording = null;
     }
 }

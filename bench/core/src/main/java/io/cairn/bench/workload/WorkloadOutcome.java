@@ -1,10 +1,14 @@
 package io.cairn.bench.workload;
 
+import io.cairn.bench.pause.CallSample;
+import io.cairn.bench.pause.MachinePauses;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Summary;
 import io.cairn.bench.timeline.LatencyTrace;
+import io.cairn.bench.timeline.PhaseTrace;
 import org.HdrHistogram.Histogram;
 
 import java.util.ArrayList;
@@ -12,6 +16,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 
 /** The measurements of {@link WorkloadRunner} for one thread count. Not thread-safe. */
 public final class WorkloadOutcome {
@@ -23,11 +28,15 @@ public final class WorkloadOutcome {
     public static final String MISSED = "missed";
     /** Result field of a custom state machine: the number of calls that it answered with an error status of its own. */
     public static final String REFUSED = "refused";
+    /** In a {@link CallSample}, the calls of the mix have the ordinal of their operation, and those of the extra writers have this number. */
+    static final int WRITERS_SERIES = Mix.Operation.values().length;
 
     final Map<Mix.Operation, Tally> tallies = new EnumMap<>(Mix.Operation.class);
     final Tally writerPuts = new Tally();
     final Histogram timerDelays = new Histogram(2);
     final List<LatencyTrace> traces = new ArrayList<>();
+    final List<CallSample> samples = new ArrayList<>();
+    MachinePauses pauses = MachinePauses.UNKNOWN;
     long allocatedBytes;
     long processorNs;
     long compilerNs;
@@ -54,6 +63,11 @@ public final class WorkloadOutcome {
         return traces;
     }
 
+    /** Returns what the timeline needs. */
+    public PhaseTrace trace() {
+        return new PhaseTrace(traces, workload.rate() > 0, pauses);
+    }
+
     /** Returns the CPU time of the entire process divided by the elapsed time. */
     public double cores() {
         return (double) processorNs / Math.max(1, elapsedNs);
@@ -68,7 +82,8 @@ public final class WorkloadOutcome {
     public Result total(final String mode, final Map<String, Object> fields) {
         final Tally total = new Tally();
         tallies.values().forEach(total::add);
-        return result(tallies.size() == 1 ? name(workload.mix().operations().get(0)) : "all", mode, 1, total, fields);
+        final String name = tallies.size() == 1 ? name(workload.mix().operations().get(0)) : "all";
+        return withPauses(result(name, mode, 1, total, fields), series -> series != WRITERS_SERIES);
     }
 
     /**
@@ -76,12 +91,18 @@ public final class WorkloadOutcome {
      */
     public List<Result> byOperation(final String mode, final Map<String, Object> fields) {
         final List<Result> results = new ArrayList<>();
-        tallies.forEach((operation, tally) -> results.add(result(name(operation), mode, workload.mix().share(operation), tally, fields)));
+        tallies.forEach((operation, tally) -> results.add(
+            withPauses(result(name(operation), mode, workload.mix().share(operation), tally, fields), series -> series == operation.ordinal())));
         if (workload.writers() > 0) {
             final Mix.Operation call = workload.writersCall();
-            results.add(result(name(call) + (tallies.containsKey(call) ? " of the writers" : ""), mode, 0, writerPuts, fields));
+            final String name = name(call) + (tallies.containsKey(call) ? " of the writers" : "");
+            results.add(withPauses(result(name, mode, 0, writerPuts, fields), series -> series == WRITERS_SERIES));
         }
         return results;
+    }
+
+    private Result withPauses(final Result result, final IntPredicate isOfSeries) {
+        return PauseEffect.addTo(result, pauses.effectOn(result.latency(), samples, isOfSeries));
     }
 
     private String name(final Mix.Operation operation) {

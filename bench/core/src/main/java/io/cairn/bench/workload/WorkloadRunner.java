@@ -5,6 +5,8 @@ import com.sun.management.ThreadMXBean;
 import io.cairn.bench.load.CompilerTime;
 import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.pause.CallSample;
+import io.cairn.bench.pause.PauseDetector;
 import io.cairn.bench.process.Threads;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.timeline.LatencyTrace;
@@ -43,6 +45,7 @@ public final class WorkloadRunner {
     /** Longest single sleep, so that a thread notices another thread's failure within this time. */
     private static final long SLEEP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
     private static final int UNSENT_STEPS_MAX = 10_000;
+    private static final int UNSENT_SAMPLED_MAX = 100;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final OperatingSystemMXBean SYSTEM = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
@@ -64,6 +67,9 @@ public final class WorkloadRunner {
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private volatile boolean isStopped;
     private long childrenBeforeNs;
+    private boolean detectsPauses = true;
+    /** Watches from the end of the warm-up on. */
+    private PauseDetector detector;
     /** Written before the {@link #started} latch is released, which publishes it to the caller threads. */
     private long startNs;
     private long endNs;
@@ -99,7 +105,16 @@ public final class WorkloadRunner {
     /** Like {@link #run}, but returns when the warm-up is over. The same thread must then call {@link #finish} or {@link #stop}. */
     public static WorkloadRunner start(final SharedStore store, final Workload workload, final int threads, final SplittableRandom seeds)
         throws InterruptedException {
-        return new WorkloadRunner(store, workload, threads, SystemNanoClock.INSTANCE, LockSupport::parkNanos).start(seeds);
+        return start(store, workload, threads, seeds, true);
+    }
+
+    /** Starts with or without the pause detector, whose thread wakes every millisecond. */
+    public static WorkloadRunner start(
+        final SharedStore store, final Workload workload, final int threads, final SplittableRandom seeds, final boolean detectsPauses)
+        throws InterruptedException {
+        final WorkloadRunner runner = new WorkloadRunner(store, workload, threads, SystemNanoClock.INSTANCE, LockSupport::parkNanos);
+        runner.detectsPauses = detectsPauses;
+        return runner.start(seeds);
     }
 
     WorkloadRunner start(final SplittableRandom seeds) throws InterruptedException {
@@ -124,6 +139,7 @@ public final class WorkloadRunner {
             abort(ex);
             throw ex;
         }
+        detector = PauseDetector.startIf(detectsPauses);
         return this;
     }
 
@@ -174,6 +190,8 @@ public final class WorkloadRunner {
         } catch (final InterruptedException ex) {
             abort(ex);
             throw ex;
+        } finally {
+            detector.close();
         }
         requireSuccess();
         final long processorNs = SYSTEM.getProcessCpuTime() - processorBeforeNs;
@@ -184,6 +202,7 @@ public final class WorkloadRunner {
         final double recordedShare = (double) elapsedNs / Math.max(1, elapsedNs + workload.warmUpNs());
         outcome.compilerNs = CompilerTime.ownNs() - compilerBeforeNs + (long) (recordedShare * (compilers.childrenNs() - childrenBeforeNs));
         outcome.elapsedNs = elapsedNs;
+        outcome.pauses = detector.stop();
         Stream.of(callers).forEach(caller -> caller.addTo(outcome));
         return outcome;
     }
@@ -238,6 +257,7 @@ public final class WorkloadRunner {
         private final Tally[] tallies = new Tally[Mix.Operation.values().length];
         private final Histogram timerDelays = new Histogram(LatencyRecorder.HIGHEST_NS, 2);
         private final LatencyTrace trace = new LatencyTrace();
+        private final CallSample sample = new CallSample(callers.length);
         private long allocatedBytes;
         private boolean isMissed;
 
@@ -340,8 +360,14 @@ public final class WorkloadRunner {
             final long unsent = isFinished() ? 0 : (due - firstCall + threads - 1) / threads;
             final long step = 1 + unsent / UNSENT_STEPS_MAX;
             for (long i = 0; i < unsent; i += step) {
-                final long waitNs = Math.max(0, nowNs - startNs - offsetNs(firstCall + i * threads));
-                tallies[mix.draw(random).ordinal()].recordUnsent(waitNs, Math.min(step, unsent - i));
+                final long dueNs = startNs + offsetNs(firstCall + i * threads);
+                final long waitNs = Math.max(0, nowNs - dueNs);
+                final int operation = mix.draw(random).ordinal();
+                final long count = Math.min(step, unsent - i);
+                tallies[operation].recordUnsent(waitNs, count);
+                for (long each = 0; each < Math.min(count, UNSENT_SAMPLED_MAX); each++) {
+                    sample.record(operation, dueNs, waitNs);
+                }
             }
         }
 
@@ -360,9 +386,11 @@ public final class WorkloadRunner {
             tally.record(toNs - fromNs, toNs - endNs < 0);
             tally.missed += isMissed ? 1 : 0;
             trace.record(calls.operation().traced, fromNs, toNs);
+            sample.record(isWriter ? WorkloadOutcome.WRITERS_SERIES : calls.operation().ordinal(), fromNs, toNs - fromNs);
         }
 
         void addTo(final WorkloadOutcome outcome) {
+            outcome.samples.add(sample);
             if (isWriter) {
                 outcome.writerPuts.add(tallies[workload.writersCall().ordinal()]);
             } else {

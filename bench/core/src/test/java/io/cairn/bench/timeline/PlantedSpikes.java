@@ -1,5 +1,6 @@
 package io.cairn.bench.timeline;
 
+import io.cairn.bench.pause.PauseDetector;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
 import io.cairn.engine.EngineContext;
@@ -78,7 +79,13 @@ final class PlantedSpikes {
         }
     }
 
-    private List<LatencyTrace> plant(final KeyValueStore store, final Runnable preparation, final Callable<Interval> fault) throws Exception {
+    private PhaseTrace plant(final KeyValueStore store, final Runnable preparation, final Callable<Interval> fault) throws Exception {
+        try (PauseDetector detector = PauseDetector.start()) {
+            return new PhaseTrace(traceFault(store, preparation, fault), false, detector.stop());
+        }
+    }
+
+    private List<LatencyTrace> traceFault(final KeyValueStore store, final Runnable preparation, final Callable<Interval> fault) throws Exception {
         for (int attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
             faultMs = (long) FAULT_MS * attempt;
             preparation.run();

@@ -1,5 +1,6 @@
 package io.cairn.bench.timeline;
 
+import io.cairn.bench.pause.MachinePauses;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Timeline;
 import org.junit.jupiter.api.Test;
@@ -28,17 +29,40 @@ final class SpikeCauseTest {
         return new Span(kind, fromMs * MS, toMs * MS, "");
     }
 
+    private static PhaseTrace closedLoop(final LatencyTrace trace) {
+        return new PhaseTrace(List.of(trace), false, MachinePauses.UNKNOWN);
+    }
+
     private static Timeline timeline(final boolean waitsForFsync, final Span... spans) {
         final LatencyTrace trace = new LatencyTrace();
         trace.record(PUT, 0, 1_000);
         trace.record(PUT, 100 * MS, 200 * MS);
-        final TimelineBuilder builder = new TimelineBuilder("put", waitsForFsync, true, List.of(trace));
+        final TimelineBuilder builder = new TimelineBuilder("put", waitsForFsync, true, closedLoop(trace));
         List.of(spans).forEach(builder::add);
         return builder.build();
     }
 
     private static String cause(final Span... spans) {
         return timeline(true, spans).spikes().get(0).cause();
+    }
+
+    /** The spike is due 20 ms after a pause of 80 ms has ended, and overlaps an fsync of the calls ahead of it. */
+    @Test
+    void shouldChargeASpikeInTheBacklogToItsPause() {
+        assertEquals("host pause", pacedCause(span(HOST_PAUSE, 0, 80), span(FSYNC, 130, 200)));
+        assertEquals("GC pause", pacedCause(span(GC_PAUSE, 40, 110)));
+        assertEquals("fsync", cause(span(HOST_PAUSE, 0, 80), span(FSYNC, 130, 200)), "a closed loop has no backlog");
+        assertEquals("fsync", pacedCause(span(HOST_PAUSE, 90, 95), span(FSYNC, 100, 200)), "a short pause does not explain a long spike");
+        assertEquals(Timeline.UNEXPLAINED, pacedCause(span(HOST_PAUSE, -300, -220)), "that backlog has drained");
+    }
+
+    private static String pacedCause(final Span... spans) {
+        final LatencyTrace trace = new LatencyTrace();
+        trace.record(PUT, -400 * MS, -400 * MS);
+        trace.record(PUT, 100 * MS, 200 * MS);
+        final TimelineBuilder builder = new TimelineBuilder("put", true, true, new PhaseTrace(List.of(trace), true, MachinePauses.UNKNOWN));
+        List.of(spans).forEach(builder::add);
+        return builder.build().spikes().get(0).cause();
     }
 
     @Test
@@ -97,7 +121,7 @@ final class SpikeCauseTest {
                 due >= 100 && due < 300 ? 200 * MS + (due - 100) * MS / 2 : due * MS + (due == 899 ? 3 * MS : 1_000));
         }
         assertEquals(List.of(Latency.rounded(100 * MS), Latency.rounded(3 * MS)),
-            new TimelineBuilder("put", true, true, List.of(trace)).build().spikes().stream().map(Timeline.Spike::latencyNs).toList());
+            new TimelineBuilder("put", true, true, closedLoop(trace)).build().spikes().stream().map(Timeline.Spike::latencyNs).toList());
     }
 
     @Test
@@ -112,7 +136,7 @@ final class SpikeCauseTest {
         trace.record(new TracedOperation("get", false), 100 * MS, 200 * MS);
         trace.record(PUT, 300 * MS, 390 * MS);
         trace.record(PUT, 9_000 * MS, 9_000 * MS);
-        final TimelineBuilder builder = new TimelineBuilder("mix", true, true, List.of(trace));
+        final TimelineBuilder builder = new TimelineBuilder("mix", true, true, closedLoop(trace));
         List.of(span(FSYNC, 100, 200), span(WRITE_STALL, 100, 200), span(FSYNC, 300, 390)).forEach(builder::add);
 
         assertEquals(List.of("get unexplained", "put fsync"),
@@ -124,7 +148,8 @@ final class SpikeCauseTest {
         final LatencyTrace trace = new LatencyTrace();
         trace.record(PUT, 0, MS);
 
-        assertEquals(List.of("GC pause", "safepoint", "host pause", "compilation"), new TimelineBuilder("peer", true, false, List.of(trace)).build()
+        assertEquals(List.of("GC pause", "safepoint", "host pause", "compilation", "busy cores"),
+            new TimelineBuilder("peer", true, false, closedLoop(trace)).build()
             .lanes().stream().filter(Timeline.Lane::isMeasured).map(Timeline.Lane::name).toList());
     }
 }

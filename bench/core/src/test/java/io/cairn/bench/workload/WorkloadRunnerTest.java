@@ -122,7 +122,7 @@ final class WorkloadRunnerTest {
             for (int run = 1; run <= 3; run++) {
                 final WorkloadOutcome outcome = run("mix = get\nduration = 100ms\nwarmup = 0");
                 runs.add(outcome.byOperation("closed", Map.of()));
-                timelines.add("run " + run, false, false, outcome.traces());
+                timelines.add("run " + run, false, false, outcome.trace());
             }
             final Result merged = Result.merge(runs.stream().map(results -> results.get(0)).toList());
             measured = timelines.addTo(new Document("run", null, null, Map.of(), Map.of(), List.of(merged), List.of(), runs, Map.of()));

@@ -159,7 +159,8 @@ final class RunCommand extends DirectoryCommand {
             final List<WorkloadPeer> turns = new ArrayList<>();
             stores.forEach((name, store) -> turns.add(
                 new WorkloadPeer(name, store, workload,
-                    (label, outcome) -> timelines.add(label, workload.isSynced(), selection.configurations().containsKey(name), outcome.traces()))));
+                    (label, outcome) -> timelines.add(label, workload.isSynced(), selection.configurations().containsKey(name), outcome.trace()))));
+            turns.forEach(turn -> turn.detectPauses(!isWithoutTimeline));
             final List<Peer> peers = List.copyOf(turns);
             final PeersRun run = new PeersRun(PeersPlan.forWorkload(workload.keys(), (int) runs, SEED), place, progress::show, floors::measureSlice);
             if (workload.isSynced() && workload.hasWrites()) {

@@ -40,6 +40,7 @@ public final class WorkloadPeer extends Peer {
     private final List<String> findings = new ArrayList<>();
     private final SplittableRandom warmUpSeeds = new SplittableRandom(0);
     private int runs;
+    private boolean detectsPauses = true;
 
     /**
      * Creates the peer without opening its store.
@@ -52,6 +53,11 @@ public final class WorkloadPeer extends Peer {
         this.workload = workload;
         this.onOutcome = onOutcome;
         isRemote = store.isRemote();
+    }
+
+    /** Runs the turns with or without the pause detector. */
+    public void detectPauses(final boolean isEnabled) {
+        detectsPauses = isEnabled;
     }
 
     /** Creates the store for one of {@link #PRODUCTS}, sized for the workload. Only that product's library must be on the class path. */
@@ -128,7 +134,7 @@ public final class WorkloadPeer extends Peer {
         final Turn turn, final int threads, final SplittableRandom seeds, final String label, final Map<String, Object> fields)
         throws InterruptedException {
         try (Drift drift = isRemote || workload(turn).durationNs() < Drift.RUN_NS_MIN ? null : new Drift(turn.directory())) {
-            final WorkloadRunner runner = WorkloadRunner.start(store, workload(turn), threads, seeds);
+            final WorkloadRunner runner = WorkloadRunner.start(store, workload(turn), threads, seeds, detectsPauses);
             final Map<String, Long> before = store.backgroundWork();
             final WorkloadOutcome outcome = runner.finish();
             store.backgroundWork().forEach((kind, count) -> fields.put(kind, count - before.get(kind)));

@@ -1,0 +1,133 @@
+package io.cairn.bench.pause;
+
+import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.MetricComparison;
+import io.cairn.bench.report.PauseEffect;
+import org.HdrHistogram.Histogram;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+
+/** The pauses that a CPU quota has imposed on one measurement, and their effect on its calls. */
+public final class MachinePauses {
+    /** The result of a measurement that nobody watched. */
+    public static final MachinePauses UNKNOWN = new MachinePauses(0, 0, 0, null, List.of());
+
+    /** Pauses decide a percentile only if they raise it by more than this factor. */
+    private static final double RAISED_MIN = 1.25;
+    /** A call waits for one pause and its backlog. What a percentile has beyond so many of the longest pause is the store's own. */
+    private static final int PAUSES_PER_CALL_MAX = 3;
+    private static final int WEIGHT_STEPS = 16;
+
+    private final long startNs;
+    private final long endNs;
+    private final double cores;
+    private final List<LateWakeUp> wakeUps;
+    private final List<Pause> pauses;
+    /** The limit of the control group in cores if that has caused most of the pauses, and otherwise 0. */
+    private final double limitCores;
+    /** The due times of calls that a pause may have delayed: the end of each stretch, by its start. */
+    private final NavigableMap<Long, Long> reaches = new TreeMap<>();
+
+    MachinePauses(final long startNs, final long endNs, final double cores, final CpuLimit limit, final List<LateWakeUp> wakeUps) {
+        this.startNs = startNs;
+        this.endNs = endNs;
+        this.cores = cores;
+        this.wakeUps = wakeUps;
+        final List<Pause> throttled = wakeUps.stream().filter(wakeUp -> wakeUp.throttledNs() > 0)
+            .map(wakeUp -> new Pause(wakeUp.wokeNs() - limit.pauseNs(wakeUp.throttledNs(), wakeUp.wokeNs() - wakeUp.dueNs()), wakeUp.wokeNs()))
+            .toList();
+        final List<Pause> outside = PeriodicPauses.find(wakeUps.stream().filter(wakeUp -> wakeUp.throttledNs() == 0).toList());
+        limitCores = totalNs(throttled) > totalNs(outside) ? limit.cores() : 0;
+        pauses = join(Stream.concat(throttled.stream(), outside.stream()));
+        join(pauses.stream().map(pause -> new Pause(pause.reachStartNs(), pause.reachEndNs())))
+            .forEach(reach -> reaches.put(reach.startNs(), reach.endNs()));
+    }
+
+    /** Returns the stretches of time in order, with those that overlap as one. */
+    private static List<Pause> join(final Stream<Pause> stretches) {
+        final List<Pause> joined = new ArrayList<>();
+        stretches.sorted(Comparator.comparingLong(Pause::startNs)).forEachOrdered(next -> {
+            final int last = joined.size() - 1;
+            if (last >= 0 && next.startNs() <= joined.get(last).endNs()) {
+                joined.set(last, new Pause(joined.get(last).startNs(), Math.max(joined.get(last).endNs(), next.endNs())));
+            } else {
+                joined.add(next);
+            }
+        });
+        return joined;
+    }
+
+    private static long totalNs(final List<Pause> pauses) {
+        return pauses.stream().mapToLong(Pause::lengthNs).sum();
+    }
+
+    /** Returns the pauses in order. */
+    public List<Pause> pauses() {
+        return pauses;
+    }
+
+    /** Returns all late wake-ups in order, whatever their cause. */
+    public List<LateWakeUp> wakeUps() {
+        return wakeUps;
+    }
+
+    /** Returns true if a call that was due at this time met neither a pause nor its backlog. This is the one rule for all stores. */
+    boolean isBetweenPauses(final long dueNs) {
+        final Map.Entry<Long, Long> before = reaches.floorEntry(dueNs);
+        final boolean wasWatched = dueNs >= startNs && dueNs < endNs;
+        return wasWatched && (before == null || dueNs >= before.getValue());
+    }
+
+    /**
+     * Returns what the pauses did to one series, or null if nobody watched.
+     *
+     * @param all the latency of all its calls.
+     * @param samples the calls of each thread. There may be none, if only their percentiles are known.
+     * @param isOfSeries selects the calls by the series with which they were recorded.
+     */
+    public PauseEffect effectOn(final Latency all, final List<CallSample> samples, final IntPredicate isOfSeries) {
+        if (this == UNKNOWN) {
+            return null;
+        }
+        final double share = Math.min(1, (double) totalNs(pauses) / Math.max(1, endNs - startNs));
+        final Map<String, Long> between = pauses.isEmpty() ? Map.of() : percentilesBetween(samples, isOfSeries);
+        final List<String> decided = PauseEffect.PERCENTILES.stream()
+            .filter(key -> PauseEffect.canDecide(share, key) && explains(all.percentile(key), between.getOrDefault(key, 0L))).toList();
+        return new PauseEffect(share, limitCores, cores, between, decided);
+    }
+
+    /** Returns true if the pauses explain why a percentile is higher than between them, where it is 0 if it is unknown. */
+    private boolean explains(final long allNs, final long betweenNs) {
+        final long longestNs = pauses.stream().mapToLong(Pause::lengthNs).max().orElse(0);
+        final long shortestNs = pauses.stream().mapToLong(Pause::lengthNs).min().orElse(0);
+        final boolean isRaised = betweenNs == 0 ? 2 * allNs > shortestNs : allNs > RAISED_MIN * betweenNs;
+        return isRaised && allNs - betweenNs <= PAUSES_PER_CALL_MAX * longestNs;
+    }
+
+    /** Leaves out the percentiles for which too few calls were due between the pauses. */
+    private Map<String, Long> percentilesBetween(final List<CallSample> samples, final IntPredicate isOfSeries) {
+        final Histogram histogram = new Histogram(Latency.DIGITS);
+        final long[] kept = new long[1];
+        for (final CallSample sample : samples) {
+            final long weight = Math.round(WEIGHT_STEPS * sample.weight());
+            sample.forEach(startNs, (series, dueNs, latencyNs) -> {
+                if (isOfSeries.test(series) && isBetweenPauses(dueNs)) {
+                    histogram.recordValueWithCount(latencyNs, weight);
+                    kept[0]++;
+                }
+            });
+        }
+        final Map<String, Long> percentiles = new LinkedHashMap<>();
+        PauseEffect.PERCENTILES.stream().filter(key -> kept[0] > 0 && kept[0] >= MetricComparison.callsNeeded(key))
+            .forEach(key -> percentiles.put(key, histogram.getValueAtPercentile(Latency.LEVELS.get(Latency.KEYS.indexOf(key)))));
+        return percentiles;
+    }
+}
