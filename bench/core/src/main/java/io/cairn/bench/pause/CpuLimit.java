@@ -88,7 +88,8 @@ record CpuLimit(Path directory, boolean isVersion2, long quotaNs, long periodNs,
     /**
      * Returns the length of one pause. The kernel adds up the time of all processors that it has throttled, and does not say how many those were.
      *
-     * <p>A sleeping thread that was late as well has measured the length. Otherwise its processor had some quota left, as happens beside threads
+     * <p>A sleeping thread that was late as well has measured the length on its processor, and the rest of the sum is that of the others. The longer
+     * one counts, because a busy processor runs out of quota first. Otherwise the sleeper's processor had some quota left, as happens beside threads
      * that stay on their own processors. If n of those use up the quota, each is throttled for the period less an n-th of the quota.
      *
      * @param throttledNs by how much the kernel's sum has grown.
@@ -98,6 +99,8 @@ record CpuLimit(Path directory, boolean isVersion2, long quotaNs, long periodNs,
         final long atLeastNs = throttledNs / processors;
         final boolean wasSleeperThrottled = 2 * lateNs >= atLeastNs;
         final long ofBusyThreadsNs = (long) ((double) throttledNs * periodNs / (quotaNs + throttledNs));
-        return Math.min(throttledNs, Math.max(atLeastNs, wasSleeperThrottled ? lateNs : ofBusyThreadsNs));
+        final long ofOtherProcessorsNs = (throttledNs - lateNs) / Math.max(1, processors - 1);
+        final long estimateNs = wasSleeperThrottled ? Math.max(lateNs, ofOtherProcessorsNs) : ofBusyThreadsNs;
+        return Math.min(throttledNs, Math.max(atLeastNs, estimateNs));
     }
 }

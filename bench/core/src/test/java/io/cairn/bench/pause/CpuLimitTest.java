@@ -70,7 +70,8 @@ final class CpuLimitTest {
 
     /** The last three are busy threads that use up their quota beside a sleeping one that is on time. */
     @ParameterizedTest
-    @CsvSource({"2, 50, 60, 30, 30", "2, 50, 30, 30, 30", "2, 50, 4, 30, 4", "64, 50, 50, 0, 50", "2, 50, 150, 0, 75", "64, 200, 600, 0, 75"})
+    @CsvSource({"2, 50, 60, 30, 30", "2, 50, 30, 30, 30", "2, 50, 4, 30, 4", "2, 50, 70, 20, 50", "1, 50, 50, 30, 50",
+        "64, 50, 50, 0, 50", "2, 50, 150, 0, 75", "64, 200, 600, 0, 75"})
     void shouldTellThePauseFromTheSumOverProcessors(
         final int processors, final long quotaMs, final long throttledMs, final long lateMs, final long pauseMs) {
         assertEquals(pauseMs * MS, new CpuLimit(system, true, quotaMs * MS, 100 * MS, processors).pauseNs(throttledMs * MS, lateMs * MS));
