@@ -1,5 +1,7 @@
 package io.cairn.bench.peers;
 
+import io.cairn.bench.load.WatchedCalls;
+import io.cairn.bench.pause.CallSample;
 import io.cairn.bench.report.IntervalHistogram;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
@@ -14,11 +16,12 @@ import java.util.LinkedHashMap;
  *
  * <p>Owned by the thread that runs the operations.
  */
-public final class SustainedLoad {
+public final class SustainedLoad implements AutoCloseable {
     private static final String MODE = "sustained";
     private static final long PAUSE_MAX_NS = 3_600_000_000_000L;
 
     private final Histogram pauses = IntervalHistogram.create(PAUSE_MAX_NS);
+    private final WatchedCalls calls = new WatchedCalls(new CallSample(1));
     private final long startNs = System.nanoTime();
     private long lastNs = startNs;
 
@@ -34,14 +37,20 @@ public final class SustainedLoad {
     public long onDone() {
         final long nowNs = System.nanoTime();
         pauses.recordValue(Math.min(PAUSE_MAX_NS, nowNs - lastNs));
+        calls.record(lastNs, nowNs - lastNs);
         lastNs = nowNs;
         return nowNs - startNs;
     }
 
-    /** Returns the rate and latencies recorded so far, as a series with the given name. */
+    /** Ends the measurement, and returns its rate and latencies as a series with the given name. */
     public Result result(final String name) {
         final long count = pauses.getTotalCount();
-        return new Result(
-            name, MODE, null, count * 1e9 / Math.max(1, lastNs - startNs), count, Latency.fromHistogram(pauses), null, new LinkedHashMap<>());
+        return calls.finish(new Result(
+            name, MODE, null, count * 1e9 / Math.max(1, lastNs - startNs), count, Latency.fromHistogram(pauses), null, new LinkedHashMap<>()));
+    }
+
+    @Override
+    public void close() {
+        calls.close();
     }
 }

@@ -88,6 +88,8 @@ final class CapacityCommandTest {
         final boolean hasDevice = List.of().equals(document.get("remarks"));
         assertEquals(hasDevice, figures.containsKey("steady, bytes written / bytes put"), text::toString);
         assertEquals(hasDevice ? 24 : 22, figures.size(), text::toString);
+        final Map<?, ?> tail = (Map<?, ?>) ((Map<?, ?>) document.get("pauses")).get("steady, put p99, us");
+        assertTrue(((Map<?, ?>) ((Map<?, ?>) tail.get("products")).get("baseline")).containsKey("share"), tail::toString);
     }
 
     @Tag("soak")

@@ -3,6 +3,7 @@ package io.cairn.bench.peers;
 import io.cairn.bench.cli.CommandLines;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
+import io.cairn.bench.report.PauseEffect;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -83,7 +84,7 @@ final class PeersCommandTest {
     }
 
     @Test
-    void shouldCompareStoresByTheirSustainedRateAndLongestPause() {
+    void shouldCompareStoresByTheirSustainedRateAndLongestPause() throws IOException {
         assertMeasures("streams", "put, sustained");
         assertTrue(out.toString().contains("rocksdb after sustained puts: "), out.toString());
     }
@@ -112,12 +113,12 @@ final class PeersCommandTest {
     /** A broker is started. */
     @Test
     @Tag("soak")
-    void shouldRunTheSameTopologyOnBothKindsOfStore() {
+    void shouldRunTheSameTopologyOnBothKindsOfStore() throws IOException {
         assertMeasures("topology", "aggregate, sustained");
     }
 
-    private void assertMeasures(final String suite, final String series) {
-        assertEquals(0, run("--suite " + suite + " --keys 2k --duration 5ms --runs 1"), err.toString());
+    private void assertMeasures(final String suite, final String series) throws IOException {
+        measure("peers --suite " + suite + " --keys 2k --duration 5ms --runs 1");
         assertTrue(out.toString().matches("(?s).*\n +" + series + " +rocksdb +ops/s [^\n]*\n +max .*"), out.toString());
     }
 
@@ -131,7 +132,11 @@ final class PeersCommandTest {
         final Path json = directory.resolve("out.json");
         assertEquals(0, execute(line + " --json " + json), err.toString());
         assertEquals("", err.toString());
-        return Document.fromJson(Json.read(Files.readString(json)));
+        final Document document = Document.fromJson(Json.read(Files.readString(json)));
+        // One timing for each run, such as that of a restart, has no percentiles of calls.
+        document.results().stream().filter(result -> result.latency() != null && result.count() > document.runs().size())
+            .forEach(result -> assertTrue(result.extraFields().containsKey(PauseEffect.FIELD), result.label()));
+        return document;
     }
 
     @Tag("soak")

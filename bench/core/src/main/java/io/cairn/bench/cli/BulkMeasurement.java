@@ -2,6 +2,8 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.cluster.MemberProcesses;
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.load.WatchedCalls;
+import io.cairn.bench.pause.CallSample;
 import io.cairn.bench.process.Threads;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
@@ -83,16 +85,21 @@ final class BulkMeasurement {
 
     private Result put(final long durationNs) {
         final Histogram latencies = LatencyRecorder.newHistogram();
-        final long startNs = System.nanoTime();
-        do {
-            final byte[] key = noise(cluster.keyBytes);
-            final byte[] value = noise(cluster.valueBytes);
-            final long sentNs = System.nanoTime();
-            store.put(key, value);
-            latencies.recordValue(System.nanoTime() - sentNs);
-        } while (System.nanoTime() - startNs < durationNs);
-        return new Result("put", "closed", null, latencies.getTotalCount() * 1e9 / (System.nanoTime() - startNs), latencies.getTotalCount(),
-            Latency.fromHistogram(latencies), null, Map.of("inFlight", 1L));
+        try (WatchedCalls calls = new WatchedCalls(new CallSample(1))) {
+            final long startNs = System.nanoTime();
+            do {
+                final byte[] key = noise(cluster.keyBytes);
+                final byte[] value = noise(cluster.valueBytes);
+                final long sentNs = System.nanoTime();
+                store.put(key, value);
+                final long latencyNs = System.nanoTime() - sentNs;
+                latencies.recordValue(latencyNs);
+                calls.record(sentNs, latencyNs);
+            } while (System.nanoTime() - startNs < durationNs);
+            final long count = latencies.getTotalCount();
+            return calls.finish(new Result("put", "closed", null, count * 1e9 / (System.nanoTime() - startNs), count,
+                Latency.fromHistogram(latencies), null, Map.of("inFlight", 1L)));
+        }
     }
 
     private Result replicate(final long warmUpNs, final long durationNs) {

@@ -6,8 +6,11 @@ import io.cairn.bench.load.LatencyRecorder;
 import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.OpenLoop;
 import io.cairn.bench.load.OperationMix;
+import io.cairn.bench.pause.MachinePauses;
+import io.cairn.bench.pause.PauseDetector;
 import io.cairn.bench.process.Threads;
 import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.client.ReplyStatus;
 import org.HdrHistogram.Histogram;
@@ -16,9 +19,11 @@ import org.agrona.concurrent.SystemNanoClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 
 /**
  * An open loop of puts that runs without a break across several phases and records each phase separately. An operation that outlasts its phase counts
@@ -28,7 +33,7 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Used only by the generator thread.
  */
-final class JoinLoad {
+final class JoinLoad implements AutoCloseable {
     private static final long DURATION_MAX_NS = TimeUnit.MINUTES.toNanos(30);
     private static final long DRAIN_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long PARK_NS = 20_000;
@@ -38,6 +43,9 @@ final class JoinLoad {
     private final int inFlightMax;
     private final LatencyRecorder recorder = new LatencyRecorder();
     private final List<Result> results = new ArrayList<>();
+    /** The pauses of each result's phase. Other threads start and stop the detectors, so that no put waits for that. */
+    private final List<CompletableFuture<MachinePauses>> pauses = new ArrayList<>();
+    private CompletableFuture<PauseDetector> detector = CompletableFuture.completedFuture(PauseDetector.startIf(false));
     private OpenLoop loop;
     private long phaseStartNs;
 
@@ -55,8 +63,16 @@ final class JoinLoad {
 
     /** Starts a new phase and discards the latencies recorded so far. */
     void beginPhase() {
-        recorder.reset();
+        nextPhase();
+    }
+
+    /** Returns the pauses of the phase that this ends. */
+    private CompletableFuture<MachinePauses> nextPhase() {
+        final CompletableFuture<MachinePauses> ended = detector.thenApplyAsync(PauseDetector::stop);
+        detector = CompletableFuture.supplyAsync(PauseDetector::start);
+        recorder.resetExceptSample();
         phaseStartNs = System.nanoTime();
+        return ended;
     }
 
     void doWork() {
@@ -99,11 +115,18 @@ final class JoinLoad {
         final Result result = new Result(LoadOperation.name(LoadOperation.PUT), "open", rate, histogram.getTotalCount() * 1e9 / tookNs,
             histogram.getTotalCount(), Latency.fromHistogram(histogram), null, Map.of(Result.VARIANT, variant));
         results.add(result);
-        beginPhase();
+        pauses.add(nextPhase());
         return result;
     }
 
+    /** Returns the result of each phase, with the effect of its pauses. This takes too long for a running load. */
     List<Result> results() {
-        return results;
+        return IntStream.range(0, results.size()).mapToObj(i -> PauseEffect.addTo(
+            results.get(i), pauses.get(i).join().effectOn(results.get(i).latency(), List.of(recorder.sample()), series -> true))).toList();
+    }
+
+    @Override
+    public void close() {
+        detector.join().close();
     }
 }

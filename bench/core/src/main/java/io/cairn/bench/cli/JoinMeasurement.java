@@ -8,6 +8,7 @@ import io.cairn.bench.load.LoadOperation;
 import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.report.Figures;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
@@ -36,6 +37,8 @@ final class JoinMeasurement {
     private static final long ROUND_BYTES_MAX = 16 << 20;
     /** About what a put logs besides its key and value. */
     private static final int RECORD_OVERHEAD_BYTES = 100;
+    /** Before, during and after the join. These are the first results. */
+    private static final int JOIN_PHASES = 3;
     private static final int WINDOW = 200;
     /** Timeout for log compaction. After sending a snapshot, a leader retains the entries that follow it for one minute. */
     private static final long COMPACTION_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(3);
@@ -78,11 +81,13 @@ final class JoinMeasurement {
     void run() {
         progress.announce("snapshots, so that the log is compacted");
         compactLog(members.leader(), 1, cluster.data().chooser());
-        if (options.isJoin) {
-            measureJoin();
-        }
-        if (options.isAway) {
-            measureOutages();
+        try (load) {
+            if (options.isJoin) {
+                measureJoin();
+            }
+            if (options.isAway) {
+                measureOutages();
+            }
         }
         stateBytes = rig.processes().counter(members.leader(), EngineCounter.STATE_LIVE);
     }
@@ -248,8 +253,9 @@ final class JoinMeasurement {
         findings.add(String.format(Locale.ROOT, "the state takes %,d MiB of pages", stateBytes >> 20));
         if (options.isJoin) {
             findings.add("the new member became a voter " + describe(join));
+            final boolean isDecided = load.results().stream().limit(JOIN_PHASES).anyMatch(phase -> PauseEffect.of(phase).decides("p99.9"));
             findings.add("p99.9 while it joined was " + Figures.ratio((double) join.get("p999Ratio")) + " that before, afterwards "
-                + Figures.ratio((double) join.get("p999RatioAfter")));
+                + Figures.ratio((double) join.get("p999RatioAfter")) + (isDecided ? ", but the machine's pauses decide it" : ""));
         }
         if (options.isAway) {
             findings.add("a follower that was away for a short time had caught up " + describe(shortOutage));

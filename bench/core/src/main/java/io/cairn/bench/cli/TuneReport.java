@@ -5,6 +5,7 @@ import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.MetricComparison;
+import io.cairn.bench.report.PauseWarnings;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.tune.Decision;
 import io.cairn.bench.tune.Sample;
@@ -102,6 +103,7 @@ final class TuneReport {
             head.add(MachineFacts.loadWarning());
         }
         head.addAll(warnings());
+        head.addAll(PauseWarnings.of(results()));
         return TunedFile.render(head, configuration.profileName(), configuration.text(ConfigKeys.DURABILITY), decisions);
     }
 

@@ -44,7 +44,7 @@ public final class LatencyRecorder {
         return trace;
     }
 
-    CallSample sample() {
+    public CallSample sample() {
         return sample;
     }
 
@@ -63,11 +63,16 @@ public final class LatencyRecorder {
     }
 
     public void reset() {
+        resetExceptSample();
+        sample.reset();
+    }
+
+    /** Begins the next phase of a load that goes on. The sample serves all its phases, because it has the calls' due times. */
+    public void resetExceptSample() {
         for (final Histogram histogram : histograms) {
             histogram.reset();
         }
         trace.reset();
-        sample.reset();
         failed = 0;
     }
 }

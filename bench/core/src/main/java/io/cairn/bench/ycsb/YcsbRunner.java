@@ -2,8 +2,12 @@ package io.cairn.bench.ycsb;
 
 import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.embedded.EngineSettings;
+import io.cairn.bench.pause.MachinePauses;
+import io.cairn.bench.pause.PauseDetector;
+import io.cairn.bench.process.BackgroundLoop;
 import io.cairn.bench.process.ClassPaths;
 import io.cairn.bench.process.Programs;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 
 import java.io.IOException;
@@ -14,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /** Runs YCSB's client with data verification enabled. Each run uses a new JVM, because the client ends with {@code System.exit}. Not thread-safe. */
@@ -34,6 +39,7 @@ public final class YcsbRunner {
     private static final String ROCKSDB_BINDING = "io.cairn.bench.peers.store.RocksBinding";
     private static final String CAIRN = "cairn";
     private static final Duration TIMEOUT = Duration.ofHours(6);
+    private static final long METER_NS = 50_000_000;
 
     private final String product;
     private final Path directory;
@@ -88,19 +94,50 @@ public final class YcsbRunner {
 
     /** Runs one of {@link #WORKLOADS}; throws an {@link IllegalStateException} unless every operation succeeded. */
     public List<Result> run(final char workload, final long operations) throws IOException {
-        final YcsbOutput output = execute("-t", MIXES.get(workload), operations);
-        records += output.count("INSERT");
-        return output.results(label("workload " + workload), operations);
+        final Execution execution = execute("-t", MIXES.get(workload), operations);
+        records += execution.output.count("INSERT");
+        return execution.results(label("workload " + workload), operations);
     }
 
-    private YcsbOutput execute(final String phase, final List<String> mix, final long operations) throws IOException {
+    private Execution execute(final String phase, final List<String> mix, final long operations) throws IOException {
         final List<String> command = MemberProcess.javaCommand(List.of("-XX:+UseParallelGC"), ClassPaths.of(product), "site.ycsb.Client");
         command.add(phase);
         // Order matters: a later property overrides an earlier one.
         Stream.of(common, mix, List.of("recordcount=" + records, "operationcount=" + operations)).flatMap(List::stream)
             .forEach(property -> Collections.addAll(command, "-p", property));
         final Path file = directory.resolve("ycsb-output.txt");
-        Programs.await(new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(file.toFile()).start(), TIMEOUT);
-        return new YcsbOutput(Files.readString(file));
+        try (PauseDetector detector = PauseDetector.start()) {
+            final double cores = await(new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(file.toFile()).start());
+            final MachinePauses pauses = detector.stop();
+            return new Execution(new YcsbOutput(Files.readString(file)), pauses, cores);
+        }
+    }
+
+    /** Waits for the client, and returns the cores that it used. Its processor time can be read only while it runs. */
+    private static double await(final Process client) throws IOException {
+        final long startNs = System.nanoTime();
+        final double[] cores = new double[1];
+        final BackgroundLoop meter = new BackgroundLoop("ycsb-cores", () -> {
+            client.info().totalCpuDuration().ifPresent(time -> cores[0] = (double) time.toNanos() / (System.nanoTime() - startNs));
+            LockSupport.parkNanos(METER_NS);
+        });
+        meter.start();
+        try {
+            Programs.await(client, TIMEOUT);
+        } finally {
+            meter.stop();
+        }
+        return cores[0];
+    }
+
+    /** One run of the client. Its pauses were watched from this process, which is under the same quota. */
+    private record Execution(YcsbOutput output, MachinePauses pauses, double cores) {
+        /** The client reports no single calls, so there is no percentile between the pauses. */
+        List<Result> results(final String phase, final long expected) {
+            return output.results(phase, expected).stream().map(result -> {
+                final PauseEffect seen = pauses.effectOn(result.latency(), List.of(), series -> true);
+                return PauseEffect.addTo(result, new PauseEffect(seen.share(), seen.limitCores(), cores, seen.betweenNs(), seen.decided()));
+            }).toList();
+        }
     }
 }

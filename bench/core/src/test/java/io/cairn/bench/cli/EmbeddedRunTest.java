@@ -4,6 +4,7 @@ import io.cairn.bench.cluster.NetworkPath;
 import io.cairn.bench.report.Baseline;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.TextReport;
 import io.cairn.bench.report.Timeline;
@@ -53,7 +54,11 @@ final class EmbeddedRunTest {
         commandLine.setErr(new PrintWriter(err, true));
         assertEquals(0, commandLine.execute(args.toArray(new String[0])), err.toString());
         assertEquals("", err.toString());
-        return Document.fromJson(Json.read(Files.readString(json)));
+        final Document document = Document.fromJson(Json.read(Files.readString(json)));
+        final boolean isWatched = !args.contains("--no-timeline") && !args.contains("recovery");
+        document.results().stream().filter(result -> result.latency() != null)
+            .forEach(result -> assertEquals(isWatched, PauseEffect.of(result) != null, "the pauses of " + result.label()));
+        return document;
     }
 
     private static void assertSound(final Result result) {

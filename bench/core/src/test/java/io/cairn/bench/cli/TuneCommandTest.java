@@ -2,6 +2,7 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
@@ -65,6 +66,7 @@ final class TuneCommandTest {
         final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
         assertEquals(2, document.results().size());
         assertEquals(2, document.runs().size());
+        document.results().forEach(result -> assertTrue(result.extraFields().containsKey(PauseEffect.FIELD), result.label()));
         assertTrue(text.contains("# a turn had too few calls to judge p99"), text);
         assertTrue(out.toString().contains("\nwarning: too few runs") && text.contains("\n# too few runs"), out + text);
         assertTrue(out.toString().contains("threading.mode stays auto, nothing else was tried"), out.toString());

@@ -1,6 +1,6 @@
 package io.cairn.bench.peers.capacity;
 
-import io.cairn.bench.peers.Comparison;
+import io.cairn.bench.pause.CallSample;
 import io.cairn.bench.peers.Footprint;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.PeersPlan;
@@ -32,6 +32,8 @@ public final class BatchesPeer extends Peer {
     private static final long DISK_SAMPLE_MS = 200;
 
     private final SharedStore store;
+    /** Allocated before the store opens, so that it does not count as the store's memory. */
+    private final CallSample sample = new CallSample(1);
     private long memoryBytesBefore;
 
     private BatchesPeer(final String name, final SharedStore store, final Supplier<String> configuration) {
@@ -61,10 +63,11 @@ public final class BatchesPeer extends Peer {
         final SeriesLoad load = new SeriesLoad(store, turn.isWarmUp() ? Math.min(WARM_UP_ROWS_MAX, turn.plan().keys()) : turn.plan().keys());
         final Optional<BlockDevice> device = BlockDevice.containing(turn.directory());
         final long writtenBefore = device.isPresent() ? device.get().writtenBytes() : 0;
-        final FutureTask<Histogram> reader = start("batches-reader", () -> load.readUntilAppended(turn.plan().seed()));
+        final String mode = turn.isSynced() ? "with fsync" : "without fsync";
+        final FutureTask<Result> reader = start("batches-reader", () -> load.readUntilAppended(turn.plan().seed(), mode, sample));
         final FutureTask<Long> peakDisk = start("batches-disk", () -> peakDiskBytes(turn.directory(), load));
         final Histogram appends;
-        final Histogram reads;
+        final Result reads;
         try {
             appends = load.append();
         } finally {
@@ -81,10 +84,8 @@ public final class BatchesPeer extends Peer {
             Programs.require("sync", "-f", turn.directory().toString());
             sizes.put(Footprint.WRITTEN, device.get().writtenBytes() - writtenBefore);
         }
-        final String mode = turn.isSynced() ? "with fsync" : "without fsync";
         return List.of(
-            new Result(Comparison.READ_BESIDE_BATCHES, mode, null, load.readsPerSecond(), reads.getTotalCount(), Latency.fromHistogram(reads),
-                null, Map.of()),
+            reads,
             once("append all rows", mode, appends, sizes),
             once("delete adjacent ranges", mode, adjacent, Map.of()),
             once("delete separate ranges", mode, separate, Map.of()));

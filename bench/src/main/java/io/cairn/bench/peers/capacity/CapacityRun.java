@@ -60,7 +60,6 @@ public final class CapacityRun {
     private static final int AFTER_LOAD_PARTS = 12;
     private static final int BULK_GETS_PER_SECOND = 1_000;
     private static final int BULK_CHECKED_KEYS = 5_000;
-    private static final double NS_PER_US = 1e3;
     private static final double MIB = 1 << 20;
     private static final double NS_PER_MS = 1e6;
     private static final double NS_PER_S = 1e9;
@@ -73,6 +72,7 @@ public final class CapacityRun {
     private final List<String> failures = new ArrayList<>();
     private final Map<String, MemoryLimit> memoryLimits = new LinkedHashMap<>();
     private final List<String> notes = new ArrayList<>();
+    private final CallPercentiles percentiles = new CallPercentiles();
     private String product;
     private String label;
     private String turnName;
@@ -187,7 +187,7 @@ public final class CapacityRun {
             recordMetric("start, first get with a cold page cache, ms", sendRequest(store, "open synced") / NS_PER_MS);
             for (final String phase : List.of("first", "next")) {
                 sendRequest(store, "paced " + START_CALLS_PER_SECOND + " " + START_THREADS + " " + START_PHASE_NS);
-                recordMetric("start, p90 of the " + phase + " 2 s, us", store.sendRequest("steady-latency 90") / NS_PER_US);
+                recordPercentile("start, p90 of the " + phase + " 2 s, us", "p90", store);
             }
         }
     }
@@ -242,6 +242,8 @@ public final class CapacityRun {
                 .run(plan.rate(), plan.warmUpNs(), (figure, value) -> { });
             final SteadyPhase phase = new SteadyPhase(store, device(), liveBytes, line -> results.accept(name + "steady, " + line));
             phase.run(plan.rate(), plan.sustainNs() > 0 ? plan.sustainNs() : STEADY_NS, (figure, value) -> recordMetric("steady, " + figure, value));
+            recordPercentile("steady, put p50, us", "p50", store);
+            recordPercentile("steady, put p99, us", "p99", store);
             if (isCairn(product)) {
                 recordMetric("steady, times that all snapshots were replaced", phase.turnovers());
             }
@@ -370,7 +372,7 @@ public final class CapacityRun {
             store.sync();
             sendRequest(store, "steady-reader " + BULK_GETS_PER_SECOND);
             recordMetric("bulk load, puts/s", keys * NS_PER_S / measureLoad(store, "bulk load", isSorted ? "bulk" : "load", "steady-stop"));
-            recordMetric("bulk load, p99 of a reader, us", store.sendRequest("steady-latency 99") / NS_PER_US);
+            recordPercentile("bulk load, p99 of a reader, us", "p99", store);
             sendRequest(store, "read " + BULK_CHECKED_KEYS);
         }
     }
@@ -502,6 +504,10 @@ public final class CapacityRun {
         return Math.max(HEAP_MIB_MIN, HEAP_MIB_MIN / 4 + (mibPerGib * keys * ServiceData.ENTRY_BYTES >> 30));
     }
 
+    private void recordPercentile(final String figure, final String percentile, final StoreProcess store) throws IOException {
+        recordMetric(figure, percentiles.add(label + figure, product, percentile, store.lastCalls()));
+    }
+
     private void recordMetric(final String figure, final double value) {
         metrics.computeIfAbsent(label + figure, name -> new LinkedHashMap<>()).computeIfAbsent(product, name -> new ArrayList<>()).add(value);
         results.accept(product + ": " + label + figure + ": " + format(figure, value));
@@ -520,6 +526,10 @@ public final class CapacityRun {
     /** Returns the value from each run, by metric and then by product. */
     public Map<String, Map<String, List<Double>>> metrics() {
         return metrics;
+    }
+
+    public CallPercentiles percentiles() {
+        return percentiles;
     }
 
     /** Returns one line per failed turn, starting with the product's name. */

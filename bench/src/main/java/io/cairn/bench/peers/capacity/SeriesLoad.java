@@ -1,6 +1,11 @@
 package io.cairn.bench.peers.capacity;
 
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.load.WatchedCalls;
+import io.cairn.bench.pause.CallSample;
+import io.cairn.bench.peers.Comparison;
+import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.Result;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Row;
@@ -11,6 +16,7 @@ import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -38,8 +44,6 @@ final class SeriesLoad {
     /** The writer sets these two, the second before {@link #appended} opens. */
     private volatile int writtenBatches;
     private volatile long appendedAtNs;
-    /** The reader sets it when it ends. */
-    private volatile double readsPerSecond;
 
     /** @param rows is rounded down to whole batches. A small load has smaller batches. */
     SeriesLoad(final SharedStore store, final int rows) {
@@ -74,11 +78,10 @@ final class SeriesLoad {
     }
 
     /** Makes every read that is due before the appends end, half of them in the newest batch, and times each from when it was due. */
-    Histogram readUntilAppended(final long seed) throws Exception {
+    Result readUntilAppended(final long seed, final String mode, final CallSample sample) throws Exception {
         final SplittableRandom random = new SplittableRandom(seed);
         final Histogram times = LatencyRecorder.newHistogram();
-        try (SharedStore.Client client = store.newClient()) {
-            firstBatch.await();
+        try (SharedStore.Client client = store.newClient(); WatchedCalls calls = watchFromFirstBatch(sample)) {
             final long startNs = System.nanoTime();
             long dueNs = startNs;
             boolean isDue = writtenBatches > 0;
@@ -89,6 +92,7 @@ final class SeriesLoad {
                     LockSupport.parkNanos(dueNs - System.nanoTime());
                 }
                 final byte[] value = random.nextInt(READS_PER_SCAN) == 0 ? client.scan(row.key(), 1).get(0).value() : client.get(row.key());
+                calls.record(dueNs, System.nanoTime() - dueNs);
                 recordSince(dueNs, times);
                 if (!Arrays.equals(row.value(), value)) {
                     throw new IllegalStateException("a row of batch " + batch + " was read with a wrong value");
@@ -96,13 +100,15 @@ final class SeriesLoad {
                 dueNs += READ_INTERVAL_NS;
                 isDue = appended.getCount() > 0 || appendedAtNs - dueNs > 0;
             }
-            readsPerSecond = times.getTotalCount() * 1e9 / (System.nanoTime() - startNs);
+            final double rate = times.getTotalCount() * 1e9 / (System.nanoTime() - startNs);
+            return calls.finish(
+                new Result(Comparison.READ_BESIDE_BATCHES, mode, null, rate, times.getTotalCount(), Latency.fromHistogram(times), null, Map.of()));
         }
-        return times;
     }
 
-    double readsPerSecond() {
-        return readsPerSecond;
+    private WatchedCalls watchFromFirstBatch(final CallSample sample) throws InterruptedException {
+        firstBatch.await();
+        return new WatchedCalls(sample);
     }
 
     /** Deletes series in one batch, with a range for each, and returns its time as one sample. All series from the first on must exist. */

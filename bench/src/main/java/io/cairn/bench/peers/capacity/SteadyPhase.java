@@ -7,12 +7,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.ObjDoubleConsumer;
 
-/** Overwrites the keys of a loaded store at a fixed rate, and measures write amplification, disk use and latency. Not thread-safe. */
+/** Overwrites the keys of a loaded store at a fixed rate, and measures write amplification and disk use. Not thread-safe. */
 final class SteadyPhase {
     private static final long REPORT_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NS = TimeUnit.SECONDS.toNanos(1);
     private static final double MIB = 1 << 20;
-    private static final double NS_PER_US = 1e3;
     private static final double NS_PER_S = 1e9;
 
     private final StoreProcess store;
@@ -60,8 +59,6 @@ final class SteadyPhase {
         figures.accept("keys and values, MiB", liveBytes / MIB);
         figures.accept("peak disk, MiB", peakBytes / MIB);
         figures.accept("peak disk / live", (double) peakBytes / liveBytes);
-        figures.accept("put p50, us", store.sendRequest("steady-latency 50") / NS_PER_US);
-        figures.accept("put p99, us", store.sendRequest("steady-latency 99") / NS_PER_US);
     }
 
     /** Returns how many times the entire set of snapshots was replaced during {@link #run}. */

@@ -2,6 +2,8 @@ package io.cairn.bench.peers.capacity;
 
 import io.cairn.bench.cluster.MemberProcesses;
 import io.cairn.bench.peers.service.StoreWorker;
+import io.cairn.bench.report.Json;
+import io.cairn.bench.report.Result;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
@@ -14,7 +16,9 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -54,6 +58,17 @@ final class StoreProcess implements AutoCloseable {
 
     /** Sends a command to the worker and returns its numeric reply. */
     long sendRequest(final String command) throws IOException {
+        return Long.parseLong(exchange(command));
+    }
+
+    /** Returns the calls of the last steady writer or reader, or of the last paced mix. */
+    Result lastCalls() throws IOException {
+        final Map<String, Object> json = new LinkedHashMap<>();
+        ((Map<?, ?>) Json.read(exchange("steady-result"))).forEach((name, value) -> json.put(name.toString(), value));
+        return Result.fromJson(json);
+    }
+
+    private String exchange(final String command) throws IOException {
         commands.println(command);
         final long startNs = System.nanoTime();
         while (System.nanoTime() - startNs < TimeUnit.HOURS.toNanos(TIMEOUT_HOURS)) {
@@ -61,7 +76,7 @@ final class StoreProcess implements AutoCloseable {
             if (replies.ready()) {
                 final String line = replies.readLine();
                 if (line.startsWith(StoreWorker.REPLY_PREFIX)) {
-                    return Long.parseLong(line.substring(StoreWorker.REPLY_PREFIX.length()));
+                    return line.substring(StoreWorker.REPLY_PREFIX.length());
                 }
                 lastOutput = line;
             } else if (!wasAlive) {

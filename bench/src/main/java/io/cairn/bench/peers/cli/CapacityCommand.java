@@ -7,10 +7,12 @@ import io.cairn.bench.cli.DataDirectory;
 import io.cairn.bench.cli.Failures;
 import io.cairn.bench.cli.OutputOptions;
 import io.cairn.bench.peers.capacity.BaselineBuild;
+import io.cairn.bench.peers.capacity.CallPercentiles;
 import io.cairn.bench.peers.capacity.CapacityPlan;
 import io.cairn.bench.peers.capacity.CapacityRun;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Spread;
 import io.cairn.bench.workload.ServiceData;
 import io.cairn.engine.config.ConfigKeys;
@@ -210,6 +212,8 @@ final class CapacityCommand extends BenchCommand {
         final String head = values.size() == 1 ? "%-48s" : "%-56s";
         final List<String> columns = columns();
         final boolean hasRatios = baseline != null && columns.contains("cairn");
+        final CallPercentiles percentiles = run.percentiles();
+        percentiles.warnings().forEach(warning -> out.println("warning: " + warning));
         if (!run.metrics().isEmpty()) {
             out.printf(head, "");
             columns.forEach(product -> out.printf(cell, product));
@@ -218,7 +222,14 @@ final class CapacityCommand extends BenchCommand {
         run.metrics().forEach((figure, byProduct) -> {
             out.printf(head, figure);
             columns.forEach(product -> out.printf(cell, summary(figure, byProduct.get(product))));
-            out.println(hasRatios ? String.format("%18s", ratio(byProduct.get("cairn"), byProduct.get(CapacityRun.BASELINE))) : "");
+            final boolean isDecided = percentiles.isDecided(figure, "cairn") || percentiles.isDecided(figure, CapacityRun.BASELINE);
+            final String ratio = isDecided ? "undecided" : ratio(byProduct.get("cairn"), byProduct.get(CapacityRun.BASELINE));
+            out.println(hasRatios ? String.format("%18s", ratio) : "");
+            if (percentiles.isReached(figure)) {
+                out.printf(head, "  between pauses (*: the pauses decide it)");
+                columns.forEach(product -> out.printf(cell, percentiles.between(figure, product)));
+                out.println();
+            }
         });
         run.notes().forEach(out::println);
         run.failures().forEach(failure -> out.println("failed: " + failure));
@@ -231,6 +242,7 @@ final class CapacityCommand extends BenchCommand {
             document.put("arguments", spec.root().commandLine().getParseResult().originalArgs());
             document.put("machine", MachineFacts.collect(directory.path()));
             document.put("figures", run.metrics());
+            document.put(PauseEffect.FIELD, percentiles.toJson());
             document.put("remarks", run.notes());
             document.put("failures", run.failures());
             Files.writeString(json, Json.write(document));

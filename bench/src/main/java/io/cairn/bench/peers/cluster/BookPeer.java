@@ -12,6 +12,7 @@ import io.cairn.bench.process.BackgroundLoop;
 import io.cairn.bench.process.Threads;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Latency;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.cli.options.MachineClass;
 import org.HdrHistogram.Histogram;
@@ -121,6 +122,7 @@ public final class BookPeer extends Peer {
     private List<Result> phase(final long durationNs, final SnapshotWatch snapshot) {
         flow.eventDelays.reset();
         flow.timerDelays.reset();
+        flow.sample.reset();
         final PhaseOutcome outcome =
             session.openLoopWhile(COMMANDS, noKeys, plan.rate, durationNs + TIMEOUT_NS, new Schedule(durationNs, snapshot)).requireSuccess("orders");
         if (snapshot != null && !snapshot.isWritten()) {
@@ -130,12 +132,15 @@ public final class BookPeer extends Peer {
         final String suffix = snapshot == null ? "" : " with snapshot";
         final Map<String, Object> fields = snapshot == null ? Map.of() : Map.of(SNAPSHOT_TIME, snapshot.durationNs());
         final Result orders = new Series("order" + suffix, LoadOperation.PUT, plan.rate, fields).add(outcome).withoutThreads();
-        return List.of(orders, delays("event" + suffix, flow.eventDelays, orders), delays("timer" + suffix, flow.timerDelays, orders));
+        return List.of(orders, delays("event" + suffix, flow.eventDelays, OrderFlow.EVENTS, orders),
+            delays("timer" + suffix, flow.timerDelays, OrderFlow.TIMERS, orders));
     }
 
-    private static Result delays(final String name, final Histogram delays, final Result orders) {
+    private Result delays(final String name, final Histogram delays, final int series, final Result orders) {
         final long count = delays.getTotalCount();
-        return new Result(name, "open", null, orders.achievedRate() * count / orders.count(), count, Latency.fromHistogram(delays), null, Map.of());
+        final Latency latency = Latency.fromHistogram(delays);
+        return PauseEffect.addTo(new Result(name, "open", null, orders.achievedRate() * count / orders.count(), count, latency, null, Map.of()),
+            session.trace().pauses().effectOn(latency, List.of(flow.sample), each -> each == series));
     }
 
     /** Says whether a phase goes on. It is first asked when the first order is due. */

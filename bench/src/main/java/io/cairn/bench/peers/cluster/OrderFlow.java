@@ -1,6 +1,7 @@
 package io.cairn.bench.peers.cluster;
 
 import io.cairn.bench.load.LatencyRecorder;
+import io.cairn.bench.pause.CallSample;
 import io.cairn.fsm.Event;
 import org.HdrHistogram.Histogram;
 import org.agrona.MutableDirectBuffer;
@@ -25,6 +26,10 @@ final class OrderFlow implements Consumer<Event> {
         TRADING
     }
 
+    /** The series of {@link #sample}. */
+    static final int EVENTS = 0;
+    static final int TIMERS = 1;
+
     private static final int TRADERS = 1 << 20;
     private static final int MID_PRICE = 50_000;
     private static final int NEAR_PRICES = 16;
@@ -39,6 +44,7 @@ final class OrderFlow implements Consumer<Event> {
     final Histogram eventDelays = LatencyRecorder.newHistogram();
     /** From an order's deadline until the event of its expiry arrived, less the shortest time that any event took from its timestamp. */
     final Histogram timerDelays = LatencyRecorder.newHistogram();
+    final CallSample sample = new CallSample(1);
 
     private final NanoClock clock;
     /** By trader: whether the first event is still to come, when the order was due, and its deadline while it rests, or else 0. */
@@ -127,7 +133,7 @@ final class OrderFlow implements Consumer<Event> {
         if (isUnreported[trader]) {
             isUnreported[trader] = false;
             openCount--;
-            record(eventDelays, nowNs - dueNs[trader]);
+            record(EVENTS, dueNs[trader], nowNs);
         }
         final boolean hasRested = event.key()[at + 1] == 'r';
         final boolean hasExpired = event.key()[at + 1] == 'e';
@@ -136,7 +142,7 @@ final class OrderFlow implements Consumer<Event> {
             if (deadlineMs[trader] == 0 || event.timestampMs() < deadlineMs[trader]) {
                 throw new IllegalStateException("the order of trader " + trader + " expired early or twice");
             }
-            record(timerDelays, nowNs - deadlineMs[trader] * NANOS_PER_MILLI - clockOffsetNs);
+            record(TIMERS, deadlineMs[trader] * NANOS_PER_MILLI + clockOffsetNs, nowNs);
         }
         if (hasRested && lifetimeMs[trader] != 0) {
             deadlineMs[trader] = event.timestampMs() + lifetimeMs[trader];
@@ -147,8 +153,9 @@ final class OrderFlow implements Consumer<Event> {
         }
     }
 
-    private static void record(final Histogram histogram, final long delayNs) {
-        histogram.recordValue(Math.max(0, Math.min(delayNs, LatencyRecorder.HIGHEST_NS)));
+    private void record(final int series, final long sinceNs, final long nowNs) {
+        (series == EVENTS ? eventDelays : timerDelays).recordValue(Math.max(0, Math.min(nowNs - sinceNs, LatencyRecorder.HIGHEST_NS)));
+        sample.record(series, sinceNs, nowNs - sinceNs);
     }
 
     /** Returns the number of orders of which an event must still come. */

@@ -2,6 +2,7 @@ package io.cairn.bench.peers.service;
 
 import io.cairn.bench.peers.store.SharedLmdb;
 import io.cairn.bench.peers.store.SharedRocks;
+import io.cairn.bench.report.Json;
 import io.cairn.bench.workload.ServiceData;
 import io.cairn.bench.workload.SharedCairn;
 import io.cairn.bench.workload.SharedStore;
@@ -31,7 +32,7 @@ import java.util.stream.IntStream;
 
 /**
  * The child process of a capacity benchmark. It runs one store on the data of the service workload, without fsync unless it is opened with "open
- * synced". It reads one command per line from standard input, replies to each with {@link #REPLY_PREFIX} and a number, and exits at the end of input.
+ * synced". It reads one command per line from standard input, replies to each with {@link #REPLY_PREFIX} and a value, and exits at the end of input.
  *
  * <p>Arguments: the product, the directory, the number of keys, the memory limit in bytes, and Cairn's settings as KEY=VALUE.
  *
@@ -102,11 +103,11 @@ public final class StoreWorker {
      * <li>"load", "bulk" and "delete": the live bytes.
      * <li>"loaded": the number of keys written by the last load.
      * <li>"get", "put" and "mix": operations per second.
-     * <li>"steady-...": a measurement of the last steady writer or reader, or of the last "paced" mix.
+     * <li>"steady-...": a measurement of the last steady writer or reader, or of the last "paced" mix. "steady-result" is JSON.
      * <li>Any other command: its duration in nanoseconds.
      * </ul>
      */
-    private long execute(final String[] words) throws Exception {
+    private Object execute(final String[] words) throws Exception {
         return switch (words[0]) {
             case "load" -> load(words.length > 1 ? Long.parseLong(words[1]) : Long.MAX_VALUE);
             case "bulk" -> {
@@ -123,7 +124,7 @@ public final class StoreWorker {
             }
             case "steady-puts" -> writer.calls();
             case "steady-bytes" -> writer.bytesPut();
-            case "steady-latency" -> written.total("", Map.of()).latency().percentile("p" + words[1]);
+            case "steady-result" -> Json.write(written.total("", Map.of()).toJson()).replace('\n', ' ');
             default -> time(words);
         };
     }

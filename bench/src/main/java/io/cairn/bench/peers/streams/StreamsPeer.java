@@ -111,12 +111,7 @@ public final class StreamsPeer extends Peer {
 
     @Override
     public List<Result> measure(final Turn turn) throws Exception {
-        final List<Result> results = new ArrayList<>();
-        final LoadSession session = turn.session(new CallTarget(this::run), 1);
-        results.add(turn.closedLoop(session, "put", LoadOperation.PUT, 1));
-        results.add(turn.openLoop(session, "put", LoadOperation.PUT));
-        results.add(turn.closedLoop(session, "get", LoadOperation.GET, 1));
-        results.add(turn.closedLoop(session, "scan of " + SCAN_ROWS, LoadOperation.SCAN, 1));
+        final List<Result> results = measureCalls(turn);
         results.add(turn.throughput("restore", this::restore));
         results.add(sustained(turn, "get", LoadOperation.GET, SHORT_PHASE_FACTOR));
         results.add(sustained(turn, "put", LoadOperation.PUT, LONG_PHASE_FACTOR));
@@ -124,6 +119,7 @@ public final class StreamsPeer extends Peer {
         store.commit(Map.of(CHANGELOG, valueVersion));
         store.close();
         open(turn, true);
+        final LoadSession session = turn.session(new CallTarget(this::run), 1);
         results.add(turn.closedLoop(session, "put, transactional", LoadOperation.PUT, 1));
         results.add(turn.openLoop(session, "put, transactional", LoadOperation.PUT));
         results.add(sustained(turn, "put, transactional", LoadOperation.PUT, 2 * SHORT_PHASE_FACTOR));
@@ -135,13 +131,25 @@ public final class StreamsPeer extends Peer {
         final long durationNs = turn.isWarmUp() ? plan.durationNs() : phases * plan.durationNs();
         final SplittableRandom keys = new SplittableRandom(plan.seed());
         System.gc();
-        final SustainedLoad load = new SustainedLoad();
-        do {
-            if (!run(operation, keys.nextInt(plan.keys()))) {
-                throw new IllegalStateException(series + ": an answer was wrong");
-            }
-        } while (load.onDone() < durationNs);
-        return load.result(series);
+        try (SustainedLoad load = new SustainedLoad()) {
+            do {
+                if (!run(operation, keys.nextInt(plan.keys()))) {
+                    throw new IllegalStateException(series + ": an answer was wrong");
+                }
+            } while (load.onDone() < durationNs);
+            return load.result(series);
+        }
+    }
+
+    /** The session ends with this method, so that its histograms and samples do not count as the store's memory. */
+    private List<Result> measureCalls(final Turn turn) {
+        final List<Result> results = new ArrayList<>();
+        final LoadSession session = turn.session(new CallTarget(this::run), 1);
+        results.add(turn.closedLoop(session, "put", LoadOperation.PUT, 1));
+        results.add(turn.openLoop(session, "put", LoadOperation.PUT));
+        results.add(turn.closedLoop(session, "get", LoadOperation.GET, 1));
+        results.add(turn.closedLoop(session, "scan of " + SCAN_ROWS, LoadOperation.SCAN, 1));
+        return results;
     }
 
     private boolean run(final int operation, final int number) {

@@ -7,6 +7,7 @@ import io.cairn.bench.peers.SustainedLoad;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Result;
 import io.cairn.streams.CairnDslStoreSuppliers;
+import org.agrona.CloseHelper;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -97,7 +98,12 @@ public final class TopologyPeer extends Peer {
     @Override
     public List<Result> measure(final Turn turn) throws Exception {
         final Count count = new Count((long) PASSES * keys);
-        final Result aggregated = run(application(turn, count, "first"), count.result);
+        final Result aggregated;
+        try {
+            aggregated = run(application(turn, count, "first"), count.result);
+        } finally {
+            CloseHelper.close(count.load);
+        }
         final Restore restore = new Restore();
         final KafkaStreams blank = application(turn, count, "second");
         blank.setGlobalStateRestoreListener(restore);

@@ -3,6 +3,7 @@ package io.cairn.bench.peers.cluster;
 import io.cairn.bench.cli.CommandLines;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
+import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.BeforeAll;
@@ -101,6 +102,7 @@ final class BookTest {
             "--runs", "1", "--json", json.toString()), text::toString);
 
         final List<Result> results = Document.fromJson(Json.read(Files.readString(json))).results();
+        results.forEach(result -> assertTrue(result.extraFields().containsKey(PauseEffect.FIELD), result.label()));
         for (final String product : List.of("cairn", "aeron-cluster")) {
             final Map<String, Long> counts = results.stream().filter(result -> product.equals(result.extraFields().get(Result.VARIANT)))
                 .collect(Collectors.toMap(Result::operation, Result::count));
