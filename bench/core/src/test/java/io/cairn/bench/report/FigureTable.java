@@ -55,14 +55,18 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
             final MeasuredRuns.Figure figure = found.orElseThrow(
                 () -> new IllegalArgumentException(row.figure + " was not measured: run bench/figures/measure " + row.figure.benchmark()));
             final Map<String, List<Double>> products = runs.of(figure);
+            final Map<String, List<Double>> paused = runs.betweenPauses(figure);
             out.append("| ").append(row.label.replace("*", row.figure.match(figure).orElseThrow()));
             for (final Column column : columns) {
                 final Spread cell = cell(products, column);
                 out.append(cell == null ? " |" : " | " + text(cell, row.figure.metric(), isDetailed));
+                final Spread between = cell(paused, column);
+                out.append(between == null || between.median() == 0 ? "" : ", " + text(between, row.figure.metric(), false) + " between pauses");
             }
             if (hasPeers) {
                 final Spread baseline = baseline(products, figure.metric());
-                final String verdict = verdict(products, figure.metric(), baseline, runs.fewestCalls(figure));
+                final String verdict = isDecidedByPauses(paused) ? "undecided, the machine's pauses decide it" :
+                    verdict(products, figure.metric(), baseline, runs.fewestCalls(figure));
                 out.append(verdict.isEmpty() ? " |" : " | " + verdict)
                     .append(baseline == null ? "" : "; plain group commit " + text(baseline, figure.metric(), true));
             }
@@ -77,6 +81,10 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
     List<String> commits(final MeasuredRuns runs) {
         return rows.stream().map(row -> runs.sources.get(row.figure.benchmark())).filter(Objects::nonNull).map(MeasuredRuns.Source::commit)
             .distinct().toList();
+    }
+
+    private boolean isDecidedByPauses(final Map<String, List<Double>> paused) {
+        return cell(paused, columns.get(0)) != null || columns.stream().filter(FigureTable::isPeer).anyMatch(peer -> cell(paused, peer) != null);
     }
 
     private static boolean isPeer(final Column column) {

@@ -31,6 +31,9 @@ final class MeasuredRuns {
     /** The product under which the runs of the plain group commit are stored. */
     static final String GROUP_COMMIT = "group-commit";
 
+    /** Ends the metric that is stored if the machine's pauses decide a product's figure. Its value is the one between them, or 0 if unknown. */
+    static final String BETWEEN_PAUSES = " between pauses";
+
     private static final List<String> FIELDS = List.of(Summary.CORES, "diskBytes", "memoryBytes", "snapshotWrittenNs");
     private static final Map<String, Double> NS_PER_UNIT = Map.of("us", 1e3, "ms", 1e6, "s", 1e9);
 
@@ -67,7 +70,8 @@ final class MeasuredRuns {
     void write(final Path file, final Predicate<Figure> isUsed) throws IOException {
         final List<String> lines = new ArrayList<>();
         final Predicate<Figure> isNeeded = isUsed.or(figure -> CALLS.equals(figure.metric())
-            && Latency.KEYS.stream().anyMatch(key -> isUsed.test(new Figure(figure.benchmark(), figure.series(), key))));
+            && Latency.KEYS.stream().anyMatch(key -> isUsed.test(new Figure(figure.benchmark(), figure.series(), key))))
+            .or(figure -> isUsed.test(new Figure(figure.benchmark(), figure.series(), figure.metric().replace(BETWEEN_PAUSES, ""))));
         sources.forEach((benchmark, source) -> {
             lines.add(String.join("\t", benchmark, source.commit(), source.command()));
             values.keySet().stream().filter(figure -> figure.benchmark().equals(benchmark)).filter(isNeeded).forEach(figure ->
@@ -89,6 +93,11 @@ final class MeasuredRuns {
     long fewestCalls(final Figure figure) {
         return values.getOrDefault(new Figure(figure.benchmark(), figure.series(), CALLS), Map.of()).values().stream().flatMap(List::stream)
             .mapToLong(Double::longValue).min().orElse(Long.MAX_VALUE);
+    }
+
+    /** Returns the value between the pauses, for each product whose figure they decide. */
+    Map<String, List<Double>> betweenPauses(final Figure figure) {
+        return values.getOrDefault(new Figure(figure.benchmark(), figure.series(), figure.metric() + BETWEEN_PAUSES), Map.of());
     }
 
     /** Returns the runs of each product. */
@@ -113,8 +122,20 @@ final class MeasuredRuns {
         if ("capacity".equals(json.get("command"))) {
             ((Map<?, ?>) json.get("figures")).forEach((name, products) -> ((Map<?, ?>) products).forEach((store, runs) ->
                 ((List<?>) runs).forEach(run -> addCapacity(benchmark, name.toString(), store.toString(), ((Number) run).doubleValue()))));
+            Json.fields(json.get(PauseEffect.FIELD)).forEach((name, figure) -> addCapacityPauses(benchmark, name, Json.fields(figure)));
         } else {
             load(benchmark, Document.fromJson(json));
+        }
+    }
+
+    private void addCapacityPauses(final String benchmark, final String name, final Map<String, Object> figure) {
+        Json.fields(figure.get("products")).forEach((product, json) -> addPauses(new Figure(benchmark, name, TIME), product,
+            figure.get("percentile").toString(), PauseEffect.of(Result.fromJson(Json.object(PauseEffect.FIELD, json)))));
+    }
+
+    private void addPauses(final Figure figure, final String product, final String percentile, final PauseEffect effect) {
+        if (effect != null && effect.decides(percentile)) {
+            add(figure.benchmark(), figure.series(), figure.metric() + BETWEEN_PAUSES, product, effect.betweenNs().getOrDefault(percentile, 0L));
         }
     }
 
@@ -145,6 +166,9 @@ final class MeasuredRuns {
         });
         final Set<String> withBaseline = new HashSet<>();
         for (final Result result : document.results()) {
+            final String product = result.extraFields().getOrDefault(Result.VARIANT, "cairn").toString();
+            final PauseEffect effect = PauseEffect.ofRuns(document.runsOf(result));
+            PauseEffect.PERCENTILES.forEach(key -> addPauses(new Figure(benchmark, result.series(), key), product, key, effect));
             if (withBaseline.add(result.series())) {
                 Baseline.groupCommitRuns(document.baselines(), result, document.durability())
                     .forEach(run -> Latency.KEYS.forEach(key -> add(benchmark, result.series(), key, GROUP_COMMIT, run.percentile(key))));

@@ -2,6 +2,7 @@ package io.cairn.bench.report;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -104,6 +105,28 @@ class PublishedFiguresTest {
         final String table = FigureTable.parse(List.of("t | gets | cairn=Cairn | a=A", "  get | kv | get | p99")).get(0).render(sample, false);
 
         assertTrue(table.endsWith(" | undecided, too few calls |\n"), table);
+    }
+
+    @Test
+    void shouldGiveNoVerdictOnAPercentileThatThePausesDecide(@TempDir final Path directory) throws IOException {
+        final List<Result> run = List.of(get("cairn", 1_000_000, List.of()), get("a", 9_000_000, List.of("p99")));
+        Files.write(directory.resolve("kv.source"), List.of("commit", "run get"));
+        Files.writeString(directory.resolve("kv.json"),
+            Json.write(new Document("run", null, null, Map.of(), Map.of(), run, List.of(), List.of(run, run, run), Map.of()).toJson()));
+        final MeasuredRuns measured = new MeasuredRuns();
+        measured.load(directory);
+        measured.write(directory.resolve("runs.tsv"), new MeasuredRuns.Figure("kv", "get", "p99")::equals);
+
+        final String table = FigureTable.parse(List.of("t | gets | cairn=Cairn | a=A", "  get | kv | get | p99")).get(0)
+            .render(MeasuredRuns.read(directory.resolve("runs.tsv")), false);
+
+        assertTrue(table.contains("| 1.00 ms | 9.00 ms, 500 µs between pauses | undecided, the machine's pauses decide it |"), table);
+    }
+
+    private static Result get(final String product, final long ns, final List<String> decided) {
+        final Latency latency = Latency.of(new long[] {ns, ns, ns, ns, ns, ns}, List.of());
+        return PauseEffect.addTo(new Result("get", "", null, 1, 10_000, latency, null, Map.of(Result.VARIANT, product)),
+            new PauseEffect(0.1, 0, 1, Map.of("p99", 500_000L), decided));
     }
 
     @Test
