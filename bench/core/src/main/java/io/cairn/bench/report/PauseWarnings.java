@@ -9,7 +9,7 @@ public final class PauseWarnings {
     private PauseWarnings() {
     }
 
-    /** Returns the warning about these results, each merged from its runs, or none. */
+    /** Returns the warning about these results, each with the effect on all its runs, or none. */
     public static List<String> of(final Collection<Result> merged) {
         final List<Result> results = List.copyOf(merged);
         return new PauseReport(new Document("", null, null, Map.of(), Map.of(), results, List.of(), List.of(results), Map.of())).warnings();

@@ -5,7 +5,7 @@ import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 final class ClassPathsTest {
-    private static final String COMMON = "target/classes:lib/agrona-2.4.1.jar";
+    private static final String COMMON = "target/classes:lib/agrona-2.4.1.jar:lib/jackson-core-2.18.0.jar";
     private static final String ALL = COMMON + ":lib/kafka_2.13-4.4.0.jar:lib/rocksdbjni-11.8.1.jar:lib/jffi-1.3.14-native.jar:lib/grpc-core-1.6.jar";
 
     @Test

@@ -30,7 +30,13 @@ public final class CallPercentiles {
 
     /** Returns the warning with each store's share of paused time, or none. */
     public List<String> warnings() {
-        return PauseWarnings.of(runs.values().stream().flatMap(products -> products.values().stream()).map(Result::merge).toList());
+        return PauseWarnings.of(
+            runs.values().stream().flatMap(products -> products.values().stream()).map(CallPercentiles::summarize).toList());
+    }
+
+    /** Returns one of the runs, with the effect on all of them. */
+    private static Result summarize(final List<Result> results) {
+        return PauseEffect.addTo(results.get(0), PauseEffect.ofRuns(results));
     }
 
     /** Returns true if the figure is a percentile, and the pauses of any product can reach it. */
@@ -63,7 +69,7 @@ public final class CallPercentiles {
         final Map<String, Object> json = new LinkedHashMap<>();
         runs.forEach((figure, products) -> {
             final Map<String, Object> effects = new LinkedHashMap<>();
-            products.forEach((product, results) -> effects.put(product, Result.merge(results).extraFields().get(PauseEffect.FIELD)));
+            products.forEach((product, results) -> effects.put(product, summarize(results).extraFields().get(PauseEffect.FIELD)));
             json.put(figure, Json.object("percentile", percentiles.get(figure), "products", effects));
         });
         return json;

@@ -124,7 +124,7 @@ public final class StoreWorker {
             }
             case "steady-puts" -> writer.calls();
             case "steady-bytes" -> writer.bytesPut();
-            case "steady-result" -> Json.write(written.total("", Map.of()).toJson()).replace('\n', ' ');
+            case "steady-result" -> Json.writeCompact(written.total("", Map.of()).toJson());
             default -> time(words);
         };
     }
