@@ -98,7 +98,8 @@ final class TuneReport {
         head.add("date:       " + machine.get("finishedAt"));
         head.add("Each figure is the median of " + plan.runs() + " turns of " + Figures.nanos(plan.durationNs()) + " (lowest to highest), at "
             + Figures.count(plan.rate())
-            + (workload == null ? " puts per second; cores are what the engine took." : " calls per second; cores include the calling threads."));
+            + (workload == null ? " puts per second; cores are what the engine and the pause detector took." :
+                " calls per second; cores include the calling threads."));
         if (MachineFacts.loadWarning() != null) {
             head.add(MachineFacts.loadWarning());
         }
