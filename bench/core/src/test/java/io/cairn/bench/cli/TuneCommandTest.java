@@ -97,7 +97,7 @@ final class TuneCommandTest {
         assertEquals(0, run("tune --allocation-free --profile small --durability os --only state.huge.pages --runs 2 --duration 20ms --rate 1000 "
             + "--keys 100 --out DIR/tuned"), err.toString());
 
-        assertTrue(Files.readString(directory.resolve("tuned")).contains("cores are what the engine took"));
+        assertTrue(Files.readString(directory.resolve("tuned")).contains("cores are what the engine and the pause detector took"));
     }
 
     @Test
