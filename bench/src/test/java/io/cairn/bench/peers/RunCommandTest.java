@@ -54,6 +54,8 @@ final class RunCommandTest {
         "1|tails|neither a file nor a built-in workload",
         "2|tail --duration 5|--duration 5: expected a time with its unit",
         "1|tail --keys 10m --variant profile=small|state.memory.max is 1.00 GiB",
+        "2|tail --rate 1,5k|write several rates like",
+        "2|tail --p99-bound 2ms|is for several rates",
         "2|tail --peers oracle|there are rocksdb, lmdb",
         "1|tail --peers lmdb --durability interval|no counterpart",
         "2|tail --variant threading.mode=../a|write it like",
@@ -104,6 +106,22 @@ final class RunCommandTest {
         final String shown = reportOnATerminal(directory.resolve("out.json"));
         assertTrue(shown.contains("cairn:threading.mode=shared against rocksdb"), shown);
         assertEquals(List.of(), shown.lines().filter(line -> line.length() > 120).toList());
+    }
+
+    @Test
+    void shouldMeasureEachRateAndThreadCountAsASeriesOfItsOwn() throws IOException {
+        Files.writeString(directory.resolve("w"), "keys = 300\nmix = get 50%, put 50%\nthreads = 1, 2\nwriters = 1\nrate = max, 2k, 1k\n");
+
+        assertEquals(0, run("DIR/w --duration 20ms --profile small --runs 1 --no-timeline --p99-bound 5ms --json DIR/out.json"), err.toString());
+
+        final Document document = Document.fromJson(Json.read(Files.readString(directory.resolve("out.json"))));
+        assertEquals(3 * 2 * 4, document.results().stream().map(Result::label).distinct().count());
+        assertEquals(3 * 2 * 4, Summary.summarize(document.runs()).size());
+        assertEquals(List.of(1_000L, 1_000L, 2_000L, 2_000L),
+            document.runs().get(0).stream().filter(result -> "all".equals(result.operation())).map(Result::rate).limit(4).toList());
+        assertTrue(out.toString().contains("Highest rate with p99 within 5 ms:\n  cairn, 1 thread "), out.toString());
+        assertTrue(out.toString().contains("plain group commit, 500/s"), out.toString());
+        assertEquals(List.of(), out.toString().lines().filter(line -> line.contains("mostly queueing")).toList());
     }
 
     private String reportOnATerminal(final Path json) throws IOException, InterruptedException {
@@ -249,7 +267,7 @@ final class RunCommandTest {
                 err.toString());
 
             Files.writeString(directory.resolve("w"), "key.order = ascending\nmix = batch 25%, transaction 50%, delete 25%\nttl = 1h\n");
-            assertEquals(0, run("DIR/w --keys 20 --rate 200 --duration 100ms --runs 1 --no-timeline --cluster " + members.endpoints()),
+            assertEquals(0, run("DIR/w --keys 20 --rate 200,1k --duration 100ms --runs 1 --no-timeline --cluster " + members.endpoints()),
                 err.toString());
 
             assertTrue(out.toString().contains("the cluster's own durability applies"), out.toString());

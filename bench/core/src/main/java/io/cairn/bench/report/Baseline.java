@@ -76,6 +76,11 @@ public record Baseline(String name, Latency latency, Map<String, Object> extraFi
             + Figures.ratio((double) series.latency().p50() / latency.p50()) + " that of " + label() + " (" + Figures.nanos(latency.p50()) + ")");
     }
 
+    /** Returns a copy that names its rate if it is the first plain group commit, for reports that have one at each of several rates. */
+    public Baseline withRateInName() {
+        return GROUP_COMMIT.equals(name) ? new Baseline(name + "At" + rate(), latency, extraFields) : this;
+    }
+
     boolean isGroupCommit() {
         return name.startsWith(GROUP_COMMIT);
     }
@@ -90,9 +95,10 @@ public record Baseline(String name, Latency latency, Map<String, Object> extraFi
      * @param durability the durability of a series that does not name its own.
      */
     static Optional<Baseline> groupCommit(final List<Baseline> baselines, final Result series, final String durability) {
+        final Long rate = series.extraFields().get(Result.WRITE_RATE) instanceof final Number writes ? (Long) writes.longValue() : series.rate();
         return baselines.stream()
             .filter(baseline -> baseline.isGroupCommit() && series.waitsForFsync(durability) && (baseline.rate() == null) == (series.rate() == null))
-            .min(Comparator.comparingLong(baseline -> baseline.rate() == null ? 0 : Math.abs(baseline.rate() - series.rate())));
+            .min(Comparator.comparingLong(baseline -> baseline.rate() == null ? 0 : Math.abs(baseline.rate() - rate)));
     }
 
     /** Returns each run of the series' {@link #groupCommit}, or none if it has no such baseline. */

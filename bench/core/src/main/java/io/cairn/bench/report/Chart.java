@@ -5,7 +5,7 @@ import java.util.Locale;
 
 /** Draws the frame, axes and elements of a chart as SVG. Colours come from the page's style sheet, so one drawing serves light and dark themes. */
 public final class Chart {
-    /** The width of every chart. */
+    /** The width of a chart that fills the page. */
     public static final int WIDTH = 1000;
 
     private final Axis x;
@@ -18,9 +18,13 @@ public final class Chart {
      * @param attributes further attributes of the {@code svg} element, each after a space.
      */
     public Chart(final String styleClass, final String title, final int height, final String attributes, final Axis x, final Axis y) {
+        this(styleClass, title, WIDTH, height, attributes, x, y);
+    }
+
+    Chart(final String styleClass, final String title, final int width, final int height, final String attributes, final Axis x, final Axis y) {
         this.x = x;
         this.y = y;
-        print("<svg class=\"%s\" viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"%s\"%s>", styleClass, WIDTH, height, title, attributes);
+        print("<svg class=\"%s\" viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"%s\"%s>", styleClass, width, height, title, attributes);
     }
 
     /** Draws the grid and the labels of both axes. The vertical lines end at the pixel {@code bottom}, above their labels and the caption. */

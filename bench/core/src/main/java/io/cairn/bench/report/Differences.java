@@ -103,8 +103,9 @@ public record Differences(List<Document> documents, List<String> names, double t
         final Result other = document.results().stream().filter(base::isSameSeries).findFirst().orElse(null);
         if (other == null) {
             return new Pair(base.label(), name, List.of(), document.results().stream()
-                .filter(result -> result.key().equals(base.key()) && result.rate() != null).findFirst()
-                .map(result -> "measured at " + Figures.count(result.rate()) + "/s, so not comparable").orElse("not in this document"));
+                .filter(result -> result.key().equals(base.key()) && result.rate() != null).map(result -> RateSweep.perSecond(result.rate()))
+                .reduce((one, next) -> one + ", " + next).map(rates -> "measured at " + rates + ", so not comparable")
+                .orElse("not in this document"));
         }
         final List<Result> baseRuns = documents.get(0).runsOf(base);
         final List<Result> otherRuns = document.runsOf(other);

@@ -58,6 +58,9 @@ public record Document(
             .mapToObj(i -> Json.object("run", i + 1, "results", runs.get(i).stream().map(Result::toJson).toList())).toList());
         json.put("summary", Summary.summarize(runs).stream().map(Summary::toJson).toList());
         json.putAll(extraFields);
+        if (extraFields.containsKey(RateSweep.BOUND)) {
+            json.put(RateSweep.FIELD, new RateSweep(this).toJson());
+        }
         json.put(Caveats.FIELD, Caveats.collect(this));
         return json;
     }

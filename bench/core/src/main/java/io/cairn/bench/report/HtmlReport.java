@@ -52,7 +52,8 @@ public final class HtmlReport {
                 .append(".</p>\n");
         }
         out.append("</header>\n");
-        out.append(HtmlOverview.renderCaveats(Caveats.collect(differences)));
+        final HtmlRates rates = new HtmlRates(differences);
+        out.append(rates.headline()).append(HtmlOverview.renderCaveats(Caveats.collect(differences))).append(rates.charts());
         if (documents.size() > 1) {
             out.append(HtmlOverview.renderCards(differences.comparisons()));
             settings();

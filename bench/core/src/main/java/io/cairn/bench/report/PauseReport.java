@@ -37,7 +37,8 @@ final class PauseReport {
         }
         final Map<String, PauseEffect> byStore = new LinkedHashMap<>();
         effects.forEach((result, effect) -> byStore.merge(storeOf(result), effect, (one, other) -> one.share() >= other.share() ? one : other));
-        final boolean isOneLoad = effects.values().stream().map(PauseEffect::share).distinct().count() <= byStore.size();
+        final boolean isOneLoad =
+            !hasSeveralRates() && effects.values().stream().map(PauseEffect::share).distinct().count() <= byStore.size();
         final String shares = byStore.entrySet().stream()
             .map(store -> percent(store.getValue().share()) + " of " + store.getKey() + " time at " + cores(store.getValue()) + " cores")
             .collect(Collectors.joining(", "));
@@ -57,8 +58,11 @@ final class PauseReport {
         final Comparator<Map.Entry<String, PauseEffect>> byShare = Comparator.comparingDouble(store -> store.getValue().share());
         final Map.Entry<String, PauseEffect> most = byStore.entrySet().stream().max(byShare).orElseThrow();
         final PauseEffect least = byStore.entrySet().stream().min(byShare).orElseThrow().getValue();
-        final boolean isSooner = most.getValue().share() > SOONER_FACTOR * least.share() && most.getValue().cores() > least.cores();
-        return isSooner ? "; " + most.getKey() + " greater use of the processors counts against it" : "";
+        return usesQuotaSooner(most.getValue(), least) ? "; " + most.getKey() + " greater use of the processors counts against it" : "";
+    }
+
+    static boolean usesQuotaSooner(final PauseEffect own, final PauseEffect other) {
+        return own.share() > SOONER_FACTOR * other.share() && own.cores() > other.cores();
     }
 
     boolean isEmpty() {
@@ -66,7 +70,12 @@ final class PauseReport {
     }
 
     boolean fitsFirstScreen() {
-        return effects.size() <= FIRST_SCREEN_ROWS_MAX;
+        return effects.size() <= FIRST_SCREEN_ROWS_MAX && !hasSeveralRates();
+    }
+
+    /** The table of the rates has the pauses of each. */
+    private boolean hasSeveralRates() {
+        return document.extraFields().containsKey(RateSweep.BOUND);
     }
 
     /** Returns the cells of a heading, and of one row for each series. */

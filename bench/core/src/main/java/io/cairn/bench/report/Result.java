@@ -41,6 +41,10 @@ public record Result(
     public static final String BY_THREAD = "allocatedBytesPerOperationByThread";
     /** Field of {@link #extraFields}: {@link #BYTES} if {@link #achievedRate} counts bytes instead of operations. */
     public static final String RATE_UNIT = "rateUnit";
+    /** Field of {@link #extraFields} in a run with several rates: the rate of the whole mix, of which {@link #rate} may be a share. */
+    public static final String OFFERED_RATE = "offeredRate";
+    /** Field of {@link #extraFields} beside {@link #OFFERED_RATE}: how many of those calls write. */
+    public static final String WRITE_RATE = "offeredWriteRate";
     public static final String BYTES = "bytes";
     /** Compilation has settled if it takes at most this share of one core. */
     public static final double COMPILER_CORES_SETTLED = 0.05;
@@ -120,7 +124,19 @@ public record Result(
         } else if (!mode.isEmpty() && !isMicrobenchmark()) {
             label.append(", ").append(mode);
         }
+        if (offeredRate() != null && !isWholeOfferedRate()) {
+            label.append(rate == null ? " beside " : " of ").append(Figures.count(offeredRate())).append("/s");
+        }
         return label.toString();
+    }
+
+    /** Returns the {@link #OFFERED_RATE}, or null. */
+    public Long offeredRate() {
+        return extraFields.get(OFFERED_RATE) instanceof final Number offered ? Long.valueOf(offered.longValue()) : null;
+    }
+
+    boolean isWholeOfferedRate() {
+        return rate != null && rate.equals(offeredRate());
     }
 
     /** Returns true if this is a microbenchmark score (a time or rate with an error margin) rather than a latency distribution. */
@@ -135,7 +151,10 @@ public record Result(
 
     /** Returns true if the other result has the same {@link #key} and target rate. */
     boolean isSameSeries(final Result other) {
-        return key().equals(other.key()) && Objects.equals(rate, other.rate);
+        // A run with one rate names no offered rate. Its paced series are still comparable, by their own rate.
+        final boolean isOfOneRate = offeredRate() == null || other.offeredRate() == null;
+        final boolean isSameLoad = rate != null && isOfOneRate || Objects.equals(offeredRate(), other.offeredRate());
+        return key().equals(other.key()) && Objects.equals(rate, other.rate) && isSameLoad;
     }
 
     public Result withExtraFields(final Map<String, Object> fields) {

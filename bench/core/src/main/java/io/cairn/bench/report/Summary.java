@@ -17,9 +17,10 @@ public record Summary(Result sample, Map<String, Spread> spreads) {
     /** Field of {@link Result#extraFields} that holds the process's CPU time divided by elapsed time. It is summarized if every run has it. */
     public static final String CORES = "cores";
 
-    /** Groups the runs' results by {@link Result#key} and returns one summary per series, in the order of the first run. */
+    /** Groups the runs' results by {@link Result#key} and offered rate, and returns one summary per series, in the order of the first run. */
     public static List<Summary> summarize(final List<List<Result>> runs) {
-        return runs.stream().flatMap(List::stream).collect(Collectors.groupingBy(Result::key, LinkedHashMap::new, Collectors.toList()))
+        return runs.stream().flatMap(List::stream)
+            .collect(Collectors.groupingBy(result -> result.key() + '/' + result.offeredRate(), LinkedHashMap::new, Collectors.toList()))
             .values().stream().map(Summary::summarizeSeries).toList();
     }
 
@@ -44,6 +45,9 @@ public record Summary(Result sample, Map<String, Spread> spreads) {
         final Map<String, Object> json = Json.object("operation", sample.operation(), "mode", sample.mode());
         if (sample.extraFields().containsKey(Result.VARIANT)) {
             json.put(Result.VARIANT, sample.extraFields().get(Result.VARIANT));
+        }
+        if (sample.offeredRate() != null) {
+            json.put(Result.OFFERED_RATE, sample.offeredRate());
         }
         for (final String part : List.of("median", "min", "max")) {
             final Map<String, Object> figures = new LinkedHashMap<>();

@@ -61,7 +61,13 @@ public final class TextReport {
 
     private void head(final Document document) {
         appendTitle(document);
+        final RateSweep sweep = new RateSweep(document);
+        out.append(sweep.headline(""));
         warnings(Caveats.collect(document));
+        if (!sweep.lines().isEmpty()) {
+            columns(sweep.rows());
+            out.append("Medians of the runs. 99% between: the p99 between pauses. –: too few calls.\n\n");
+        }
         headlines(SeriesComparison.readAll(document));
         if (TuneConclusion.appliesTo(document)) {
             out.append(new TuneConclusion(document).headline()).append("\n\n");
@@ -219,6 +225,9 @@ public final class TextReport {
         documents.get(0).results().forEach(result -> widen(result.label()));
         settings(differences);
         out.append('\n');
+        for (int i = 0; i < documents.size(); i++) {
+            out.append(new RateSweep(documents.get(i)).headline(differences.prefix(i)));
+        }
         warnings(Caveats.collect(differences));
         headlines(differences.comparisons());
         header("");

@@ -25,7 +25,6 @@ public final class Workload implements Cloneable {
         "ttl", "threads", "writers", "writers.call", "writers.keys", "cache", "rate", "duration", "warmup", "durability");
 
     private static final int KEYS_MAX = 2_000_000_000;
-    private static final int RATE_MAX = 10_000_000;
     private static final int ROWS_MAX = 10_000;
     private static final int SERIES_MAX = 1_000_000;
     private static final int CACHE_BYTES_MIN = 1 << 20;
@@ -71,7 +70,7 @@ public final class Workload implements Cloneable {
     private int series = 1;
     private int multiGetKeys = 100;
     private int cacheBytes;
-    private long rate;
+    private List<Long> rates = List.of(0L);
     private long durationNs = TimeUnit.SECONDS.toNanos(10);
     private Long warmUpNs;
     private Durability durability;
@@ -150,7 +149,7 @@ public final class Workload implements Cloneable {
             case "series" -> series = (int) Notation.count(text, 1, SERIES_MAX);
             case "multiget.keys" -> multiGetKeys = (int) Notation.count(text, 1, ROWS_MAX);
             case "cache" -> cacheBytes = parseCache(text);
-            case "rate" -> rate = parseRate(text);
+            case "rate" -> rates = Rates.parse(text);
             case "duration" -> durationNs = Notation.durationNs(text, DURATION_NS_MIN, DURATION_NS_MAX);
             case "warmup" -> warmUpNs = Notation.durationNs(text, 0, DURATION_NS_MAX);
             case "durability" -> durability = Notation.choice(text, Durability.values());
@@ -167,17 +166,6 @@ public final class Workload implements Cloneable {
         final int[] ends = Notation.sizeRange(text, CACHE_BYTES_MIN, CACHE_BYTES_MAX);
         Notation.require(ends[0] == ends[1], "expected one size, such as 32m");
         return ends[0];
-    }
-
-    private static long parseRate(final String text) {
-        if ("max".equals(text)) {
-            return 0;
-        }
-        try {
-            return Notation.count(text.replaceFirst(" ?(calls|ops)? ?(/ ?|per )(s|sec|second)$", ""), 1, RATE_MAX);
-        } catch (final IllegalArgumentException ex) {
-            throw new IllegalArgumentException(ex.getMessage() + " (calls per second, or max for no limit)", ex);
-        }
     }
 
     /** Returns all applicable settings, formatted as in a workload file. */
@@ -222,7 +210,7 @@ public final class Workload implements Cloneable {
         if (cacheBytes > 0) {
             settings.put("cache", String.valueOf(cacheBytes));
         }
-        settings.put("rate", rate == 0 ? "max" : rate + "/s");
+        settings.put("rate", rates.stream().map(rate -> rate == 0 ? "max" : rate + "/s").collect(Collectors.joining(", ")));
         settings.put("duration", Notation.duration(durationNs));
         settings.put("warmup", Notation.duration(warmUpNs()));
         if (durability != null) {
@@ -359,14 +347,30 @@ public final class Workload implements Cloneable {
         return writers > 0 || mix.writeShare() > 0;
     }
 
-    /** Returns the total calls per second of the threads that run the mix, or 0 for a closed loop. */
+    /**
+     * Returns the total calls per second of the threads that run the mix, or 0 for a closed loop.
+     *
+     * @throws IllegalArgumentException if the workload has several rates; see {@link #atEachRate}.
+     */
     public long rate() {
-        return rate;
+        if (hasSeveralRates()) {
+            throw new IllegalArgumentException(name + " has several rates: choose one with --rate");
+        }
+        return rates.get(0);
+    }
+
+    public boolean hasSeveralRates() {
+        return rates.size() > 1;
+    }
+
+    /** Returns a copy for each rate, in ascending order, with the closed loop last. */
+    public List<Workload> atEachRate() {
+        return rates.stream().map(rate -> withSetting("rate", rate == 0 ? "max" : rate)).toList();
     }
 
     /** Returns how many of the calls per second of the {@link #rate} are writes. */
     public long writeRate() {
-        return (long) Math.ceil(rate * mix.writeShare());
+        return (long) Math.ceil(rate() * mix.writeShare());
     }
 
     public long durationNs() {

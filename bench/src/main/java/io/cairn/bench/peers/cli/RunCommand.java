@@ -11,6 +11,7 @@ import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.PeersRun;
 import io.cairn.bench.peers.service.WorkloadPeer;
 import io.cairn.bench.report.Document;
+import io.cairn.bench.report.Result;
 import io.cairn.bench.timeline.TimelineRecorder;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
@@ -59,7 +60,7 @@ import java.util.stream.Stream;
         "  writers.call = put                   # or putasync",
         "  writers.keys = same                  # or separate: a range that nobody reads",
         "  cache = 32m                          # of each store; by default its own choice",
-        "  rate = 4000/s                        # of all threads together, or max",
+        "  rate = 4000/s                        # of all threads together, or max; or several, such as 5k, 10k, 20k",
         "  duration = 2min",
         "  warmup = 10s",
         "  durability = group                   # or os, interval"
@@ -86,8 +87,14 @@ final class RunCommand extends DirectoryCommand {
     @Option(names = "--threads", paramLabel = "N,...", description = "Override its threads.")
     private String threads;
 
-    @Option(names = "--rate", paramLabel = "N", description = "Override its calls per second; max for no limit.")
+    @Option(names = "--rate", paramLabel = "N,...",
+        description = "Override its calls per second; max for no limit. With several, such as 5k,10k,20k, the report gives the highest at which each "
+            + "store keeps its p99 within the bound.")
     private String rate;
+
+    @Option(names = "--p99-bound", paramLabel = "TIME", defaultValue = "1ms", converter = Converters.DurationNs.class,
+        description = "The bound for several rates (default: ${DEFAULT-VALUE}).")
+    private long boundNs;
 
     @Option(names = "--duration", paramLabel = "TIME", description = "Override its recorded time in each turn.")
     private String duration;
@@ -122,6 +129,8 @@ final class RunCommand extends DirectoryCommand {
         require(workloadName != null || isMachine, "give a workload file, or one of " + String.join(", ", WorkloadFile.BUILT_IN));
         requireAtMost("--runs", runs, RUNS_MAX);
         final Workload given = overridden(isMachine ? selection.machine().workload() : WorkloadFile.read(workloadName));
+        require(given.hasSeveralRates() || !spec.commandLine().getParseResult().hasMatchedOption("--p99-bound"),
+            "--p99-bound is for several rates: give them like --rate 5k,10k,20k");
         selection.checkLimits(given);
         if (isPrint) {
             return print(given.settings().entrySet().stream().map(setting -> setting.getKey() + " = " + setting.getValue()));
@@ -151,6 +160,15 @@ final class RunCommand extends DirectoryCommand {
         return workload;
     }
 
+    /** Returns the rate of the plain group commit that belongs beside a series, or null for a closed loop. */
+    private static Long groupCommitRate(final Workload workload, final Result series) {
+        if (series.rate() == null) {
+            return null;
+        }
+        final long writeRate = workload.withSetting("rate", series.offeredRate()).writeRate();
+        return writeRate == 0 ? null : Long.valueOf(writeRate);
+    }
+
     private Integer measure(final Workload workload, final Map<String, SharedStore> stores, final DataDirectory directory) throws IOException {
         final Path place = directory.scratch("run-bench");
         final int recordBytes = Math.min(workload.valueSizes().meanBytes(), BASELINE_RECORD_BYTES_MAX);
@@ -165,12 +183,12 @@ final class RunCommand extends DirectoryCommand {
             final PeersRun run = new PeersRun(PeersPlan.forWorkload(workload.keys(), (int) runs, SEED), place, progress::show, floors::measureSlice);
             if (workload.isSynced() && workload.hasWrites()) {
                 run.afterRound(results -> results.stream().filter(result -> result.waitsForFsync(null))
-                    .map(result -> result.rate() == null || workload.writeRate() == 0 ? null : Long.valueOf(workload.writeRate())).distinct()
+                    .map(result -> groupCommitRate(workload, result)).distinct()
                     .forEach(perSecond -> floors.groupCommits().measure(perSecond, workload.durationNs())));
             }
             run.run(peers, List.of(workload.isSynced()));
             if (run.runs().stream().anyMatch(results -> !results.isEmpty())) {
-                final Document document = new RunReport(workload, peers, run, selection).document(directory, floors.results());
+                final Document document = new RunReport(workload, peers, run, selection, boundNs).document(directory, floors.results());
                 final List<String> findings =
                     Stream.concat(document.findings().stream(), turns.stream().flatMap(peer -> peer.findings().stream())).toList();
                 output.write(out(), timelines.addTo(document.withField("findings", findings)));

@@ -12,6 +12,7 @@ import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
+import io.cairn.bench.report.RateSweep;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.SeriesComparison;
 import io.cairn.bench.report.Spread;
@@ -26,10 +27,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Builds the report of {@code cairn-bench run} from its measurements. */
-record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores stores) {
-    Document document(final DataDirectory directory, final List<Baseline> baselines) {
+record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores stores, long boundNs) {
+    Document document(final DataDirectory directory, final List<Baseline> measured) {
+        final List<Baseline> baselines = workload.hasSeveralRates() ? measured.stream().map(Baseline::withRateInName).toList() : measured;
         final List<String> cairns = peers.stream().filter(Peer::isCairn).map(Peer::name).toList();
         final Comparison comparison = new Comparison(run.runs(), cairns, baselines, RunStores.CAIRN);
         final List<Result> results = comparison.merged();
@@ -51,7 +54,7 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
             }
         }
         if (workload.hasWrites()) {
-            findings.addAll(BackgroundWork.findings(run.runs()));
+            findings.addAll(backgroundWork());
             final List<String> idle = BackgroundWork.storesWithTooFewRuns(run.runs());
             if (!idle.isEmpty()) {
                 caveats.add("a run had fewer than two snapshots or flushes of " + String.join(", ", idle)
@@ -72,6 +75,9 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
 
         final Map<String, Object> more = Json.object("findings", findings, SeriesComparison.FIELD, comparison.toJson(), "passedOver", skipped);
         more.put(Document.NOTES, stores.durabilityNotes(workload));
+        if (workload.hasSeveralRates()) {
+            more.put(RateSweep.BOUND, boundNs);
+        }
         if (embedded != null) {
             more.put(Document.ENGINE_SETTINGS, engineSettings);
         }
@@ -97,11 +103,27 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
         return configuration;
     }
 
+    private List<String> backgroundWork() {
+        if (!workload.hasSeveralRates()) {
+            return BackgroundWork.findings(run.runs());
+        }
+        final List<String> findings = new ArrayList<>();
+        for (final Workload load : workload.atEachRate()) {
+            final List<List<Result>> runs = run.runs().stream()
+                .map(results -> results.stream().filter(result -> Objects.requireNonNullElse(result.offeredRate(), 0L) == load.rate()).toList())
+                .toList();
+            BackgroundWork.findings(runs).forEach(finding -> findings.add("at " + load.settings().get("rate") + ", " + finding));
+        }
+        return findings;
+    }
+
     /** Adds notes on fixed-rate results: which stores did not keep up, and how much of the latency is thread wake-up delay. */
     private void addLoadFindings(final List<Result> results, final List<String> findings, final List<String> caveats) {
-        final List<Result> totals = results.stream().filter(result -> Long.valueOf(workload.rate()).equals(result.rate())).toList();
+        final List<Result> totals = results.stream().filter(result -> result.rate() != null)
+            .filter(result -> result.rate() == (workload.hasSeveralRates() ? result.offeredRate().longValue() : workload.rate())).toList();
         for (final Result total : totals) {
-            caveats.addAll(total.rateWarnings());
+            // Among several rates, one that is not reached is an answer, which the headline gives.
+            caveats.addAll(workload.hasSeveralRates() ? List.of() : total.rateWarnings());
             if (total.extraFields().get(WorkloadOutcome.UNSENT) instanceof final Long unsent && unsent > 0) {
                 findings.add(total.label() + ": " + Figures.count(unsent) + " calls were never made, and count with the time they had waited");
             }
