@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The pauses that a CPU quota has imposed on one measurement, and their effect on its calls. */
@@ -22,8 +23,10 @@ public final class MachinePauses {
 
     /** Pauses decide a percentile only if they raise it by more than this factor. */
     private static final double RAISED_MIN = 1.25;
-    /** A call waits for one pause and its backlog. What a percentile has beyond so many of the longest pause is the store's own. */
+    /** What a percentile has beyond this multiple of {@link #longestNs} is the store's own. */
     private static final int PAUSES_PER_CALL_MAX = 3;
+    /** A smaller share of the calls is a remnant, such as the first moments of a load, and says nothing of the rest. */
+    private static final double BETWEEN_SHARE_MIN = 0.05;
     private static final int WEIGHT_STEPS = 16;
 
     private final long startNs;
@@ -35,6 +38,9 @@ public final class MachinePauses {
     private final double limitCores;
     /** The due times of calls that a pause may have delayed: the end of each stretch, by its start. */
     private final NavigableMap<Long, Long> reaches = new TreeMap<>();
+    private final NavigableMap<Long, Long> pauseEndsByStart = new TreeMap<>();
+    /** The longest pause. Pauses count as one if each begins before the backlog of the last has drained. */
+    private final long longestNs;
 
     MachinePauses(final long startNs, final long endNs, final double cores, final CpuLimit limit, final List<LateWakeUp> wakeUps) {
         this.startNs = startNs;
@@ -49,6 +55,10 @@ public final class MachinePauses {
         pauses = join(Stream.concat(throttled.stream(), outside.stream()));
         join(pauses.stream().map(pause -> new Pause(pause.reachStartNs(), pause.reachEndNs())))
             .forEach(reach -> reaches.put(reach.startNs(), reach.endNs()));
+        pauses.forEach(pause -> pauseEndsByStart.put(pause.startNs(), pause.endNs()));
+        longestNs = pauses.stream()
+            .collect(Collectors.groupingBy(pause -> reaches.floorKey(pause.startNs()), Collectors.summingLong(Pause::lengthNs)))
+            .values().stream().reduce(0L, Math::max);
     }
 
     /** Returns the stretches of time in order, with those that overlap as one. */
@@ -98,36 +108,66 @@ public final class MachinePauses {
             return null;
         }
         final double share = Math.min(1, (double) totalNs(pauses) / Math.max(1, endNs - startNs));
-        final Map<String, Long> between = pauses.isEmpty() ? Map.of() : percentilesBetween(samples, isOfSeries);
+        if (pauses.isEmpty()) {
+            return new PauseEffect(0, 0, cores, Map.of(), List.of());
+        }
+        final Calls calls = new Calls();
+        samples.forEach(sample -> calls.add(sample, isOfSeries));
+        // In a closed loop a pause meets only one call of each thread, which is far less than its share of the time.
+        final double pausedShare = calls.weight == 0 ? share : (double) calls.pausedWeight / calls.weight;
+        final Map<String, Long> between = calls.percentilesBetween();
         final List<String> decided = PauseEffect.PERCENTILES.stream()
-            .filter(key -> PauseEffect.canDecide(share, key) && explains(all.percentile(key), between.getOrDefault(key, 0L))).toList();
+            .filter(key -> PauseEffect.canDecide(pausedShare, key) && explains(all.percentile(key), between.getOrDefault(key, 0L))).toList();
         return new PauseEffect(share, limitCores, cores, between, decided);
     }
 
     /** Returns true if the pauses explain why a percentile is higher than between them, where it is 0 if it is unknown. */
     private boolean explains(final long allNs, final long betweenNs) {
-        final long longestNs = pauses.stream().mapToLong(Pause::lengthNs).max().orElse(0);
         final long shortestNs = pauses.stream().mapToLong(Pause::lengthNs).min().orElse(0);
         final boolean isRaised = betweenNs == 0 ? 2 * allNs > shortestNs : allNs > RAISED_MIN * betweenNs;
         return isRaised && allNs - betweenNs <= PAUSES_PER_CALL_MAX * longestNs;
     }
 
-    /** Leaves out the percentiles for which too few calls were due between the pauses. */
-    private Map<String, Long> percentilesBetween(final List<CallSample> samples, final IntPredicate isOfSeries) {
-        final Histogram histogram = new Histogram(Latency.DIGITS);
-        final long[] kept = new long[1];
-        for (final CallSample sample : samples) {
-            final long weight = Math.round(WEIGHT_STEPS * sample.weight());
+    /** A quick call has met no pause, even if it lies within one, because the start of a pause is only estimated. */
+    private boolean hasMetPause(final long dueNs, final long latencyNs) {
+        final Map.Entry<Long, Long> before = pauseEndsByStart.lowerEntry(dueNs + latencyNs);
+        return latencyNs >= PauseDetector.LATE_NS_MIN && before != null && before.getValue() > dueNs;
+    }
+
+    /** The sampled calls of one series. Each has a weight for the calls that it stands for. */
+    private final class Calls {
+        private final Histogram between = new Histogram(Latency.DIGITS);
+        private long betweenCount;
+        private long weight;
+        /** Of the calls that were open during a pause. */
+        private long pausedWeight;
+
+        void add(final CallSample sample, final IntPredicate isOfSeries) {
+            final long each = Math.round(WEIGHT_STEPS * sample.weight());
             sample.forEach(startNs, (series, dueNs, latencyNs) -> {
-                if (isOfSeries.test(series) && isBetweenPauses(dueNs)) {
-                    histogram.recordValueWithCount(latencyNs, weight);
-                    kept[0]++;
+                if (isOfSeries.test(series)) {
+                    add(dueNs, latencyNs, each);
                 }
             });
         }
-        final Map<String, Long> percentiles = new LinkedHashMap<>();
-        PauseEffect.PERCENTILES.stream().filter(key -> kept[0] > 0 && kept[0] >= MetricComparison.callsNeeded(key))
-            .forEach(key -> percentiles.put(key, histogram.getValueAtPercentile(Latency.LEVELS.get(Latency.KEYS.indexOf(key)))));
-        return percentiles;
+
+        private void add(final long dueNs, final long latencyNs, final long each) {
+            weight += each;
+            pausedWeight += hasMetPause(dueNs, latencyNs) ? each : 0;
+            if (isBetweenPauses(dueNs)) {
+                between.recordValueWithCount(latencyNs, each);
+                betweenCount++;
+            }
+        }
+
+        /** Leaves out the percentiles for which too few calls were due between the pauses. */
+        Map<String, Long> percentilesBetween() {
+            final Map<String, Long> percentiles = new LinkedHashMap<>();
+            if (between.getTotalCount() > BETWEEN_SHARE_MIN * weight) {
+                PauseEffect.PERCENTILES.stream().filter(key -> betweenCount >= MetricComparison.callsNeeded(key))
+                    .forEach(key -> percentiles.put(key, between.getValueAtPercentile(Latency.LEVELS.get(Latency.KEYS.indexOf(key)))));
+            }
+            return percentiles;
+        }
     }
 }

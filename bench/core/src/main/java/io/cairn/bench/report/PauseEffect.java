@@ -21,7 +21,7 @@ public record PauseEffect(double share, double limitCores, double cores, Map<Str
     /** Higher percentiles rest on too few calls once those near the pauses are left out. */
     public static final List<String> PERCENTILES = List.of("p50", "p90", "p99", "p99.9");
 
-    /** Returns true if pauses of this share of the time can reach a percentile. With their backlog they delay about twice that share of calls. */
+    /** Returns true if pauses that meet this share of the calls can reach a percentile. With their backlog they delay about twice as many. */
     public static boolean canDecide(final double share, final String percentile) {
         return 2 * 100 * share >= 100 - Latency.LEVELS.get(Latency.KEYS.indexOf(percentile));
     }
@@ -34,6 +34,7 @@ public record PauseEffect(double share, double limitCores, double cores, Map<Str
         }
         final Map<String, Long> between = new LinkedHashMap<>();
         Json.fields(json.get("betweenNs")).forEach((key, ns) -> between.put(key, (long) number(ns)));
+        between.values().removeIf(ns -> ns <= 0);
         return new PauseEffect(number(json.get("share")), number(json.get("limitCores")), number(json.get("cores")), between,
             Json.list(json.get("decided")).stream().map(String::valueOf).toList());
     }

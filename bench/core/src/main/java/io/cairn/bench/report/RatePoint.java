@@ -68,8 +68,11 @@ record RatePoint(Result total, List<Result> runs, PauseEffect pauses, long bound
         return state() == State.UNREACHED ? "not reached: " + Figures.count(total.achievedRate()) + "/s" : state().words;
     }
 
-    /** Returns the share of pauses beside the cores that were used, or nothing. */
+    /** Returns the share of pauses beside the cores that were used, or nothing if they do not matter. */
     String describePauses() {
+        if (pauses == null) {
+            return "not watched";
+        }
         return isPaused() ? PauseReport.percent(pauses.share()) + " at " + Figures.threeDigits(pauses.cores()) + " cores" : "";
     }
 

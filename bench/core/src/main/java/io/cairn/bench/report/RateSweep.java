@@ -83,7 +83,7 @@ public final class RateSweep {
         addRemark(remarks, "it fails at the lower ", lower, "");
         final List<RatePoint> paused = line.points().stream().filter(point -> point.state() == State.PAUSED).toList();
         addRemark(remarks, "at ", paused.stream().filter(point -> !usesUpQuota(point)).toList(), " it fails only because of the machine's pauses");
-        addRemark(remarks, "at ", paused.stream().filter(this::usesUpQuota).toList(), " it uses up the CPU quota, which counts against it");
+        addRemark(remarks, "at ", paused.stream().filter(this::usesUpQuota).toList(), " it probably uses up the CPU quota, which counts against it");
         addRemark(remarks, "too few calls for a p99 at ", line.points().stream().filter(point -> point.state() == State.FEW_CALLS).toList(),
             "; lengthen --duration");
         return remarks;

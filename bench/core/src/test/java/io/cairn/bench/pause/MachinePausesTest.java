@@ -5,6 +5,7 @@ import io.cairn.bench.report.PauseEffect;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
@@ -156,6 +157,52 @@ final class MachinePausesTest {
         assertEquals(0.5, effect.limitCores());
         assertNull(effect.betweenNs().get("p99"));
         assertTrue(effect.decides("p99"));
+    }
+
+    /** One thread calls back to back. Its p99 happens to be higher just after the pauses, but they have met only 200 calls. */
+    @Test
+    void shouldDecideNoPercentileOfAClosedLoopWhosePausesMeetFewCalls() {
+        inEachPeriod(MachinePausesTest::paused);
+        final CallSample sample = new CallSample(1);
+        final Histogram all = new Histogram(Latency.DIGITS);
+        for (long nowNs = START_NS; nowNs < START_NS + PERIODS * PERIOD_NS; ) {
+            final long serviceNs = Math.floorMod(nowNs - START_NS, PERIOD_NS) < 10 * MS ? 2 * CALL_NS : CALL_NS;
+            final long latencyNs = serviceNs + waitNs(nowNs + 1, PAUSE_NS, 0);
+            sample.record(0, nowNs, latencyNs);
+            all.recordValue(latencyNs);
+            nowNs += latencyNs;
+        }
+
+        final PauseEffect effect = pauses(null).effectOn(Latency.fromHistogram(all), List.of(sample), series -> true);
+
+        assertEquals(CALL_NS, effect.betweenNs().get("p90"), CALL_NS / 100.0);
+        assertEquals(2 * CALL_NS, all.getValueAtPercentile(99), CALL_NS / 100.0);
+        assertFalse(effect.decides("p99"));
+        assertTrue(effect.decides("p99.9"));
+    }
+
+    /** Only the first periods have no pause. Afterwards the backlog never drains. */
+    @ParameterizedTest
+    @CsvSource({"5, false", "40, true"})
+    void shouldChargeAnEndlessBacklogToItsPausesAndIgnoreARemnantOfCalls(final int freePeriods, final boolean hasFigure) {
+        final long firstNs = START_NS + freePeriods * PERIOD_NS;
+        inEachPeriod(endNs -> new LateWakeUp(endNs - 50 * MS, endNs, 50 * MS, endNs > firstNs ? 50 * MS : 0, false));
+
+        final PauseEffect effect = effect(new CpuLimit(Path.of(""), true, 50 * MS, PERIOD_NS, 1), dueNs -> dueNs > firstNs + 40 * MS ? 900 * MS : 0);
+
+        assertEquals(hasFigure, effect.betweenNs().containsKey("p50"));
+        assertTrue(effect.decides("p50"));
+    }
+
+    @Test
+    void shouldGiveNoPercentileBetweenPausesThatLacksCalls() {
+        inEachPeriod(MachinePausesTest::paused);
+        final CallSample sample = new CallSample(1);
+        LongStream.range(0, 1_200).forEach(call -> sample.record(0, START_NS + call * 7 * MS, CALL_NS));
+
+        final PauseEffect effect = pauses(null).effectOn(Latency.of(new long[6], List.of()), List.of(sample), series -> true);
+
+        assertEquals(List.of("p50", "p90"), List.copyOf(effect.betweenNs().keySet()));
     }
 
     @Test

@@ -94,6 +94,15 @@ final class PauseReportTest {
     }
 
     @Test
+    void shouldLetThePausesDecideOnlyIfTheyDidInHalfOfTheRuns() {
+        final Result paused = runs("cairn", 8 * MS, paused(0.05, 0, 1, MS)).get(0);
+        final Result free = runs("cairn", 2 * MS, NONE).get(0);
+
+        assertFalse(PauseEffect.ofRuns(List.of(paused, free, free)).decides("p99"));
+        assertTrue(PauseEffect.ofRuns(List.of(paused, paused, free)).decides("p99"));
+    }
+
+    @Test
     void shouldNotCallAFileWorseForItsPauses() {
         final Differences differences =
             new Differences(List.of(document(NONE, NONE), document(paused(0.05, 0, 1, MS), NONE)), List.of("before", "after"), 10);

@@ -64,7 +64,7 @@ final class RateSweepTest {
 
     @Test
     void shouldNotExcuseAStoreThatUsesUpAQuota() {
-        final String blamed = "cairn none at 5,000/s it uses up the CPU quota, which counts against it";
+        final String blamed = "cairn none at 5,000/s it probably uses up the CPU quota, which counts against it";
         final Result frugal = PauseEffect.addTo(at("rocksdb", 5_000, 5_000, SLOW_NS), new PauseEffect(0, 0, 0.3, Map.of(), List.of()));
 
         assertEquals(blamed, headline(paused(at(5_000, SLOW_NS), 0.5, 0.5, FAST_NS)));
