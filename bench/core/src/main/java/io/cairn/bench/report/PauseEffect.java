@@ -48,7 +48,7 @@ public record PauseEffect(double share, double limitCores, double cores, Map<Str
         return merge(runs.stream().map(PauseEffect::of).filter(Objects::nonNull).toList(), runs);
     }
 
-    /** Takes the medians, as verdicts do. So the pauses decide a percentile if they did in half of the runs. */
+    /** Takes the medians, as verdicts do. So the pauses decide a percentile if they did in most runs. */
     private static PauseEffect merge(final List<PauseEffect> effects, final List<Result> runs) {
         if (effects.isEmpty()) {
             return null;
@@ -61,7 +61,7 @@ public record PauseEffect(double share, double limitCores, double cores, Map<Str
             }
         }
         final List<String> decided = PERCENTILES.stream()
-            .filter(key -> 2 * effects.stream().filter(effect -> effect.decided.contains(key)).count() >= effects.size()).toList();
+            .filter(key -> 2 * effects.stream().filter(effect -> effect.decided.contains(key)).count() > effects.size()).toList();
         return new PauseEffect(median(effects, PauseEffect::share), effects.stream().mapToDouble(PauseEffect::limitCores).max().orElseThrow(),
             median(effects, PauseEffect::cores), between, decided);
     }

@@ -94,11 +94,11 @@ final class PauseReportTest {
     }
 
     @Test
-    void shouldLetThePausesDecideOnlyIfTheyDidInHalfOfTheRuns() {
+    void shouldLetThePausesDecideOnlyIfTheyDidInMostRuns() {
         final Result paused = runs("cairn", 8 * MS, paused(0.05, 0, 1, MS)).get(0);
         final Result free = runs("cairn", 2 * MS, NONE).get(0);
 
-        assertFalse(PauseEffect.ofRuns(List.of(paused, free, free)).decides("p99"));
+        assertFalse(PauseEffect.ofRuns(List.of(paused, free)).decides("p99"));
         assertTrue(PauseEffect.ofRuns(List.of(paused, paused, free)).decides("p99"));
     }
 
