@@ -30,15 +30,18 @@ final class PauseReport {
         effects.keySet().removeIf(result -> !affected.contains(result.series()));
     }
 
-    /** Returns the warning with the share, the cause and the remedy, or none. */
+    /** Returns the warning with the shares in the series that was paused most, the cause and the remedy, or none. */
     List<String> warnings() {
         if (effects.isEmpty()) {
             return List.of();
         }
+        // Shares and cores can be compared only under the same load.
+        final String series = effects.keySet().stream().max(Comparator.comparingDouble(result -> effects.get(result).share())).orElseThrow().series();
+        final List<Result> compared = effects.keySet().stream().filter(result -> result.series().equals(series)).toList();
         final Map<String, PauseEffect> byStore = new LinkedHashMap<>();
-        effects.forEach((result, effect) -> byStore.merge(storeOf(result), effect, (one, other) -> one.share() >= other.share() ? one : other));
-        final boolean isOneLoad =
-            !hasSeveralRates() && effects.values().stream().map(PauseEffect::share).distinct().count() <= byStore.size();
+        compared.forEach(result -> byStore.merge(storeOf(result), effects.get(result), (one, other) -> one.share() >= other.share() ? one : other));
+        final boolean isOneLoad = !hasSeveralRates() && effects.values().stream().map(PauseEffect::share).distinct().count() <= byStore.size();
+        final boolean isEqualWork = compared.stream().allMatch(result -> result.rate() != null && result.rateWarnings().isEmpty());
         final String shares = byStore.entrySet().stream()
             .map(store -> percent(store.getValue().share()) + " of " + store.getKey() + " time at " + cores(store.getValue()) + " cores")
             .collect(Collectors.joining(", "));
@@ -46,7 +49,8 @@ final class PauseReport {
         final String cause = limitCores > 0 ?
             "the CPU limit of its control group, " + Figures.threeDigits(limitCores) + " cores, throttled it; raise or remove the limit" :
             "the pauses end every 100 ms, probably because of a CPU quota on the host; lower the load, or use a machine without a quota";
-        return List.of("the process was paused for " + (isOneLoad ? "" : "up to ") + shares + ": " + cause + blame(byStore));
+        final String when = isOneLoad ? "" : " (at worst, in " + series + ')';
+        return List.of("the process was paused for " + shares + when + ": " + cause + (isEqualWork ? blame(byStore) : ""));
     }
 
     private static String storeOf(final Result result) {

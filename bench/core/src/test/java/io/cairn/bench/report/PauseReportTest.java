@@ -74,6 +74,18 @@ final class PauseReportTest {
     }
 
     @Test
+    void shouldCompareTheCoresOfStoresOnlyUnderTheSameLoad() {
+        final Result light = runs("rocksdb", MS, new PauseEffect(0.001, 0, 0.1, Map.of(), List.of())).get(0);
+        final List<Result> results = List.of(new Result("put", "open", 500L, 500, 5_000, light.latency(), null, light.extraFields()),
+            runs("cairn", MS, paused(0.05, 0, 1, MS)).get(0), runs("rocksdb", MS, new PauseEffect(0, 0, 1.5, Map.of(), List.of())).get(0));
+
+        final String warning = PauseWarnings.of(results).get(0);
+
+        assertTrue(warning.contains("at 1.00 cores, 0.0 % of rocksdb's time at 1.50 cores (at worst, in put, open 10,000/s): "), warning);
+        assertFalse(warning.contains("counts against"), warning);
+    }
+
+    @Test
     void shouldSayNothingOfPausesThatCanDecideNoPercentile() {
         final PauseEffect rare = new PauseEffect(0.0004, 0, 1, Map.of("p99", 8 * MS), List.of());
 
