@@ -130,7 +130,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("answer-a-read-before-what-it-was-confirmed-for-is-applied", PIPELINE + "applier/QueryServer.java",
                 "positions.readConfirmed.get() >= ticket && positions.readIndex.get() <= applied", "positions.readConfirmed.get() >= ticket", 60),
             new Defect("look-at-the-wall-clock-for-elections", PIPELINE + "sequencer/SequencerAgent.java",
-                "return nanoClock.nanoTime() - lastPollNs >= POLL_NS;", "return epochClock.time() != lastPollMs;", 60).startingAt(7),
+                "return nanoClock.nanoTime() - lastPollNs >= intervalNs;", "return epochClock.time() != lastPollMs;", 60).startingAt(7),
             new Defect("lead-by-a-wall-clock-of-ones-own", PIPELINE + "clock/LogClock.java", "if (isNew || !isKnown) {", "if (false) {", 60)
                 .startingAt(3),
             new Defect("let-log-time-run-after-the-wall-clock", PIPELINE + "clock/LogClock.java", "elapsedNs / CORRECTION", "elapsedNs / 2", 60),

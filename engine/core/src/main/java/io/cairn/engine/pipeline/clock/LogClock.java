@@ -174,6 +174,12 @@ public final class LogClock {
         return timestampMs;
     }
 
+    /** Returns how long after the last {@link #update} log time reaches its next millisecond, at the slowest rate of its usual slew. */
+    public long untilNextMsNs() {
+        final long leftNs = NS_PER_MS - fractionNs;
+        return leftNs + leftNs / (CORRECTION - 1) + 1;
+    }
+
     /** Returns the wall-clock time of the last update. */
     public long wallMs() {
         return wallMs;

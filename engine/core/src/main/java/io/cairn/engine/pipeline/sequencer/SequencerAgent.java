@@ -266,9 +266,10 @@ public final class SequencerAgent implements Agent {
         return (++clockCheckCount & CLOCK_CHECK_MASK) == 0 && isPollDue();
     }
 
-    /** Returns true if a member's periodic work is due. Elections and heartbeats depend only on monotonic time. */
+    /** Returns true if a member's periodic work or a timer is due. Elections and heartbeats depend only on monotonic time. */
     private boolean isPollDue() {
-        return nanoClock.nanoTime() - lastPollNs >= POLL_NS;
+        final long intervalNs = ticks.isDeadlineNext(tail.timestampMs()) ? Math.min(POLL_NS, logClock.untilNextMsNs()) : POLL_NS;
+        return nanoClock.nanoTime() - lastPollNs >= intervalNs;
     }
 
     /** A received entry may move log time. A backup that sees the entry committed must see that time too, which the next poll would be late for. */

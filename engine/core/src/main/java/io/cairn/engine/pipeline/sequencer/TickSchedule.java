@@ -92,6 +92,11 @@ final class TickSchedule {
         return isNewDeadline || nowMs - tickMs >= Math.min(SPACING_MS, intervalMs);
     }
 
+    /** Returns true if an exact deadline falls due in the next millisecond. */
+    boolean isDeadlineNext(final long nowMs) {
+        return isTimed && positions.customTimerMs.get() == nowMs + 1;
+    }
+
     /** Returns the longest time for which a leader may park without delaying an exact deadline. */
     long parkMaxMs(final long nowMs) {
         return isTimed ? Math.max(nowMs, positions.customTimerMs.get()) - nowMs : Long.MAX_VALUE;

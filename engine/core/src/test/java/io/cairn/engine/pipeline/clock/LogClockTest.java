@@ -37,6 +37,21 @@ final class LogClockTest {
     }
 
     @Test
+    void shouldTellWhenTheNextMillisecondBeginsWhicheverWayItSlews() {
+        final SplittableRandom random = new SplittableRandom(1);
+        final LogClock clock = single(0, 0);
+        clock.update(START_MS, nowNs, true);
+        for (int i = 0; i < 1_000; i++) {
+            final long wallMs = START_MS + (random.nextBoolean() ? HOUR_MS : -HOUR_MS);
+            nowNs += random.nextLong(NS_PER_MS);
+            final long beforeMs = clock.update(wallMs, nowNs, true);
+            nowNs += clock.untilNextMsNs();
+            assertEquals(beforeMs + 1, clock.update(wallMs, nowNs, true));
+            assertTrue(clock.untilNextMsNs() > NS_PER_MS - 2_000, "it was more than two microseconds late");
+        }
+    }
+
+    @Test
     void shouldGoOnAtThePaceOfRealTimeWhenTheWallClockSteps() {
         final SplittableRandom random = new SplittableRandom(3);
         final LogClock clock = single(0, ClockFile.UNKNOWN);
