@@ -45,11 +45,13 @@ final class SocketMessage {
     private static final short AF_INET = 2;
     private static final short AF_INET6 = 10;
     private static final int MSG_TRUNC = 0x20;
+    private static final int SOURCES_MAX = 8;
 
     private final UnsafeBuffer fields = new UnsafeBuffer(BufferUtil.allocateDirectAligned(END, Long.BYTES));
     private final byte[] name = new byte[END - FAMILY];
-    private final byte[] nameOfSource = new byte[END - FAMILY];
-    private InetSocketAddress source;
+    private final byte[][] namesOfSources = new byte[SOURCES_MAX][END - FAMILY];
+    private final InetSocketAddress[] sources = new InetSocketAddress[SOURCES_MAX];
+    private int newestSource;
 
     SocketMessage() {
         fields.putLong(VECTOR, fields.addressOffset() + DATA);
@@ -96,14 +98,18 @@ final class SocketMessage {
         return isJoined ? fields.getInt(OPTION_VALUE) : runLength;
     }
 
-    /** Returns the sender of the run that was just received. Like the JDK, it allocates only if that has changed. */
+    /** Returns the sender of the run that was just received. It allocates only for a sender that is not among the last few. */
     InetSocketAddress source() {
         fields.getBytes(FAMILY, name);
-        if (!Arrays.equals(name, nameOfSource)) {
-            source = new InetSocketAddress(sourceAddress(), Short.toUnsignedInt(fields.getShort(PORT, BIG_ENDIAN)));
-            fields.getBytes(FAMILY, nameOfSource);
+        for (int i = 0; i < SOURCES_MAX; i++) {
+            if (sources[i] != null && Arrays.equals(name, namesOfSources[i])) {
+                return sources[i];
+            }
         }
-        return source;
+        newestSource = (newestSource + 1) % SOURCES_MAX;
+        sources[newestSource] = new InetSocketAddress(sourceAddress(), Short.toUnsignedInt(fields.getShort(PORT, BIG_ENDIAN)));
+        fields.getBytes(FAMILY, namesOfSources[newestSource]);
+        return sources[newestSource];
     }
 
     private InetAddress sourceAddress() {
