@@ -12,7 +12,6 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.config.MemberIds;
 import io.cairn.engine.config.ThreadChoice;
-import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.net.auth.PeerAuthenticator;
@@ -32,6 +31,7 @@ import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftSettings;
 import io.cairn.engine.rpc.server.ClientGateway;
+import io.cairn.engine.rpc.server.EngineRequests;
 import io.cairn.engine.rpc.server.GatewaySettings;
 import io.cairn.engine.storage.NodeStorage;
 import org.agrona.CloseHelper;
@@ -69,7 +69,7 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
         final NodeStorage storage,
         final Path dataDirectory,
         final ErrorHandler errorHandler,
-        final AdminHandler engineHandler,
+        final EngineRequests engineHandler,
         final SecurityEvents events) {
         final ClusterConfiguration list = cluster.initialConfiguration();
         final int id = cluster.memberId();
@@ -232,7 +232,7 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
         final AeronNetwork network,
         final HostAddresses addresses,
         final ErrorHandler errorHandler,
-        final AdminHandler engineHandler) {
+        final EngineRequests engineHandler) {
         final int id = cluster.memberId();
         final int termLength = (int)configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM);
         final int mtuLength = (int)configuration.integer(ConfigKeys.CLUSTER_MTU);

@@ -7,6 +7,7 @@ import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.embedded.ClientLink;
 import io.cairn.engine.embedded.LocalReads;
 import io.cairn.engine.node.backup.source.BackupSession;
+import io.cairn.engine.node.changes.Changes;
 import io.cairn.engine.pipeline.LocalWriter;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.ClientChannel;
@@ -14,6 +15,7 @@ import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.space.SpaceLedger;
+import io.cairn.engine.rpc.server.ChangeService;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.engine.versions.Version;
@@ -27,6 +29,7 @@ import io.cairn.snapshot.SnapshotUpkeep;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.NanoClock;
 
 import java.nio.file.Path;
 import java.util.concurrent.atomic.LongAdder;
@@ -109,6 +112,24 @@ public final class EngineAccess {
     /** Returns the member's interface for administrative operations. */
     public static MemberControl control(final StorageEngine engine) {
         return engine.control();
+    }
+
+    /** Returns a service for remote watches without a thread, which the caller runs between the engine's duty cycles. */
+    public static ChangeService changeService(final StorageEngine engine, final NanoClock clock) {
+        return engine.newChangeService(clock, true);
+    }
+
+    public static ChangeStream changeStream(final Changes source) {
+        return new ChangeStream(source, closed -> { });
+    }
+
+    public static EventStream eventStream(final Changes source, final byte[] keyPrefix) {
+        return new EventStream(changeStream(source), keyPrefix);
+    }
+
+    /** Returns true while the volume is too full for commands that may grow the state. */
+    public static boolean isVolumeFull(final StorageEngine engine) {
+        return engine.positions().volumeFull.get() != 0;
     }
 
     public static WriteAheadLog log(final StorageEngine engine) {

@@ -3,13 +3,13 @@ package io.cairn.engine;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.node.EngineMonitor;
 import io.cairn.engine.node.events.EventLog;
 import io.cairn.engine.node.events.LifecycleEvents;
 import io.cairn.engine.node.events.SecurityEvents;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.report.EngineFailure;
+import io.cairn.engine.rpc.server.EngineRequests;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 
@@ -24,7 +24,7 @@ record EngineAssembly(NodeStorage storage, EventLog events, EngineMonitor monito
      * @param cluster null for a single node.
      */
     static EngineAssembly start(
-        final NodeSettings settings, final ClusterContext cluster, final EngineFailure failure, final AdminHandler adminHandler) {
+        final NodeSettings settings, final ClusterContext cluster, final EngineFailure failure, final EngineRequests requests) {
         final EffectiveConfiguration configuration = settings.configuration();
         ClusterNetwork.check(cluster, configuration);
         final long startNs = System.nanoTime();
@@ -42,7 +42,7 @@ record EngineAssembly(NodeStorage storage, EventLog events, EngineMonitor monito
             monitor = EngineMonitor.open(settings, cluster == null ? 0 : cluster.memberId(), events);
             network = cluster == null ? ClusterNetwork.singleNode() :
                 ClusterNetwork.open(
-                    cluster, configuration, storage, settings.dataDirectory(), monitor::onError, adminHandler,
+                    cluster, configuration, storage, settings.dataDirectory(), monitor::onError, requests,
                     new SecurityEvents(events));
             monitor.observe(network.tls());
             pipeline = new Pipeline(settings, storage, failure, monitor.statistics(), network.member());

@@ -17,7 +17,6 @@ import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.embedded.LocalReads;
 import io.cairn.engine.embedded.SessionOpening;
 import io.cairn.engine.embedded.StoreGroup;
-import io.cairn.engine.gateway.AdminHandler;
 import io.cairn.engine.load.LoadTarget;
 import io.cairn.engine.node.EngineMonitor;
 import io.cairn.engine.node.LibraryVersions;
@@ -38,6 +37,7 @@ import io.cairn.engine.rpc.server.AdminServer;
 import io.cairn.engine.rpc.server.ChangeService;
 import io.cairn.engine.rpc.server.CompactionService;
 import io.cairn.engine.rpc.server.DigestService;
+import io.cairn.engine.rpc.server.EngineRequests;
 import io.cairn.engine.rpc.server.MemberProperties;
 import io.cairn.engine.rpc.server.VersionService;
 import io.cairn.engine.status.NodeStatus;
@@ -47,7 +47,8 @@ import io.cairn.fsm.ReadView;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.threads.Threads;
 import org.agrona.CloseHelper;
-import org.agrona.DirectBuffer;
+import org.agrona.concurrent.NanoClock;
+import org.agrona.concurrent.SystemNanoClock;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -91,12 +92,12 @@ public final class StorageEngine implements AutoCloseable {
     private final Set<ChangeStream> streams = ConcurrentHashMap.newKeySet();
     private final HeapWait heapWait = new HeapWait();
     private final EngineShutdown shutdown;
-    private volatile boolean isLaunched;
 
     private StorageEngine(final NodeSettings settings, final ClusterContext cluster) {
         configuration = settings.configuration();
         failure = new EngineFailure(settings.failureHandler(), settings.backgroundThreads());
-        final EngineAssembly parts = EngineAssembly.start(settings, cluster, failure, this::onEngineRequest);
+        final EngineRequests requests = cluster == null ? null : new EngineRequests();
+        final EngineAssembly parts = EngineAssembly.start(settings, cluster, failure, requests);
         storage = parts.storage();
         pipeline = parts.pipeline();
         monitor = parts.monitor();
@@ -117,7 +118,9 @@ public final class StorageEngine implements AutoCloseable {
         if (adminServer != null && threadingMode() == ThreadingMode.DEDICATED) {
             adminServer.prestartThreads();
         }
-        isLaunched = true;
+        if (requests != null) {
+            requests.serveWith(adminServer);
+        }
     }
 
     private AdminServer newAdminServer() {
@@ -126,11 +129,15 @@ public final class StorageEngine implements AutoCloseable {
             pipeline::takeSnapshot,
             new CompactionService(pipeline::compact, pipeline::compactionStatus),
             new DigestService(threadingMode() == ThreadingMode.INVOKER ? null : pipeline::readView, storage::digest, pipeline::isLeader),
-            new ChangeService(storage.log()::newCursor, pipeline.positions(), NodeSettings.KEY_VALUE_NAME.equals(storage.machineName()),
-                configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM)),
+            newChangeService(SystemNanoClock.INSTANCE, false),
             new VersionService(
                 versions::openForRemoteClient, index -> BackupSession.open(backupSource, index, NodeSource::park), pipeline::appliedIndex),
             new MemberProperties(storage, configuration, pipeline.counts(), pipeline.positions()));
+    }
+
+    ChangeService newChangeService(final NanoClock clock, final boolean isHandDriven) {
+        return new ChangeService(storage.log()::newCursor, pipeline.positions(), NodeSettings.KEY_VALUE_NAME.equals(storage.machineName()),
+            configuration.sizeBytes(ConfigKeys.CLUSTER_LOG_TERM), clock, isHandDriven);
     }
 
     private LocalReads newLocalReads(final boolean isMember) {
@@ -386,15 +393,6 @@ public final class StorageEngine implements AutoCloseable {
     public Digest digest(final boolean includeSystem) {
         try (ReadView view = readView()) {
             return new Digest(view.index(), storage.digest(view, includeSystem));
-        }
-    }
-
-    /** The network opens before the constructor finishes. Until then, requests get an empty reply, which makes the client retry. */
-    private void onEngineRequest(final DirectBuffer buffer, final int offset, final int length, final AdminHandler.Answer answer) {
-        if (isLaunched) {
-            adminServer.onRequest(buffer, offset, length, answer);
-        } else {
-            answer.complete(new byte[0]);
         }
     }
 

@@ -241,6 +241,7 @@ final class Leader {
             return false;
         }
         peer.isUnfitToLead = message.isUnfitToLead;
+        peer.hasSubscribers = message.hasSubscribers;
         fullPeers = message.isVolumeFull ? fullPeers | 1L << message.from : fullPeers & ~(1L << message.from);
         if (peer.match < state.configurationIndex) {
             peer.configurationStoredNs = state.nowNs;
@@ -324,7 +325,8 @@ final class Leader {
         }
         final long sendable = Math.min(state.lastIndex, state.log.faultyFrom(peer.next) - 1);
         final boolean entries = !isHeartbeatOnly && peer.next <= sendable && peer.maySend() && !isPaused(id, peer);
-        final boolean commit = peer.lacksCommit(state.commitIndex) && (peer.isCommitDue || !state.settings.isGatherCommits);
+        final boolean mayCommitWait = state.settings.isGatherCommits && !peer.isCommitDue && !peer.hasSubscribers;
+        final boolean commit = peer.lacksCommit(state.commitIndex) && !mayCommitWait;
         if (!entries && !peer.heartbeatDue && !commit) {
             return -1;
         }

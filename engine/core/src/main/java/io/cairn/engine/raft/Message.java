@@ -11,7 +11,7 @@ package io.cairn.engine.raft;
  *  VOTE             candidate's last entry          voterIncarnation, needsAllVoters, isTransfer
  *  *VOTE_RESPONSE   -, term of an abstention        isGranted, isUnsure
  *  APPEND           prevLogIndex, prevLogTerm       commitIndex, readRound, isRepairingLeader, isKeepAlive
- *  APPEND_RESPONSE  highest acknowledged entry, -   readRound, isUnfit, isVolumeFull, commitIndex (partialBytes)
+ *  APPEND_RESPONSE  highest acknowledged entry, -   readRound, isUnfit, isVolumeFull, hasSubscribers, commitIndex (partialBytes)
  *  APPEND_REJECTED  hint: entry to probe next       readRound, refusedIndex, lacksEntry
  *  READ             -                               readTicket
  *  READ_RESPONSE    -                               readTicket, commitIndex (the read index)
@@ -97,6 +97,8 @@ public final class Message {
     public boolean isUnfitToLead;
     /** True if the sender has no disk space for commands that may grow the state. Releases below feature level 3 neither set nor read this flag. */
     public boolean isVolumeFull;
+    /** True if a subscriber waits for the sender to apply entries. Releases up to 0.5.0 neither set nor read this flag. */
+    public boolean hasSubscribers;
     /** True if the sender still lacks the entry at {@link #rejectedIndex}, and knows of no lost or damaged entries ({@link RevertedPeers}). */
     public boolean lacksEntry;
     /** True if the candidate had a majority in its previous round, and failed only because not every voter took part. */
@@ -168,6 +170,7 @@ public final class Message {
         nonce = other.nonce;
         needsAllVoters = other.needsAllVoters;
         isVolumeFull = other.isVolumeFull;
+        hasSubscribers = other.hasSubscribers;
         isKeepAlive = other.isKeepAlive;
         fromWire(other.wireContext(), other.wireFlag());
         return this;

@@ -160,6 +160,7 @@ final class Outbox {
                 out.logIndex = acknowledge;
                 out.isUnfitToLead = state.isUnfitToLead();
                 out.isVolumeFull = state.isVolumeFull;
+                out.hasSubscribers = state.hasSubscribers;
                 out.readRound = receivedRound;
             }
             case Message.APPEND_REJECTED -> {

@@ -58,6 +58,8 @@ public final class PeerProgress {
     long configurationStoredNs;
     /** True if the peer's latest acknowledgement reported that it should not become leader. */
     boolean isUnfitToLead;
+    /** True if the peer's last acknowledgement reported a waiting subscriber. */
+    boolean hasSubscribers;
     /** The number of completed catch-up rounds, at most {@link #THROTTLED_ROUNDS_MAX}. */
     int catchUpRounds;
     /** A throttled peer is sent no entries before this time. */
@@ -91,6 +93,7 @@ public final class PeerProgress {
         isCaughtUp = false;
         catchUpRounds = 0;
         isUnfitToLead = false;
+        hasSubscribers = false;
         pausedUntilNs = nowNs;
         heartbeatDue = true;
         becomeProbe(lastIndex + 1);

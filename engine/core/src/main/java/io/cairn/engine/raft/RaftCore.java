@@ -139,6 +139,11 @@ public final class RaftCore {
         follower.limitAcknowledgements(acknowledgedIndexMax);
     }
 
+    /** Sets whether a subscriber waits for this member to apply entries. Its leader then sends each commit index at once. */
+    public void onSubscribers(final boolean areWaiting) {
+        state.hasSubscribers = areWaiting;
+    }
+
     /** Returns true if no entry can commit without a follower whose volume is full. Call only while {@link #acceptsCommands} is true. */
     public boolean needsFullFollower() {
         return leader.needsFullPeer();

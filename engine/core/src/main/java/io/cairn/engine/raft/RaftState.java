@@ -56,6 +56,8 @@ final class RaftState {
     boolean isRecentlySick;
     /** True while this member has no space for commands that may grow the state. Only its acknowledgements use it. */
     boolean isVolumeFull;
+    /** True if a subscriber waits for this member to apply entries. */
+    boolean hasSubscribers;
 
     /** The last index of the log, or of the snapshot if the log is empty. Only a truncation or a snapshot installation lowers it. */
     long lastIndex;

@@ -40,7 +40,8 @@
     <field name="messageType" id="10" type="uint8" description="A type of engine.raft.Message"/>
     <field name="from" id="11" type="uint8" description="Member id"/>
     <field name="to" id="12" type="uint8" description="Member id"/>
-    <field name="flags" id="13" type="uint8" description="Bit 0: engine.raft.Message.wireFlag; bit 1: needsAllVoters; bit 2: isVolumeFull; bit 3: isKeepAlive"/>
+    <field name="flags" id="13" type="uint8"
+           description="Bit 0: engine.raft.Message.wireFlag; bit 1: needsAllVoters; bit 2: isVolumeFull; bit 3: isKeepAlive; bit 4: hasSubscribers"/>
     <field name="checksum" id="14" type="uint32" description="CRC32C of header, block (this field as zero) and length of the records"/>
     <data name="records" id="15" type="recordsEncoding"/>
   </sbe:message>

@@ -67,6 +67,20 @@ final class ReplicationTest {
     }
 
     @Test
+    void shouldTellOfACommitAtOnceOnlyWhileAFollowerHasSubscribers() {
+        final Cluster cluster = Cluster.of(3, settings -> settings.gatherCommits(true));
+        final Member leader = cluster.elect(0);
+        cluster.run(1);
+        for (final boolean hasSubscribers : new boolean[] {true, false}) {
+            cluster.member(1).core.onSubscribers(hasSubscribers);
+            final long index = leader.propose(1);
+            cluster.exchange();
+            assertEquals(hasSubscribers ? index : index - 1, cluster.member(1).core.commitIndex());
+            assertEquals(index - 1, cluster.member(2).core.commitIndex());
+        }
+    }
+
+    @Test
     void shouldAcknowledgeOnlyWhatIsHeld() {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);

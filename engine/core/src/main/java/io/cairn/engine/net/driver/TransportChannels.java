@@ -32,6 +32,8 @@ public final class TransportChannels {
      * of a term is sent in parts, as a long reply is. Only for a member of an older release does the client reconnect with longer terms.
      */
     public static final int CLIENT_TERM_LENGTH = 1 << 20;
+    /** The term length for a handshake or one short request. Aeron's message limit, an eighth of it, holds the longest member list. */
+    public static final int BRIEF_TERM_LENGTH = 1 << 18;
     /** The stream id for client requests over UDP. */
     public static final int CLIENT_STREAM = 1_000;
 

@@ -3,7 +3,7 @@ package io.cairn.engine.node.changes;
 import org.agrona.DirectBuffer;
 
 /** A stream of committed commands in log order, read from the local log or from a remote member. Not thread-safe. */
-public interface Changes extends AutoCloseable {
+public interface Changes extends ChangeCursor, AutoCloseable {
     /** Poll result: the next entry has been compacted from the log, or its outcome is no longer known. */
     int COMPACTED = -1;
     /** Poll result: the stream is closed and will deliver no more entries. */
@@ -61,18 +61,6 @@ public interface Changes extends AutoCloseable {
 
     /** Returns the term of the entry before {@link #nextIndex}, or of one whose details were delivered since; 0 while it is unknown. */
     long termOf(long index);
-
-    /** Returns the index of the next entry that a poll will read. */
-    long nextIndex();
-
-    /**
-     * Returns the id of the client session that sent the current command, or 0 if it was sent without a session. Valid only during {@link
-     * Handler#onCommand}.
-     */
-    long sessionId();
-
-    /** Returns the current command's sequence number in its session, or 0 if it has no session. Valid only during {@link Handler#onCommand}. */
-    long sequenceNumber();
 
     @Override
     void close();

@@ -573,6 +573,7 @@ public final class ApplierAgent implements Agent {
             positions.outcomes.skipTo(index);
         } else {
             final ChangeDetails details = application.details();
+            positions.recentEntries.record(cursor, type == RecordDescriptor.COMMAND && application.tookEffect(), details);
             positions.outcomes.record(index, type != RecordDescriptor.COMMAND || application.tookEffect(), details.buffer(), details.length());
             if (details.hasEvents()) {
                 positions.outcomes.onEvents();

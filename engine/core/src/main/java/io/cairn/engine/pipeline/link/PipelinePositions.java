@@ -2,6 +2,7 @@ package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.divergence.OwnHashes;
 import io.cairn.engine.pipeline.outcome.Outcomes;
+import io.cairn.engine.pipeline.outcome.RecentEntries;
 import io.cairn.engine.pipeline.signal.Position;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.pipeline.stall.WriteStalls;
@@ -74,6 +75,10 @@ public final class PipelinePositions {
     public final OwnHashes hashes = new OwnHashes();
     /** Whether each applied command took effect, and the details of its changes. Writer: Applier. */
     public final Outcomes outcomes;
+    /** Writer: Applier. */
+    public final RecentEntries recentEntries = new RecentEntries();
+    /** True while a remote subscriber that is up to date waits for entries. Owner: the Sequencer. */
+    public boolean hasLiveWatches;
     /** Writer: Applier. */
     public final AppliedTerms appliedTerms = new AppliedTerms();
     /** 0 until this node first serves as leader; then the index that must be applied to complete the replay of its log. Writer: Sequencer. */

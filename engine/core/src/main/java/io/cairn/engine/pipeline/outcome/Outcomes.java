@@ -113,6 +113,11 @@ public final class Outcomes {
         }
     }
 
+    /** Returns true if a thread is in {@link #await}. */
+    public boolean isAwaited() {
+        return !waiters.isEmpty();
+    }
+
     /** Parks until the entry is recorded, the timeout expires or the thread is unparked. May return early. */
     public void await(final long index, final long timeoutNs) {
         waiters.add(Thread.currentThread());

@@ -302,6 +302,7 @@ public final class SequencerAgent implements Agent {
         final long runningNs = advanceTime();
         tail.timestampMs(logClock.update(lastPollMs, lastPollNs + counts.sleptNs.get(), core.acceptsCommands()));
         core.onTime(runningNs);
+        core.onSubscribers(positions.hasLiveWatches || positions.outcomes.isAwaited());
         int work = control.runSubmitted() + peers.onTime(lastPollNs) + hardState.doWork();
         peers.publishStatus(lastPollNs, runningNs);
         // Do not roll the segment while the Syncer may be truncating the log.

@@ -2,11 +2,14 @@ package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.rpc.protocol.ClientMessage;
+import org.agrona.DirectBuffer;
 
 import java.util.concurrent.CompletableFuture;
 
 /** One administrative request to one member, over its own connection. Owned by the client's network thread; any thread may wait for the answer. */
 final class AdminCall implements ClientTask {
+    private static final int BRIEF_BYTES_MAX = 4 << 10;
+
     private final RemoteAgent agent;
     private final String target;
     private final AdminChannel channel;
@@ -28,7 +31,9 @@ final class AdminCall implements ClientTask {
         this.target = target;
         this.request = request;
         this.deadlineNs = deadlineNs;
-        channel = new AdminChannel(agent, target, context, ClientMessage.FLAG_ANY_MEMBER, false);
+        // Each end allocates a connection's buffers on the thread that also carries commands.
+        final boolean isBrief = context == ClientMessage.TO_ENGINE && request.length <= BRIEF_BYTES_MAX;
+        channel = new AdminChannel(agent, target, context, isBrief ? ClientMessage.FLAGS_BRIEF : ClientMessage.FLAG_ANY_MEMBER, false);
         explanation = "member " + target + " " + RemoteAgent.NO_RESPONSE_TEXT;
     }
 
@@ -52,9 +57,9 @@ final class AdminCall implements ClientTask {
         if (channel.isOpen() && agent.historyId() == 0) {
             agent.onHistory(channel.connection().historyId());
         }
-        final byte[] reply = channel.takeReply();
+        final DirectBuffer reply = channel.takeReply();
         if (reply != null) {
-            answer.complete(reply);
+            answer.complete(reply.byteArray());
         } else if (channel.canSend() && requiresOwnCluster && !agent.survey().isOwnCluster(channel.connection())) {
             if (!agent.survey().isPending(nowNs)) {
                 answer.completeExceptionally(new EngineException("member " + target + " does not belong to this client's cluster"));

@@ -3,11 +3,13 @@ package io.cairn.engine.rpc.client;
 import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * Sends administrative requests to one member, and receives their replies. After a connection is dropped, it reconnects following a
@@ -21,10 +23,13 @@ final class AdminChannel implements MemberConnection.Listener {
     private final long context;
     private final int flags;
     private final boolean isShared;
-    private final Queue<byte[]> replies = new ArrayDeque<>();
+    /** Tells the replies after which the same request gets another. */
+    private final Predicate<DirectBuffer> isInterim;
+    private final Queue<UnsafeBuffer> replies = new ArrayDeque<>();
     private Subchannel connection;
     private long disconnectedNs;
     private boolean isPaused;
+    /** The requests whose last reply has not arrived. */
     private int openCount;
 
     /**
@@ -32,6 +37,13 @@ final class AdminChannel implements MemberConnection.Listener {
      * @param isShared false for a connection of its own, on which no request waits behind commands that the member cannot take yet.
      */
     AdminChannel(final RemoteAgent agent, final String target, final long context, final int flags, final boolean isShared) {
+        this(agent, target, context, flags, isShared, reply -> false);
+    }
+
+    AdminChannel(
+        final RemoteAgent agent, final String target, final long context, final int flags, final boolean isShared,
+        final Predicate<DirectBuffer> isInterim) {
+        this.isInterim = isInterim;
         this.flags = flags;
         this.isShared = isShared;
         this.agent = agent;
@@ -62,16 +74,22 @@ final class AdminChannel implements MemberConnection.Listener {
         return isSent;
     }
 
-    /** Removes and returns the oldest reply, or null if none has arrived. */
-    byte[] takeReply() {
-        final byte[] taken = replies.poll();
-        openCount -= taken == null ? 0 : 1;
-        return taken;
+    /** Removes and returns the oldest reply, which wraps an array of its own, or null if none has arrived. */
+    UnsafeBuffer takeReply() {
+        return replies.poll();
+    }
+
+    boolean hasReply() {
+        return !replies.isEmpty();
+    }
+
+    boolean isInterim(final DirectBuffer reply) {
+        return isInterim.test(reply);
     }
 
     /** Returns true if a request has been sent and its reply has not been taken yet. */
     boolean isWaiting() {
-        return openCount > 0;
+        return openCount > 0 || hasReply();
     }
 
     boolean canSend() {
@@ -119,8 +137,9 @@ final class AdminChannel implements MemberConnection.Listener {
 
     @Override
     public void onAdminReply(final long ofContext, final UnsafeBuffer body) {
-        if (replies.size() < openCount) {
-            replies.add(AdminFrames.copy(body, body.capacity()));
+        if (openCount > 0) {
+            replies.add(new UnsafeBuffer(AdminFrames.copy(body, body.capacity())));
+            openCount -= isInterim(body) ? 0 : 1;
         }
     }
 }

@@ -8,11 +8,8 @@ import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -38,7 +35,7 @@ final class ChangeFeed {
     long reassignAtNs;
     /** True if the last reply reached the end of the member's log. */
     boolean isCaughtUp;
-    /** True if the member's outstanding long poll includes this watch. */
+    /** True if the member's outstanding long poll still includes this watch. */
     boolean isInLongPoll;
     /** True if the next request must not be shared. A shared request was refused, and another watch may have been the cause. */
     boolean needsOwnRequest;
@@ -50,8 +47,8 @@ final class ChangeFeed {
     private final Queue<WatchedEntry> bufferedEntries = new ConcurrentLinkedQueue<>();
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final AtomicLong historyId = new AtomicLong();
-    /** The term of the entries from each key up to the next key, or 0 if unknown. It covers an entry before the reader can get that entry. */
-    private final NavigableMap<Long, Long> terms = new ConcurrentSkipListMap<>();
+    /** It covers an entry before the reader can get that entry. */
+    private final TermRuns terms = new TermRuns();
     private volatile boolean isUndone;
     /** True if the reader has named a term, so that no member may serve the watch without checking it. */
     private volatile boolean requiresTerms;
@@ -105,14 +102,13 @@ final class ChangeFeed {
 
     /** Sets the term that the entry before the first must have. Called by the reader, before {@link #start}. */
     void requireTerm(final long required) {
-        terms.put(nextIndex - 1, required);
+        terms.begin(nextIndex - 1, required);
         requiresTerms = true;
     }
 
     /** Returns the term of an entry that the watch has passed, or 0. Any thread may call this. */
     long termOf(final long index) {
-        final Map.Entry<Long, Long> run = terms.floorEntry(index);
-        return run == null ? 0 : run.getValue();
+        return terms.termOf(index);
     }
 
     /** Returns why this watch must not take a reply, whose terms cannot show that it continues the watch; null if it may. */
@@ -136,9 +132,9 @@ final class ChangeFeed {
             position = new StreamPosition(historyId.get(), replied.lastIndex(), replied.lastTerm());
             close();
         } else if (replied.lastTerm() == 0) {
-            terms.tailMap(index, false).clear();
+            terms.truncate(index);
             if (termOf(index) != 0) {
-                terms.put(index + 1, 0L);
+                terms.begin(index + 1, 0);
             }
         } else if (replied.excludes(index, termOf(index))) {
             isUndone = true;
@@ -146,7 +142,7 @@ final class ChangeFeed {
             close();
         } else if (index <= replied.lastIndex()) {
             // An earlier reply may have described entries for which the buffer had no room.
-            terms.tailMap(index, false).clear();
+            terms.truncate(index);
             noteTerm(index, replied.termOf(index));
             noteTerm(replied.lastIndex(), replied.lastTerm());
         }
@@ -154,7 +150,7 @@ final class ChangeFeed {
 
     private void noteTerm(final long index, final long term) {
         if (term > termOf(index)) {
-            terms.put(index, term);
+            terms.begin(index, term);
         }
     }
 

@@ -7,33 +7,32 @@ import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 import org.agrona.DirectBuffer;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Serves all of a client's watches that read from one member, over two subchannels. Watches that are up to date share one long poll. The others take
- * turns on the second subchannel, where watches at nearby indexes also share a request. So a slow or lagging watch never delays an up-to-date one,
- * and the member reads each new entry once per client. Owned by the client's network thread.
+ * Serves all of a client's watches that read from one member, over two subchannels. Watches that are up to date share one long poll, which stands
+ * while the member pushes replies. The others take turns on the second subchannel, where watches at nearby indexes also share a request. So a slow
+ * or lagging watch never delays an up-to-date one, and the member reads each new entry once per client. Owned by the client's network thread.
  *
  * <p>A watch that has just caught up is not part of the outstanding long poll. Until the next one starts, it uses short polls on the second
- * subchannel.
+ * subchannel. A watch whose buffer has no room for a pushed reply leaves the long poll at once.
  */
 final class MemberWatches {
     private static final int TAIL_WAIT_MS = 500;
     private static final int JOINING_WAIT_MS = 20;
-    private static final long REPLY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
     /** A catch-up request includes the watches that are at most this many entries ahead of its start index. */
     private static final long SHARED_ENTRIES = 4_096;
 
-    private final RemoteAgent agent;
+    private final WatchNetwork network;
     private final Watches watches;
     private final String target;
-    private final Request tail = new Request(SharedChannel.Purpose.TAIL);
-    private final Request catchUp = new Request(SharedChannel.Purpose.CATCH_UP);
+    private final Request tail = new Request();
+    private final Request catchUp = new Request();
     /** The history in which the member has accepted a key filter, which shows that its commands or events have keys; 0 if there is none. */
     private long keyedHistoryId;
     /** True if that filter was for events. A member accepts only one of the two kinds. */
@@ -41,8 +40,8 @@ final class MemberWatches {
     private long round;
     private boolean hasWatches = true;
 
-    MemberWatches(final RemoteAgent agent, final Watches watches, final String target) {
-        this.agent = agent;
+    MemberWatches(final WatchNetwork network, final Watches watches, final String target) {
+        this.network = network;
         this.watches = watches;
         this.target = target;
     }
@@ -107,19 +106,19 @@ final class MemberWatches {
     }
 
     /** Binds new watches to the member's history, and moves away those that must not read from this member. */
-    private void checkHistory(final Subchannel connection, final long nowNs) {
+    private void checkHistory(final WatchNetwork.Connection connection, final long nowNs) {
         final long historyId = connection.historyId();
         keyedHistoryId = keyedHistoryId == historyId ? historyId : 0;
         for (final ChangeFeed feed : watches.feedsOf(this)) {
-            if (agent.survey().isOwnCluster(connection)) {
+            if (connection.isOwnCluster()) {
                 feed.bindHistory(historyId);
             }
             if (historyId == 0) {
                 watches.skipMember(feed, Refusal.DOWN, nowNs);
-            } else if (feed.historyId() == 0 && agent.survey().isPending(nowNs)) {
+            } else if (feed.historyId() == 0 && connection.isSurveyPending()) {
                 watches.postpone(feed, nowNs);
             } else if (feed.historyId() == 0) {
-                watches.skipMember(feed, agent.conflict() == null ? Refusal.DOWN : refused(agent.conflict()), nowNs);
+                watches.skipMember(feed, connection.conflict() == null ? Refusal.DOWN : refused(connection.conflict()), nowNs);
             } else if (feed.historyId() != historyId && feed.isStarted()) {
                 feed.onOtherHistory(historyId);
                 watches.skipMember(feed, refused(""), nowNs);
@@ -131,61 +130,74 @@ final class MemberWatches {
         return new Refusal(Cause.REFUSED, reason);
     }
 
-    /** The current request on one of the two subchannels, from the time it is queued until its reply is delivered. */
-    private final class Request implements SharedChannel.Caller {
-        private final SharedChannel.Purpose purpose;
+    /** The current request on one of the two subchannels, from the time it is queued until its last reply is delivered. */
+    private final class Request implements WatchNetwork.Caller {
+        private final ReplyDelivery delivery = new ReplyDelivery();
         /** The watches that share the request, or null between requests. */
         private List<ChangeFeed> group;
-        private SharedChannel channel;
         private int waitMs;
         /** Null until the request is sent. */
         private ChangesRequest sent;
+        /** The first entry that the next reply covers. */
+        private long fromIndex;
         private long historyId;
         private boolean isShared;
-        private ReplyDelivery delivery;
-
-        Request(final SharedChannel.Purpose purpose) {
-            this.purpose = purpose;
-        }
+        /** True if another reply follows the one that is being delivered. */
+        private boolean isStanding;
 
         void begin(final List<ChangeFeed> feeds, final int longestWaitMs, final long nowNs) {
-            group = feeds;
+            group = new ArrayList<>(feeds);
             waitMs = longestWaitMs;
-            channel = agent.channels().enqueue(target, purpose, this, nowNs);
+            network.enqueue(target, this == tail, this, nowNs);
         }
 
-        private List<ChangeFeed> activeFeeds() {
-            return group.stream().filter(feed -> feed.member == MemberWatches.this && !feed.isDone()).toList();
+        /** Removes the watches that have ended or moved, or that would miss entries if they took the next reply. */
+        private void dropInactiveFeeds() {
+            for (int i = group.size() - 1; i >= 0; i--) {
+                final ChangeFeed feed = group.get(i);
+                final boolean hasMoved = feed.member != MemberWatches.this || this == tail && !feed.isInLongPoll;
+                final boolean isBehind = sent != null && feed.nextIndex() < fromIndex;
+                if (hasMoved || isBehind || feed.isDone()) {
+                    release(group.remove(i));
+                    watches.reschedule();
+                }
+            }
+        }
+
+        private void release(final ChangeFeed feed) {
+            if (this == tail && feed.member == MemberWatches.this) {
+                feed.isInLongPoll = false;
+            }
         }
 
         @Override
-        public byte[] request(final Subchannel connection, final long nowNs) {
+        public byte[] request(final WatchNetwork.Connection connection, final long nowNs) {
             checkHistory(connection, nowNs);
-            group = activeFeeds();
+            dropInactiveFeeds();
             if (group.isEmpty() || group.size() > 1 && !group.stream().allMatch(MemberWatches.this::mayShare)) {
                 group.forEach(feed -> feed.isCaughtUp &= mayShare(feed));
                 end();
                 return null;
             }
-            final long fromIndex = group.stream().mapToLong(ChangeFeed::nextIndex).min().orElseThrow();
+            fromIndex = group.stream().mapToLong(ChangeFeed::nextIndex).min().orElseThrow();
             final boolean wantsDetails = group.stream().anyMatch(ChangeFeed::wantsDetails);
             final Set<KeyFilter> filters = group.stream().map(ChangeFeed::filter).collect(Collectors.toSet());
             isShared = filters.size() > 1 || group.stream().anyMatch(feed -> feed.nextIndex() != fromIndex || feed.wantsDetails() != wantsDetails);
             historyId = connection.historyId();
             // More than an ordinary reply must fit in one buffer, because a single watch may select all of it.
             final long replyBytes = Math.max(
-                Math.min(BulkPace.UNIT_BYTES, watches.bufferBytes() * filters.size()), Math.min(channel.windowBytes(), watches.bufferBytes()));
+                Math.min(BulkPace.UNIT_BYTES, watches.bufferBytes() * filters.size()), Math.min(connection.windowBytes(), watches.bufferBytes()));
             final int flags = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LAG | (wantsDetails ? ChangesRequest.DETAILS : 0) |
-                ChangesRequest.LARGE_BATCHES | ChangesRequest.flagsOfReplyBytes(replyBytes);
+                ChangesRequest.LARGE_BATCHES | ChangesRequest.flagsOfReplyBytes(replyBytes) | (this == tail ? ChangesRequest.STANDING : 0);
             sent = group.get(0).wantsPosition() ?
-                ChangesRequest.of(fromIndex, 0, ChangesRequest.POSITION, filters, connection.messageBytesMax()) :
-                ChangesRequest.of(fromIndex, waitMs, flags, filters, connection.messageBytesMax());
+                ChangesRequest.of(fromIndex, 0, ChangesRequest.POSITION, filters, connection.requestBytesMax()) :
+                ChangesRequest.of(fromIndex, waitMs, flags, filters, connection.requestBytesMax());
             return sent.encode();
         }
 
         @Override
-        public long replyTimeoutNs() {
-            return REPLY_TIMEOUT_NS;
+        public boolean isReady() {
+            return !delivery.isActive();
         }
 
         @Override
@@ -196,51 +208,74 @@ final class MemberWatches {
         @Override
         public void onReply(final DirectBuffer bytes, final long nowNs) {
             final ChangesReply reply = ChangesReply.decode(bytes);
-            if (reply == null) {
-                fail(refused("member " + target + " runs a version that does not support watching; upgrade it"), nowNs);
-            } else if (reply.code() == ChangesReply.REFUSED && sent.isForEvents() && reply.text().equals(ChangesReply.NO_KEYS)) {
-                fail(refused("member " + target + " runs a release without events; upgrade it"), nowNs);
-            } else if (reply.code() != ChangesReply.OK) {
-                fail(new Refusal(Cause.of(reply), reply.text()), nowNs);
-            } else if (sent.has(ChangesRequest.DETAILS) && !reply.hasDetails()) {
-                fail(refused("member " + target + " runs a release that does not report expired keys; upgrade it"), nowNs);
-            } else {
-                keyedHistoryId = sent.isSelective() ? historyId : keyedHistoryId;
-                isKeyedByEvents = sent.isSelective() ? sent.isForEvents() : isKeyedByEvents;
-                skipUnchecked(reply, nowNs);
-                delivery = new ReplyDelivery(reply, sent, activeFeeds());
+            isStanding = this == tail && ChangesReply.isPushed(bytes);
+            dropInactiveFeeds();
+            final Refusal refusal = refusalIn(reply);
+            if (refusal != null) {
+                fail(refusal, nowNs);
+                return;
             }
+            keyedHistoryId = sent.isSelective() ? historyId : keyedHistoryId;
+            isKeyedByEvents = sent.isSelective() ? sent.isForEvents() : isKeyedByEvents;
+            skipUnchecked(reply, nowNs);
+            delivery.begin(reply, sent, fromIndex, group);
+            fromIndex = reply.nextIndex();
+            if (isStanding) {
+                watches.onPushed();
+            }
+        }
+
+        /** Returns why a reply, which is null if it is malformed, serves none of the watches; null if it does. */
+        private Refusal refusalIn(final ChangesReply reply) {
+            if (reply == null) {
+                return refused("member " + target + " runs a version that does not support watching; upgrade it");
+            }
+            if (reply.code() == ChangesReply.REFUSED && sent.isForEvents() && reply.text().equals(ChangesReply.NO_KEYS)) {
+                return refused("member " + target + " runs a release without events; upgrade it");
+            }
+            if (reply.code() != ChangesReply.OK && !isStanding) {
+                return new Refusal(Cause.of(reply), reply.text());
+            }
+            final boolean lacksDetails = sent.has(ChangesRequest.DETAILS) && !reply.hasDetails();
+            return lacksDetails ? refused("member " + target + " runs a release that does not report expired keys; upgrade it") : null;
         }
 
         /** Moves the watches to another member whose position this reply cannot check. */
         private void skipUnchecked(final ChangesReply reply, final long nowNs) {
-            for (final ChangeFeed feed : activeFeeds()) {
-                final Refusal objection = feed.objectionTo(reply);
+            for (int i = 0; i < group.size(); i++) {
+                final Refusal objection = group.get(i).objectionTo(reply);
                 if (objection == null) {
                     watches.onServed(target);
                 } else {
-                    watches.skipMember(feed, objection, nowNs);
+                    watches.skipMember(group.get(i), objection, nowNs);
                 }
             }
+            dropInactiveFeeds();
         }
 
         /** Handles a failed request. A refusal counts against a watch only if the request was exactly what that watch would have sent alone. */
         private void fail(final Refusal why, final long nowNs) {
             final boolean isAboutMember = why.cause() == Cause.BUSY || why.cause() == Cause.LAGGING;
-            for (final ChangeFeed feed : activeFeeds()) {
-                if (isAboutMember || !isShared && feed.nextIndex() == sent.fromIndex()) {
+            for (final ChangeFeed feed : group) {
+                if (isAboutMember || !isShared && feed.nextIndex() == fromIndex) {
                     watches.skipMember(feed, why, nowNs);
                 } else {
                     feed.needsOwnRequest = true;
                     feed.isCaughtUp = false;
                 }
             }
-            end();
+            group.forEach(this::release);
+            group.clear();
+            if (!isStanding) {
+                end();
+            }
         }
 
         @Override
         public void onLost(final String reason, final boolean isRejected, final long nowNs) {
+            isStanding = false;
             if (isRejected && sent != null) {
+                dropInactiveFeeds();
                 fail(refused(reason), nowNs);
             } else {
                 final Refusal why = isRejected ? new Refusal(Cause.REJECTED, reason) : Refusal.DOWN;
@@ -250,23 +285,26 @@ final class MemberWatches {
         }
 
         int deliver() {
-            if (delivery == null) {
+            if (!delivery.isActive()) {
                 return 0;
             }
-            if (delivery.advance()) {
+            if (!delivery.advance()) {
+                return 1;
+            }
+            if (isStanding) {
+                dropInactiveFeeds();
+            } else {
                 end();
             }
             return 1;
         }
 
         private void end() {
-            if (this == tail) {
-                group.stream().filter(feed -> feed.member == MemberWatches.this).forEach(feed -> feed.isInLongPoll = false);
-            }
+            group.forEach(this::release);
             group = null;
             sent = null;
-            delivery = null;
-            watches.onRequestEnded();
+            delivery.end();
+            watches.reschedule();
         }
     }
 }

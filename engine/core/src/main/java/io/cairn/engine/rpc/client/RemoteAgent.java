@@ -47,6 +47,8 @@ public final class RemoteAgent implements Agent {
 
     /** Driver duty cycles per call. Each cycle reads only one datagram from each socket. */
     private static final int DRIVER_CYCLES_MAX = 4;
+    /** More than the credit of an ordinary request allows. */
+    private static final int PUSHED_REPLIES_MAX = 2_048;
     /** The driver counts bytes as its work, and the heartbeats of one cycle take fewer than this. */
     private static final int HEARTBEAT_WORK_MAX = 512;
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -107,7 +109,7 @@ public final class RemoteAgent implements Agent {
         standbys = new Standbys(this, view, lastWorkNs);
         survey = new ClusterSurvey(this, view, lastWorkNs);
         channels = new SharedChannels(this);
-        watches = new Watches(this, settings.timeoutNs());
+        watches = new Watches(new WatchChannels(this), settings.timeoutNs(), Watches.BUFFER_BYTES_MAX);
         wakeup = new Wakeup(network.sleeper() != null, network.sleeper());
         if (settings.tls() != null) {
             settings.tls().start();
@@ -134,8 +136,8 @@ public final class RemoteAgent implements Agent {
     }
 
     /**
-     * Runs one duty cycle. The thread may be the application's, so its interrupt status is cleared and then restored; an interrupt would close
-     * Aeron's files.
+     * Runs one duty cycle, and another after each pushed reply. The thread may be the application's, so its interrupt status is cleared and then
+     * restored; an interrupt would close Aeron's files.
      */
     @Override
     public int doWork() {
@@ -144,10 +146,21 @@ public final class RemoteAgent implements Agent {
         }
         final boolean interrupted = Thread.interrupted();
         try {
-            return runDutyCycle();
+            return runDutyCycles();
         } finally {
             Threads.keepInterrupt(interrupted);
         }
+    }
+
+    /** Members push at their own pace. An application that calls seldom must take all that has arrived, or its replies would queue behind it. */
+    private int runDutyCycles() {
+        int work = 0;
+        long pushedCount = -1;
+        for (int i = 0; i < PUSHED_REPLIES_MAX && pushedCount != watches.pushedCount(); i++) {
+            pushedCount = watches.pushedCount();
+            work += runDutyCycle();
+        }
+        return work;
     }
 
     private int runDutyCycle() {
@@ -170,7 +183,7 @@ public final class RemoteAgent implements Agent {
                 tasks.remove(i).close();
             }
         }
-        work += watches.doWork(nowNs) + channels.doWork(nowNs);
+        work += watches.doWork(nowNs) + channels.doWork(nowNs) + watches.deliver();
         if (work > 0 || networkWork > HEARTBEAT_WORK_MAX) {
             lastWorkNs = nowNs;
         }
@@ -246,6 +259,10 @@ public final class RemoteAgent implements Agent {
     }
 
     private MemberConnection newConnection(final String target, final int flags, final boolean isShared, final long nowNs) {
+        if (ClientMessage.isBrief(flags)) {
+            final RemoteSettings brief = settings.withTermLength(Math.min(settings.termLength(), TransportChannels.BRIEF_TERM_LENGTH));
+            return new MemberConnection(network, brief, codec, view, refusals, target, flags, nowNs);
+        }
         final boolean isUrgent = (flags & ClientMessage.FLAG_SHORT_REPLIES) != 0;
         final boolean isShort = isShared || isUrgent || flags == ClientMessage.FLAG_STANDBY || ClientMessage.isBulk(flags);
         return new MemberConnection(network, isShort ? shortTermSettings : connectionSettings, codec, view, refusals, target, flags, nowNs);

@@ -5,14 +5,13 @@ import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandChanges;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
 import java.util.List;
 
 /**
- * Distributes the entries of one reply to the watches that shared its request, according to each watch's filter. It works in slices, because the same
- * thread also carries the client's commands. Owned by the client's network thread.
+ * Distributes the entries of one reply after another to the watches that share a request, according to each watch's filter. It works in slices,
+ * because the same thread also carries the client's commands. Owned by the client's network thread.
  */
 final class ReplyDelivery {
     /** Limit on entries times watches in one slice. */
@@ -23,42 +22,61 @@ final class ReplyDelivery {
      */
     private static final int SHORT_REPLY_ENTRIES = 200;
 
-    private final ChangesReply reply;
-    private final boolean isShort;
-    private final boolean isBulk;
-    /** The receiving watches. An element becomes null when that watch's buffer is full. */
-    private final ChangeFeed[] feeds;
-    private final boolean isAnySelective;
-    private final boolean[] isSelectedByCommand;
-    private final boolean[] isSelectedByDetails;
     private final CommandChanges operations = new CommandChanges();
-    private final Bytes bytes = new Bytes();
+    private final Bytes noCommand = new Bytes();
     private final Bytes details = new Bytes();
+    /** The reply that is being delivered, or null between replies. */
+    private ChangesReply reply;
+    private boolean isShort;
+    private boolean isBulk;
+    /** The first {@link #feedCount} are the receiving watches. An element becomes null when that watch's buffer is full. */
+    private ChangeFeed[] feeds = new ChangeFeed[0];
+    private int feedCount;
+    /** True if a watch selects by table or key. */
+    private boolean isAnyKeyed;
+    private boolean[] isSelectedByCommand;
+    private boolean[] isSelectedByDetails;
     private int position;
 
-    /** @param group the watches that shared the request. None may be at an index before the request's. */
-    ReplyDelivery(final ChangesReply reply, final ChangesRequest request, final List<ChangeFeed> group) {
-        this.reply = reply;
+    /**
+     * @param fromIndex the first entry that the reply covers.
+     * @param group the watches that take the reply. None may be at an earlier index.
+     */
+    void begin(final ChangesReply next, final ChangesRequest request, final long fromIndex, final List<ChangeFeed> group) {
+        reply = next;
+        position = 0;
         final LogTerms terms = reply.terms();
-        final boolean endsAtNewTerm = terms.lastIndex() >= request.fromIndex() && terms.earlierTerm() != terms.lastTerm();
+        final boolean endsAtNewTerm = terms.lastIndex() >= fromIndex && terms.earlierTerm() != terms.lastTerm();
         isShort = !endsAtNewTerm && reply.entries().capacity() < Math.min(BulkPace.UNIT_BYTES, request.replyBytes()) / 4 &&
-            reply.nextIndex() - request.fromIndex() < SHORT_REPLY_ENTRIES;
+            reply.nextIndex() - fromIndex < SHORT_REPLY_ENTRIES;
         isBulk = request.replyBytes() > BulkPace.UNIT_BYTES;
-        feeds = group.toArray(new ChangeFeed[0]);
-        isAnySelective = group.stream().anyMatch(feed -> feed.filter().isSelective());
-        isSelectedByCommand = new boolean[feeds.length];
-        isSelectedByDetails = new boolean[feeds.length];
-        group.forEach(ChangeFeed::onServed);
-        group.forEach(feed -> feed.checkTerms(terms));
+        feedCount = group.size();
+        if (feeds.length < feedCount) {
+            feeds = new ChangeFeed[feedCount];
+            isSelectedByCommand = new boolean[feedCount];
+            isSelectedByDetails = new boolean[feedCount];
+        }
+        isAnyKeyed = false;
+        for (int i = 0; i < feedCount; i++) {
+            feeds[i] = group.get(i);
+            feeds[i].onServed();
+            feeds[i].checkTerms(terms);
+            isAnyKeyed |= feeds[i].filter().isSelective() && !feeds[i].filter().isForEvents();
+        }
+    }
+
+    boolean isActive() {
+        return reply != null;
     }
 
     /** Delivers one slice of the reply. Returns true if it was the last. */
     boolean advance() {
-        for (int count = 0; count < SLICE_WORK_MAX && position < reply.entries().capacity(); count += 1 + feeds.length) {
-            deliver(nextEntry());
+        for (int count = 0; count < SLICE_WORK_MAX && position < reply.entries().capacity(); count += 1 + feedCount) {
+            deliverEntry();
         }
         final boolean isDone = position == reply.entries().capacity();
-        for (final ChangeFeed feed : feeds) {
+        for (int i = 0; i < feedCount; i++) {
+            final ChangeFeed feed = feeds[i];
             if (feed != null && isDone) {
                 feed.advance(reply.nextIndex());
                 feed.isCaughtUp |= isShort && feed.member != null && !feed.needsOwnRequest;
@@ -67,21 +85,42 @@ final class ReplyDelivery {
                 feed.wakeReader();
             }
         }
+        if (isDone) {
+            end();
+        }
         return isDone;
     }
 
-    /** Reads the next log entry, joining its details with its command. The details come first in the reply. */
-    private WatchedEntry nextEntry() {
+    /** Drops the rest of the reply. Each watch stays at the first entry that it has not got. */
+    void end() {
+        reply = null;
+        Arrays.fill(feeds, 0, feedCount, null);
+    }
+
+    /** Delivers the next log entry, joining its details with its command. The details come first in the reply. */
+    private void deliverEntry() {
         ChangesReply.Entry entry = reply.entry(position);
-        byte[] details = null;
+        byte[] detailsCopy = null;
+        details.clear();
         if (entry.term() == ChangesReply.Entry.DETAILS_TERM) {
-            details = copy(entry);
+            detailsCopy = copy(entry);
+            details.wrap(reply.entries(), entry.commandOffset(), entry.commandLength());
             final ChangesReply.Entry next = reply.entry(entry.end());
             entry = next != null && next.index() == entry.index() ? next : entry;
         }
         position = entry.end();
-        final byte[] command = entry.term() == ChangesReply.Entry.DETAILS_TERM ? null : copy(entry);
-        return new WatchedEntry(entry.index(), entry.term(), entry.timestampMs(), entry.sessionId(), entry.sequenceNumber(), details, command);
+        final boolean hasCommand = entry.term() != ChangesReply.Entry.DETAILS_TERM;
+        Arrays.fill(isSelectedByCommand, 0, feedCount, false);
+        Arrays.fill(isSelectedByDetails, 0, feedCount, false);
+        if (isAnyKeyed && hasCommand) {
+            select(operations.wrap(reply.entries(), entry.commandOffset(), entry.commandLength()), isSelectedByCommand);
+        }
+        if (isAnyKeyed && detailsCopy != null) {
+            select(operations.wrap(noCommand, details), isSelectedByDetails);
+        }
+        offer(new WatchedEntry(
+            entry.index(), entry.term(), entry.timestampMs(), entry.sessionId(), entry.sequenceNumber(), detailsCopy,
+            hasCommand ? copy(entry) : null));
     }
 
     private byte[] copy(final ChangesReply.Entry entry) {
@@ -91,14 +130,8 @@ final class ReplyDelivery {
     }
 
     /** Offers an entry to each watch that selects it, by the same rules that {@code ChangesWriter} applies on the member. */
-    private void deliver(final WatchedEntry entry) {
-        if (isAnySelective) {
-            select(entry.command() == null ? null : operations.wrap(
-                new UnsafeBuffer(entry.command()), 0, entry.command().length), isSelectedByCommand);
-            select(entry.details() == null ? null :
-                operations.wrap(bytes.clear(), details.wrap(new UnsafeBuffer(entry.details()), 0, entry.details().length)), isSelectedByDetails);
-        }
-        for (int i = 0; i < feeds.length; i++) {
+    private void offer(final WatchedEntry entry) {
+        for (int i = 0; i < feedCount; i++) {
             final ChangeFeed feed = feeds[i];
             if (feed == null) {
                 continue;
@@ -115,9 +148,8 @@ final class ReplyDelivery {
     }
 
     private void select(final CommandChanges each, final boolean[] selected) {
-        Arrays.fill(selected, false);
-        while (each != null && each.next()) {
-            for (int i = 0; i < feeds.length; i++) {
+        while (each.next()) {
+            for (int i = 0; i < feedCount; i++) {
                 selected[i] = selected[i] || feeds[i] != null && feeds[i].filter().matches(each);
             }
         }

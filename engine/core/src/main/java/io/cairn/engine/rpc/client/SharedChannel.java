@@ -1,13 +1,14 @@
 package io.cairn.engine.rpc.client;
 
+import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * A subchannel to one member that several callers share in turn. It needs no correlation ids in replies, so it works with members of every release.
@@ -22,7 +23,7 @@ final class SharedChannel {
 
     /** Each purpose has its own subchannel, so that a long poll does not delay other requests. */
     enum Purpose {
-        /** Long polls for the watches that are up to date. */
+        /** Long polls for the watches that are up to date. A member may push replies before the last one. */
         TAIL,
         /** Requests for the watches that are catching up. */
         CATCH_UP,
@@ -32,8 +33,8 @@ final class SharedChannel {
     }
 
     /**
-     * A user of the channel. Each turn ends with one call of {@link #onReply}, {@link #onLost}, {@link #onStopping} or {@link #onDenied}, or when
-     * {@link #request} returns null.
+     * A user of the channel. Each turn ends with its last reply, with one call of {@link #onLost}, {@link #onStopping} or {@link #onDenied},
+     * or when {@link #request} returns null.
      */
     interface Caller {
         /** Returns the request to send now that it is this caller's turn on an open connection, or null to skip the turn. */
@@ -48,6 +49,11 @@ final class SharedChannel {
         /** Returns an object that is the same for the callers whose requests the member answers in order, so that they may overlap. */
         default Object pipeline() {
             return this;
+        }
+
+        /** Returns false while the next reply must wait. */
+        default boolean isReady() {
+            return true;
         }
 
         void onReply(DirectBuffer reply, long nowNs);
@@ -90,8 +96,9 @@ final class SharedChannel {
         survey = agent.survey();
         this.target = target;
         this.purpose = purpose;
-        shared = new AdminChannel(agent, target, ClientMessage.TO_ENGINE, ClientMessage.FLAG_ANY_MEMBER, true);
-        bulk = new AdminChannel(agent, target, ClientMessage.TO_ENGINE, ClientMessage.FLAGS_BULK, false);
+        final Predicate<DirectBuffer> isInterim = reply -> purpose == Purpose.TAIL && ChangesReply.isPushed(reply);
+        shared = new AdminChannel(agent, target, ClientMessage.TO_ENGINE, ClientMessage.FLAG_ANY_MEMBER, true, isInterim);
+        bulk = new AdminChannel(agent, target, ClientMessage.TO_ENGINE, ClientMessage.FLAGS_BULK, false, isInterim);
         channel = shared;
     }
 
@@ -120,11 +127,8 @@ final class SharedChannel {
     private int exchange(final long nowNs) {
         int work = channel.doWork(nowNs);
         wasOpen |= channel.isOpen();
-        for (byte[] reply = channel.takeReply(); reply != null && !inFlight.isEmpty(); reply = channel.takeReply()) {
-            if (inFlight.element().caller.gainsFromBulk()) {
-                pace.onReply(reply.length, nowNs - inFlight.element().startNs, nowNs);
-            }
-            finishRequest(nowNs).onReply(new UnsafeBuffer(reply), nowNs);
+        while (channel.hasReply() && inFlight.element().caller.isReady()) {
+            onReply(channel.takeReply(), nowNs);
         }
         if (channel.isClosed()) {
             onClosed(nowNs);
@@ -140,6 +144,18 @@ final class SharedChannel {
             work++;
         }
         return work + flush();
+    }
+
+    private void onReply(final DirectBuffer reply, final long nowNs) {
+        final Turn turn = inFlight.element();
+        lastUsedNs = nowNs;
+        if (!channel.isInterim(reply)) {
+            inFlight.remove();
+        }
+        if (turn.caller.gainsFromBulk()) {
+            pace.onReply(reply.capacity(), nowNs - turn.startNs, nowNs);
+        }
+        turn.caller.onReply(reply, nowNs);
     }
 
     private void onClosed(final long nowNs) {

@@ -12,7 +12,7 @@ record WatchedEntry(long index, long term, long timestampMs, long sessionId, lon
     private static final int OVERHEAD_BYTES = 128;
 
     WatchedEntry withoutCommand() {
-        return new WatchedEntry(index, term, timestampMs, sessionId, sequenceNumber, details, null);
+        return command == null ? this : new WatchedEntry(index, term, timestampMs, sessionId, sequenceNumber, details, null);
     }
 
     long sizeBytes() {

@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
+
 /** The framing shared by all messages of the schema {@code admin-messages.xml}: administration, change streams and pinned versions. */
 public final class AdminFrames {
     /** Length of the reply to a digest request, which has no header: a byte that is set if the member leads, the index, and the digest. */
@@ -23,8 +25,9 @@ public final class AdminFrames {
         if (length < MessageHeaderDecoder.ENCODED_LENGTH) {
             return -1;
         }
-        final MessageHeaderDecoder header = new MessageHeaderDecoder().wrap(buffer, offset);
-        return header.schemaId() == AdminRequestDecoder.SCHEMA_ID ? header.templateId() : -1;
+        final int schemaId = Short.toUnsignedInt(buffer.getShort(offset + MessageHeaderDecoder.schemaIdEncodingOffset(), LITTLE_ENDIAN));
+        final int templateId = Short.toUnsignedInt(buffer.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN));
+        return schemaId == AdminRequestDecoder.SCHEMA_ID ? templateId : -1;
     }
 
     /**

@@ -1,10 +1,8 @@
 package io.cairn.engine.rpc.protocol;
 
 import io.cairn.engine.codec.admin.ChangesReplyDecoder;
-import io.cairn.engine.codec.admin.ChangesReplyEncoder;
 import io.cairn.engine.codec.admin.MessageHeaderDecoder;
-import io.cairn.engine.codec.admin.MessageHeaderEncoder;
-import io.cairn.engine.node.changes.Changes;
+import io.cairn.engine.node.changes.ChangeCursor;
 import io.cairn.engine.node.changes.LogTerms;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.ChangeDetails;
@@ -14,12 +12,11 @@ import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 
 /**
  * A member's reply to a {@link ChangesRequest}: a batch of entries, and the index at which to continue.
  *
- * @param code {@link #OK}, or the reason why there are no entries.
+ * @param code {@link #OK}, {@link #PUSHED}, or the reason why there are no entries.
  * @param nextIndex the index for the next request, which may go to any member.
  * @param text a human-readable explanation, if the request was refused.
  * @param entries complete entries, back to back; see {@link Entry}.
@@ -38,12 +35,13 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
     public static final int REFUSED = 3;
     /** This member has not applied what the cluster has committed, and the text says why. Older clients get {@link #ELSEWHERE} instead. */
     public static final int LAGGING = 4;
+    /** Like {@link #OK}, but a {@link ChangesRequest#STANDING} request goes on: its next reply starts at this one's next index. */
+    public static final int PUSHED = 5;
     /** The text that refuses a filter on a custom machine's commands. Releases without events refuse a request for events with it too. */
     public static final String NO_KEYS = "the state machine of this cluster has no tables and keys: ask for all changes";
 
     private static final DirectBuffer NONE = new UnsafeBuffer(new byte[0]);
-    private static final int SCRATCH_LENGTH = 256;
-    private static final int TERMS_LENGTH = 3 * Long.BYTES;
+    private static final int BLOCK_OFFSET = MessageHeaderDecoder.ENCODED_LENGTH;
 
     public ChangesReply(final int code, final long nextIndex, final String text, final DirectBuffer entries, final boolean hasDetails) {
         this(code, nextIndex, text, entries, hasDetails, LogTerms.UNKNOWN);
@@ -69,33 +67,33 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
 
         /** Returns the offset of the next entry. */
         public int end() {
-            return commandOffset + BitUtil.align(HEADER_LENGTH + commandLength, Long.BYTES) - HEADER_LENGTH;
+            return endOf(commandOffset - HEADER_LENGTH, commandLength);
+        }
+
+        private static int endOf(final int at, final int commandLength) {
+            return at + BitUtil.align(HEADER_LENGTH + commandLength, Long.BYTES);
         }
 
         /** Appends an entry, taking its session and sequence number from the current position of {@code changes}. Returns the next entry's offset. */
         static int write(
-            final ExpandableArrayBuffer to, final int at, final long index, final long term, final long timestampMs, final Changes changes,
+            final ExpandableArrayBuffer to, final int at, final long index, final long term, final long timestampMs, final ChangeCursor changes,
             final DirectBuffer command, final int offset, final int length) {
-            final Entry entry = new Entry(index, term, timestampMs, changes.sessionId(), changes.sequenceNumber(), at + HEADER_LENGTH, length);
-            to.checkLimit(entry.end());
+            final int end = endOf(at, length);
+            to.checkLimit(end);
             to.putLong(at, index, ByteOrder.LITTLE_ENDIAN);
             to.putLong(at + TERM_OFFSET, term, ByteOrder.LITTLE_ENDIAN);
             to.putLong(at + TIMESTAMP_OFFSET, timestampMs, ByteOrder.LITTLE_ENDIAN);
-            to.putLong(at + SESSION_OFFSET, entry.sessionId, ByteOrder.LITTLE_ENDIAN);
-            to.putLong(at + SEQUENCE_NUMBER_OFFSET, entry.sequenceNumber, ByteOrder.LITTLE_ENDIAN);
+            to.putLong(at + SESSION_OFFSET, changes.sessionId(), ByteOrder.LITTLE_ENDIAN);
+            to.putLong(at + SEQUENCE_NUMBER_OFFSET, changes.sequenceNumber(), ByteOrder.LITTLE_ENDIAN);
             to.putInt(at + LENGTH_OFFSET, length, ByteOrder.LITTLE_ENDIAN);
-            to.putBytes(entry.commandOffset, command, offset, length);
-            return entry.end();
+            to.putBytes(at + HEADER_LENGTH, command, offset, length);
+            return end;
         }
 
         /** Reads the entry at the offset. Returns null if it is truncated. */
         static Entry read(final DirectBuffer from, final int at) {
-            final int room = from.capacity() - at - HEADER_LENGTH;
-            final int length = room < 0 ? -1 : from.getInt(at + LENGTH_OFFSET, ByteOrder.LITTLE_ENDIAN);
-            if (length < 0 || length > room) {
-                return null;
-            }
-            final Entry entry = new Entry(
+            final int length = lengthAt(from, at);
+            return length < 0 ? null : new Entry(
                 from.getLong(at, ByteOrder.LITTLE_ENDIAN),
                 from.getLong(at + TERM_OFFSET, ByteOrder.LITTLE_ENDIAN),
                 from.getLong(at + TIMESTAMP_OFFSET, ByteOrder.LITTLE_ENDIAN),
@@ -103,7 +101,13 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
                 from.getLong(at + SEQUENCE_NUMBER_OFFSET, ByteOrder.LITTLE_ENDIAN),
                 at + HEADER_LENGTH,
                 length);
-            return entry.end() > from.capacity() ? null : entry;
+        }
+
+        /** Returns the length of the command of the entry at the offset, or -1 if the entry is truncated. */
+        private static int lengthAt(final DirectBuffer from, final int at) {
+            final int room = from.capacity() - at - HEADER_LENGTH;
+            final int length = room < 0 ? -1 : from.getInt(at + LENGTH_OFFSET, ByteOrder.LITTLE_ENDIAN);
+            return length < 0 || length > room || endOf(at, length) > from.capacity() ? -1 : length;
         }
     }
 
@@ -123,51 +127,73 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
 
     public byte[] encode() {
         final byte[] said = AdminFrames.text(text);
-        final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + said.length + entries.capacity());
-        final ChangesReplyEncoder encoder = new ChangesReplyEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
-        encoder.nextIndex(nextIndex).code((short)code).hasDetails((short)(hasDetails ? 1 : 0));
-        encoder.putText(said, 0, said.length).putEntries(entries, 0, entries.capacity());
-        final int end = encoder.limit();
-        buffer.putLong(end, terms.earlierTerm(), ByteOrder.LITTLE_ENDIAN);
-        buffer.putLong(end + Long.BYTES, terms.lastIndex(), ByteOrder.LITTLE_ENDIAN);
-        buffer.putLong(end + 2 * Long.BYTES, terms.lastTerm(), ByteOrder.LITTLE_ENDIAN);
-        return AdminFrames.copy(buffer, terms.lastTerm() == 0 ? end : end + TERMS_LENGTH);
+        final ChangesFrame frame = new ChangesFrame(said.length + entries.capacity());
+        frame.begin(code, nextIndex, hasDetails);
+        frame.body(said, entries, entries.capacity());
+        frame.terms(terms.earlierTerm(), terms.lastIndex(), terms.lastTerm());
+        return frame.toArray();
     }
 
     private static LogTerms decodeTerms(final DirectBuffer bytes, final int at) {
-        return bytes.capacity() - at < TERMS_LENGTH ? LogTerms.UNKNOWN : new LogTerms(
+        return bytes.capacity() - at < ChangesFrame.TERMS_LENGTH ? LogTerms.UNKNOWN : new LogTerms(
             bytes.getLong(at, ByteOrder.LITTLE_ENDIAN),
             bytes.getLong(at + Long.BYTES, ByteOrder.LITTLE_ENDIAN),
             bytes.getLong(at + 2 * Long.BYTES, ByteOrder.LITTLE_ENDIAN));
     }
 
-    /** Decodes a reply from a copy of the body. Returns null if it is not a valid reply, for example from a member too old to know the request. */
+    /** Returns true if the bytes are a reply after which the same request gets another. */
+    public static boolean isPushed(final DirectBuffer body) {
+        return blockLength(body) > 0 && body.getByte(BLOCK_OFFSET + ChangesReplyDecoder.codeEncodingOffset()) == PUSHED;
+    }
+
+    /** Returns the length of the fixed fields, or 0 if the bytes are not a reply that has them. */
+    private static int blockLength(final DirectBuffer body) {
+        if (AdminFrames.templateId(body, 0, body.capacity()) != ChangesReplyDecoder.TEMPLATE_ID) {
+            return 0;
+        }
+        final int length = Short.toUnsignedInt(body.getShort(MessageHeaderDecoder.blockLengthEncodingOffset(), ByteOrder.LITTLE_ENDIAN));
+        return length < ChangesReplyDecoder.hasDetailsEncodingOffset() || BLOCK_OFFSET + length > body.capacity() ? 0 : length;
+    }
+
+    /**
+     * Decodes a reply, whose entries stay in the body. Returns null if it is not a valid reply, for example from a member too old to know the
+     * request.
+     */
     public static ChangesReply decode(final DirectBuffer body) {
-        final UnsafeBuffer bytes = new UnsafeBuffer(AdminFrames.copy(body, body.capacity()));
-        return AdminFrames.decode(bytes, ChangesReplyDecoder.TEMPLATE_ID, ChangesReplyDecoder.hasDetailsEncodingOffset(), header -> {
-            final ChangesReplyDecoder decoder = new ChangesReplyDecoder()
-                .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
-            final byte[] text = new byte[decoder.textLength()];
-            decoder.getText(text, 0, text.length);
-            final int length = decoder.entriesLength();
-            final int at = decoder.limit() + ChangesReplyDecoder.entriesHeaderLength();
-            final DirectBuffer entries = new UnsafeBuffer(bytes, at, length);
-            final boolean hasDetails = decoder.hasDetails() == 1;
-            final LogTerms terms = decodeTerms(bytes, at + length);
-            return isWellFormed(entries) ?
-                new ChangesReply(decoder.code(), decoder.nextIndex(), new String(text, StandardCharsets.UTF_8), entries, hasDetails, terms) : null;
-        });
+        final int blockLength = blockLength(body);
+        final int textAt = BLOCK_OFFSET + blockLength + ChangesReplyDecoder.textHeaderLength();
+        if (blockLength == 0 || textAt > body.capacity()) {
+            return null;
+        }
+        final int textLength = Short.toUnsignedInt(body.getShort(textAt - Short.BYTES, ByteOrder.LITTLE_ENDIAN));
+        final int at = textAt + textLength + ChangesReplyDecoder.entriesHeaderLength();
+        final int length = at > body.capacity() ? -1 : body.getInt(at - Integer.BYTES, ByteOrder.LITTLE_ENDIAN);
+        if (length < 0 || length > body.capacity() - at) {
+            return null;
+        }
+        final DirectBuffer entries = new UnsafeBuffer(body, at, length);
+        final int detailsOffset = ChangesReplyDecoder.hasDetailsEncodingOffset();
+        return !isWellFormed(entries) ? null : new ChangesReply(
+            Byte.toUnsignedInt(body.getByte(BLOCK_OFFSET + ChangesReplyDecoder.codeEncodingOffset())),
+            body.getLong(BLOCK_OFFSET + ChangesReplyDecoder.nextIndexEncodingOffset(), ByteOrder.LITTLE_ENDIAN),
+            textLength == 0 ? "" : body.getStringWithoutLengthUtf8(textAt, textLength),
+            entries,
+            blockLength > detailsOffset && body.getByte(BLOCK_OFFSET + detailsOffset) == 1,
+            decodeTerms(body, at + length));
     }
 
     private static boolean isWellFormed(final DirectBuffer entries) {
         int at = 0;
         while (at < entries.capacity()) {
-            final Entry entry = Entry.read(entries, at);
-            if (entry == null || entry.term == Entry.DETAILS_TERM &&
-                !ChangeDetails.isWellFormed(new Bytes().wrap(entries, entry.commandOffset, entry.commandLength))) {
+            final int length = Entry.lengthAt(entries, at);
+            if (length < 0) {
                 return false;
             }
-            at = entry.end();
+            final boolean isDetails = entries.getLong(at + Entry.TERM_OFFSET, ByteOrder.LITTLE_ENDIAN) == Entry.DETAILS_TERM;
+            if (isDetails && !ChangeDetails.isWellFormed(new Bytes().wrap(entries, at + Entry.HEADER_LENGTH, length))) {
+                return false;
+            }
+            at = Entry.endOf(at, length);
         }
         return true;
     }

@@ -41,6 +41,11 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
      * Older members ignore it, and reply without terms.
      */
     public static final int POSITION = 2 << Byte.SIZE;
+    /**
+     * Flag: the member may send {@link ChangesReply#PUSHED} replies before the last one, until they add up to {@link #replyBytes} or the wait ends.
+     * Releases up to 0.5.0 ignore it, and reply once.
+     */
+    public static final int STANDING = 4 << Byte.SIZE;
 
     /** The bits of the first byte from here up hold the base-2 logarithm of the reply length that the client can buffer, or 0 for no preference. */
     private static final int LENGTH_SHIFT = 3;
@@ -61,6 +66,11 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
             filters.stream().mapToLong(each -> 2 * Integer.BYTES + each.prefix().length).sum();
         final boolean isListed = !filters.contains(cover) && length <= Math.min(bytesMax, AdminHandler.REQUEST_BYTES_MAX);
         return new ChangesRequest(fromIndex, waitMs, cover.tableId(), cover.prefix(), flags, isListed ? List.copyOf(filters) : List.of());
+    }
+
+    /** Returns the filters of which an entry must match one. */
+    public List<KeyFilter> selection() {
+        return filters.isEmpty() ? List.of(new KeyFilter(tableId, prefix)) : filters;
     }
 
     /** Returns true if the request filters by table or key. */

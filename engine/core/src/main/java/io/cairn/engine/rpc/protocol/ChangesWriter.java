@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.protocol;
 
+import io.cairn.engine.node.changes.ChangeCursor;
 import io.cairn.engine.node.changes.Changes;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandChanges;
@@ -17,6 +18,7 @@ public final class ChangesWriter implements Changes.Handler {
     private static final int REPLY_BYTES = 256 << 10;
     /** Bytes reserved for the headers of the reply and of the message that carries it. */
     private static final int FRAME_BYTES = 256;
+    private static final byte[] NO_TEXT = new byte[0];
 
     private final boolean hasKeys;
     private final int entriesBytesMax;
@@ -27,7 +29,7 @@ public final class ChangesWriter implements Changes.Handler {
     private ExpandableArrayBuffer entries;
     private ChangesRequest request;
     private List<KeyFilter> filters;
-    private Changes changes;
+    private ChangeCursor changes;
     private int length;
     /** The index of the entry whose details are held back, to be written only if its command is selected. */
     private long deferredDetailsIndex;
@@ -41,7 +43,8 @@ public final class ChangesWriter implements Changes.Handler {
         entriesBytesMax = messageBytesMax - FRAME_BYTES;
     }
 
-    public void begin(final ChangesRequest of, final Changes from) {
+    /** @param selection the request's {@link ChangesRequest#selection}. */
+    public void begin(final ChangesRequest of, final List<KeyFilter> selection, final ChangeCursor from) {
         // Replace a buffer that grew unusually large.
         final int capacityMax = 2 * Math.max(REPLY_BYTES, of.replyBytes());
         entries = entries == null || entries.capacity() > capacityMax ? new ExpandableArrayBuffer(REPLY_BYTES / 4) : entries;
@@ -51,7 +54,12 @@ public final class ChangesWriter implements Changes.Handler {
         deferredDetailsIndex = 0;
         lastIndex = 0;
         undecodableIndex = 0;
-        filters = of.filters().isEmpty() ? List.of(new KeyFilter(of.tableId(), of.prefix())) : of.filters();
+        filters = selection;
+    }
+
+    /** Returns the length of the collected entries. */
+    public int length() {
+        return length;
     }
 
     public boolean isComplete() {
@@ -70,6 +78,17 @@ public final class ChangesWriter implements Changes.Handler {
         }
         return undecodableIndex == 0 ? null : ChangesReply.empty(ChangesReply.REFUSED, request.fromIndex(),
             "entry " + undecodableIndex + " " + undecodableReason + ", which this client cannot decode; upgrade the client");
+    }
+
+    /**
+     * Encodes a reply with the collected entries, if any, without allocating. The writer must not be {@linkplain #isComplete complete}.
+     *
+     * @param term the term of all entries that were read, and of the one before them.
+     */
+    public void encode(final int code, final long term, final ChangesFrame to) {
+        to.begin(code, changes.nextIndex(), wantsDetails());
+        to.body(NO_TEXT, entries, length);
+        to.terms(term, changes.nextIndex() - 1, term);
     }
 
     @Override

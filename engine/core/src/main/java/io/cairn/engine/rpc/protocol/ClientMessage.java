@@ -100,6 +100,8 @@ public final class ClientMessage {
     public static final int FLAGS_BULK = FLAG_ANY_MEMBER | FLAG_READER;
     /** In OPEN: the replies are short, so a small reply ring is enough. */
     public static final int FLAG_SHORT_REPLIES = 16;
+    /** In CONNECT, both together: the connection is for one short request, so small term buffers are enough. Releases up to 0.5.0 ignore that. */
+    public static final int FLAGS_BRIEF = FLAG_ANY_MEMBER | FLAG_SHORT_REPLIES;
 
     /** The message type, from {@link #CONNECT} to {@link #OPENED}. */
     public int type;
@@ -133,6 +135,11 @@ public final class ClientMessage {
     public int flags;
     /** A view of the body in the receive buffer, valid only while the message is being handled. */
     public final UnsafeBuffer body = new UnsafeBuffer(0, 0);
+
+    /** Returns true if the flags of a CONNECT ask for a connection that is for one short request. */
+    public static boolean isBrief(final int connectFlags) {
+        return (connectFlags & FLAGS_BRIEF) == FLAGS_BRIEF;
+    }
 
     /** Returns true if the flags of a CONNECT ask for a bulk connection. */
     public static boolean isBulk(final int connectFlags) {

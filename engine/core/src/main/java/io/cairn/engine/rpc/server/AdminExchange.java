@@ -1,11 +1,12 @@
 package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.gateway.AdminHandler;
+import org.agrona.DirectBuffer;
 
 import java.util.Queue;
 
 /** An administrative request in progress, and its reply. */
-final class AdminExchange implements AdminHandler.Answer {
+final class AdminExchange implements AdminHandler.Answer, WatchReplies {
     private final ClientConnection client;
     private final ServedSubchannel subchannel;
     private final long context;
@@ -34,6 +35,16 @@ final class AdminExchange implements AdminHandler.Answer {
 
     byte[] answer() {
         return answer;
+    }
+
+    @Override
+    public boolean isReady() {
+        return client.isOpen() && subchannel.mayPush();
+    }
+
+    @Override
+    public void push(final DirectBuffer reply, final int length, final long nowNs) {
+        subchannel.pushAdminAnswer(context, reply, length, nowNs);
     }
 
     /** Stores the reply and queues it for the gateway. Later calls are ignored. */

@@ -45,10 +45,9 @@ public record AdminServer(
             return;
         }
         switch (AdminFrames.templateId(buffer, offset, length)) {
-            case ChangesRequestDecoder.TEMPLATE_ID -> changes.submit(ChangesRequest.decode(buffer, offset, length), control, answer::complete);
+            case ChangesRequestDecoder.TEMPLATE_ID -> changes.submit(ChangesRequest.decode(buffer, offset, length), control, (AdminExchange)answer);
             case VersionRequestDecoder.TEMPLATE_ID -> versions.submit(
-                VersionRequest.decode(buffer, offset, length), answer instanceof AdminExchange exchange ? exchange.client().source() : "",
-                answer::complete);
+                VersionRequest.decode(buffer, offset, length), ((AdminExchange)answer).client().source(), answer::complete);
             default -> administer(AdminCodec.decodeRequest(buffer, offset, length), answer);
         }
     }

@@ -126,7 +126,8 @@ public final class ClientGateway implements RequestSource {
             counts.datagramsRefused.set(datagramsRefused);
         }
         if (images == 0 && clients.isEmpty() && closedStreams.isEmpty() && !isStopping) {
-            return 0;
+            // The requests of clients that have gone still have to end.
+            return settings.engineHandler().doWork() + pollAdminAnswers();
         }
         nowNs = settings.clock().nanoTime();
         intake.beginCycle(to, isStopping, nowNs);
@@ -136,7 +137,7 @@ public final class ClientGateway implements RequestSource {
             final int at = firstImage + i;
             work += poll(subscription.imageAtIndex(at < images ? at : at - images), to);
         }
-        work += pollAdminAnswers();
+        work += settings.engineHandler().doWork() + pollAdminAnswers();
         closedStreams.doWork(nowNs);
         for (int i = clients.size() - 1; i >= 0; i--) {
             final ClientConnection client = clients.get(i);
@@ -235,7 +236,7 @@ public final class ClientGateway implements RequestSource {
                 onClientError(client, ex);
             }
         }
-        return work;
+        return work + settings.engineHandler().sendApplied();
     }
 
     private int poll(final Image image, final Sink to) {

@@ -44,7 +44,7 @@ public record GatewaySettings(
     Authenticator authenticator,
     MemberTls tls,
     AdminHandler adminHandler,
-    AdminHandler engineHandler,
+    EngineRequests engineHandler,
     NanoClock clock) {
     long clusterId() {
         return identity.getAsLong();

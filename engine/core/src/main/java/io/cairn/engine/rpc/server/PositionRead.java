@@ -4,7 +4,7 @@ import io.cairn.engine.node.changes.LogTerms;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 
-/** Answers a request for the current position as a linearizable read, on any member. Owned by the thread of the {@link ChangeService}. */
+/** Answers a request for the current position as a linearizable read, on any member. Owned by the {@link ChangeThread}. */
 final class PositionRead {
     private final PipelinePositions positions;
     /** The ticket of the request for a read index; not positive if none could be made. */

@@ -39,8 +39,6 @@ final class ReplyPublisher {
         REPLIES
     }
 
-    /** Term length during the handshake. Aeron's message limit, an eighth of it, holds the longest member list. */
-    private static final int HANDSHAKE_TERM_LENGTH = 1 << 18;
     /** A window is at most half of a term, so this one can use the whole socket buffer. */
     private static final int BULK_TERM_LENGTH = 4 << 20;
     /** Each part shows progress to both ends, so parts stay short however long the terms are. */
@@ -99,10 +97,11 @@ final class ReplyPublisher {
 
     private int termLength() {
         final int longest = settings.responseTermLength();
-        final int inParts = ClientMessage.isBulk(request.flags()) ? BULK_TERM_LENGTH : TransportChannels.CLIENT_TERM_LENGTH;
+        final int usual = ClientMessage.isBrief(request.flags()) ? TransportChannels.BRIEF_TERM_LENGTH : TransportChannels.CLIENT_TERM_LENGTH;
+        final int inParts = ClientMessage.isBulk(request.flags()) ? BULK_TERM_LENGTH : usual;
         return switch (purpose) {
             case REFUSAL -> LogBufferDescriptor.TERM_MIN_LENGTH;
-            case HANDSHAKE -> Math.min(longest, HANDSHAKE_TERM_LENGTH);
+            case HANDSHAKE -> Math.min(longest, TransportChannels.BRIEF_TERM_LENGTH);
             case REPLIES -> request.has(ClientMessage.FLAG_PARTS) ? Math.min(longest, inParts) : longest;
         };
     }

@@ -2,8 +2,10 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.pipeline.link.RequestSource;
+import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.ArrayDeque;
@@ -24,7 +26,7 @@ final class ServedSubchannel {
     private final String member;
     private final ReplyPublisher publisher;
     private final ReplyPublisher.Sender sender;
-    private final Deque<AdminExchange> adminAnswers = new ArrayDeque<>();
+    private final Deque<AdminAnswer> adminAnswers = new ArrayDeque<>();
     private final RequestAssembler parts = new RequestAssembler();
     private CompletableFuture<ReplyBatcher> allocation;
     /** Null until the reply ring is allocated, and always null on an administrative subchannel. */
@@ -36,6 +38,11 @@ final class ServedSubchannel {
     private int closeReason;
     /** Null until the subchannel is closed. */
     private String explanation;
+    /** Null unless a push has failed. {@link #serve} throws it, where it ends only this client's connection. */
+    private RuntimeException pushFailure;
+
+    private record AdminAnswer(long context, byte[] body) {
+    }
 
     ServedSubchannel(final int id, final int flags, final int memberId, final ReplyPublisher publisher) {
         this.id = id;
@@ -156,7 +163,24 @@ final class ServedSubchannel {
     }
 
     void onAdminAnswered(final AdminExchange exchange) {
-        adminAnswers.add(exchange);
+        adminAnswers.add(new AdminAnswer(exchange.context(), exchange.answer()));
+    }
+
+    /** Returns true if nothing waits for room in the client's stream. */
+    boolean mayPush() {
+        return isOpen && adminAnswers.isEmpty() && !publisher.isBlocked() && pushFailure == null;
+    }
+
+    /** Sends an answer at once, or queues a copy if the stream is full. Call it only if {@link #mayPush}. */
+    void pushAdminAnswer(final long context, final DirectBuffer body, final int length, final long nowNs) {
+        try {
+            sender.begin(ClientMessage.ADMIN_REPLY).context = context;
+            if (length > publisher.bodyBytesMax() || !sender.send(body, 0, length, nowNs)) {
+                adminAnswers.add(new AdminAnswer(context, AdminFrames.copy(body, length)));
+            }
+        } catch (final RuntimeException ex) {
+            pushFailure = ex;
+        }
     }
 
     int unsentAdminAnswers() {
@@ -165,6 +189,9 @@ final class ServedSubchannel {
 
     /** Sends replies, and closes the subchannel once it has drained if the client must go elsewhere. Returns the amount of work done. */
     int serve(final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
+        if (pushFailure != null) {
+            throw pushFailure;
+        }
         final int work = sendAdminAnswers(nowNs) + sendReplies(nowNs);
         parts.releaseIfIdle(nowNs);
         if (replies != null && (isReader() ? isLocal() && sink.isRemoved() : !isStandby && !sink.acceptsCommands())) {
@@ -197,7 +224,7 @@ final class ServedSubchannel {
     private int sendAdminAnswers(final long nowNs) {
         int work = 0;
         while (!adminAnswers.isEmpty()) {
-            final byte[] answer = adminAnswers.peek().answer();
+            final byte[] answer = adminAnswers.peek().body();
             if (answer.length > publisher.bodyBytesMax()) {
                 close(CloseReason.VIOLATION, "the answer has " + answer.length + " bytes, and " + publisher.bodyBytesMax() +
                     " is the limit of a connection to " + member + ": ask for less, or raise cluster.log.term");

@@ -26,11 +26,13 @@ final class MessageCodecTest {
         for (int type = Message.PRE_VOTE; type <= Message.FETCH_RESPONSE; type++) {
             final Message message = message(type, random);
             message.isVolumeFull = type == Message.APPEND_RESPONSE;
+            message.hasSubscribers = type == Message.APPEND_RESPONSE;
             final int length = encode(message, new RecordRun().empty());
             assertTrue(codec.decode(buffer, 0, length, decoded, records));
             assertEquals(message.toString(), decoded.toString());
             assertEquals(message.fromIncarnation, decoded.fromIncarnation);
             assertEquals(message.isVolumeFull, decoded.isVolumeFull);
+            assertEquals(message.hasSubscribers, decoded.hasSubscribers);
             assertEquals(0, records.count());
         }
     }

@@ -29,7 +29,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class RemotePositionsTest {
     private static final ChangesReply WITHOUT_TERMS = ChangesReply.empty(ChangesReply.OK, 20, "");
 
-    private final Watches watches = new Watches(null, 0);
+    private final Watches watches = new Watches(null, 0, Watches.BUFFER_BYTES_MAX);
     private final ChangeFeed feed = new ChangeFeed(watches, 10, new KeyFilter(0, new byte[0]));
 
     @Test

@@ -22,7 +22,8 @@ final class ChangesWriterTest {
 
     private static ChangesReply reply(final WriteBatch... batches) {
         final ChangesWriter writer = new ChangesWriter(true, 1 << 20);
-        writer.begin(ChangesRequest.decode(OLD_REQUEST, 0, OLD_REQUEST.capacity()), new LogChanges(null, new PipelinePositions(0, 0), 5));
+        final ChangesRequest request = ChangesRequest.decode(OLD_REQUEST, 0, OLD_REQUEST.capacity());
+        writer.begin(request, request.selection(), new LogChanges(null, new PipelinePositions(0, 0), 5));
         for (int i = 0; i < batches.length; i++) {
             writer.onCommand(5 + i, 1, 0, batches[i].buffer(), 0, batches[i].lengthBytes());
         }

@@ -1,0 +1,238 @@
+package io.cairn.engine.rpc.server;
+
+import io.cairn.engine.EngineAccess;
+import io.cairn.engine.fixture.HandDrivenCluster;
+import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.pipeline.outcome.RecentEntries;
+import io.cairn.engine.rpc.protocol.AdminFrames;
+import io.cairn.engine.rpc.protocol.ChangesReply;
+import io.cairn.engine.rpc.protocol.ChangesRequest;
+import io.cairn.engine.rpc.protocol.KeyFilter;
+import io.cairn.fsm.CommandChanges;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** What the Sequencer serves itself, and what it leaves to the thread that reads the log. That thread runs only where a test says so. */
+final class LiveWatchesTest {
+    private static final int WAIT_MS = 500;
+    private static final int POLLING = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LARGE_BATCHES | ChangesRequest.DETAILS;
+    private static final int STANDING = POLLING | ChangesRequest.STANDING;
+    private static final byte[] KEY = {1};
+    private static final int REPLIES_PER_CYCLE = LiveWatches.CYCLE_BYTES / LiveWatches.REPLY_COST_BYTES;
+
+    @TempDir(factory = MemoryDirectory.class)
+    Path dir;
+
+    private HandDrivenCluster cluster;
+    private ChangeService service;
+    private long nowNs;
+
+    /** Records the replies to one request. */
+    private static final class Client implements WatchReplies {
+        final List<ChangesReply> replies = new ArrayList<>();
+        boolean reads = true;
+
+        @Override
+        public boolean isReady() {
+            return reads;
+        }
+
+        @Override
+        public void push(final DirectBuffer reply, final int length, final long timeNs) {
+            complete(AdminFrames.copy(reply, length));
+        }
+
+        @Override
+        public void complete(final byte[] reply) {
+            replies.add(ChangesReply.decode(new UnsafeBuffer(reply)));
+        }
+
+        List<Integer> codes() {
+            return replies.stream().map(ChangesReply::code).toList();
+        }
+
+        List<Long> indexes() {
+            final List<Long> indexes = new ArrayList<>();
+            for (final ChangesReply reply : replies) {
+                for (int at = 0; at < reply.entries().capacity(); at = reply.entry(at).end()) {
+                    indexes.add(reply.entry(at).index());
+                }
+            }
+            return indexes;
+        }
+    }
+
+    @BeforeEach
+    void launch() {
+        cluster = new HandDrivenCluster(dir, 2, 2).set("wal.record.max", "32k").set("wal.segment.size", "1m").set("ingress.ring.size", "512k")
+            .set("reply.ring.size", "512k");
+        cluster.launch(0);
+        cluster.launch(1);
+        cluster.lead(0);
+        service = EngineAccess.changeService(cluster.member(0), () -> nowNs);
+        put(1);
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private long put(final int valueLength) {
+        cluster.put(KEY, new byte[valueLength]);
+        return cluster.member(0).appliedIndex();
+    }
+
+    private Client request(final long fromIndex, final int flags, final List<KeyFilter> filters) {
+        final Client client = new Client();
+        service.submit(new ChangesRequest(fromIndex, WAIT_MS, CommandChanges.NO_TABLE, new byte[0], flags, filters),
+            EngineAccess.control(cluster.member(0)), client);
+        return client;
+    }
+
+    private Client request(final int flags) {
+        return request(cluster.member(0).appliedIndex() + 1, flags, List.of());
+    }
+
+    @Test
+    void shouldPushEachBatchUntilTheTimeIsUsed() {
+        final Client client = request(STANDING);
+        final List<Long> written = new ArrayList<>();
+        // The entries go round the ring several times.
+        for (int i = 0; i < 100; i++) {
+            written.add(put(2_000 + i));
+            assertEquals(1, service.doWork());
+            assertEquals(written, client.indexes());
+        }
+        assertEquals(0, service.doWork());
+        assertTrue(client.codes().stream().allMatch(code -> code == ChangesReply.PUSHED));
+
+        nowNs += TimeUnit.MILLISECONDS.toNanos(WAIT_MS);
+        service.doWork();
+        put(1);
+        service.doWork();
+        assertEquals(101, client.replies.size());
+        assertEquals(ChangesReply.OK, client.replies.get(100).code());
+        assertEquals(written.get(99) + 1, client.replies.get(100).nextIndex());
+    }
+
+    @Test
+    void shouldEndARequestWhoseCreditIsUsed() {
+        final Client client = request(STANDING | ChangesRequest.flagsOfReplyBytes(4 << 10));
+        for (int i = 0; i < 5; i++) {
+            put(1_500);
+            service.doWork();
+        }
+        assertEquals(List.of(ChangesReply.PUSHED, ChangesReply.PUSHED, ChangesReply.OK), client.codes());
+    }
+
+    @Test
+    void shouldReplyOnlyOnceToAnOlderClientOrOneThatDoesNotRead() {
+        final Client older = request(POLLING);
+        final Client frozen = request(STANDING);
+        frozen.reads = false;
+        final long first = put(1);
+        service.doWork();
+        put(1);
+        service.doWork();
+        for (final Client client : List.of(older, frozen)) {
+            assertEquals(List.of(ChangesReply.OK), client.codes());
+            assertEquals(List.of(first), client.indexes());
+        }
+    }
+
+    @Test
+    void shouldLeaveALongEntryToTheThreadAndRepeatNothing() {
+        final Client client = request(STANDING);
+        final long first = put(1);
+        service.doWork();
+        final List<Long> written = List.of(first, put(1), put(20_000), put(1));
+        service.doWork();
+        assertEquals(List.of(first), client.indexes());
+
+        service.catchUp();
+        assertEquals(written, client.indexes());
+        assertEquals(List.of(ChangesReply.PUSHED, ChangesReply.OK), client.codes());
+    }
+
+    @Test
+    void shouldLeaveMoreThanABudgetOfWorkToTheThread() {
+        final Client behind = request(STANDING);
+        IntStream.range(0, 8).forEach(i -> put(LiveWatches.CYCLE_BYTES / 8));
+        final List<KeyFilter> filters = IntStream.range(0, 1_000).mapToObj(i -> new KeyFilter(0, new byte[] {(byte)i})).toList();
+        final Client demanding = request(cluster.member(0).appliedIndex() + 1, STANDING, filters);
+        final long last = put(1_000);
+        service.doWork();
+        assertEquals(List.of(), behind.codes());
+        assertEquals(List.of(), demanding.codes());
+
+        service.catchUp();
+        assertEquals(9, behind.indexes().size());
+        assertEquals(List.of(last), demanding.indexes());
+    }
+
+    @Test
+    void shouldNotTakeAnotherEntryForOneThatWasOverwritten() {
+        request(POLLING);
+        final long first = put(1);
+        IntStream.range(0, 8).forEach(i -> put(RecentEntries.CAPACITY / 10));
+        final long missing = put(20_000);
+        final Client early = request(first, STANDING, List.of());
+        final Client late = request(missing, STANDING, List.of());
+        service.doWork();
+        service.catchUp();
+        assertEquals(first, early.indexes().get(0));
+        assertEquals(List.of(missing), late.indexes());
+    }
+
+    @Test
+    void shouldTakeTurnsWithinTheBudgetAndLetManyClientsPoll() {
+        final List<Client> clients = IntStream.range(0, 100).mapToObj(i -> request(STANDING)).toList();
+        final long written = put(1);
+        long served = 0;
+        while (served < clients.size()) {
+            final long before = served;
+            service.doWork();
+            service.sendApplied();
+            served = clients.stream().filter(client -> !client.replies.isEmpty()).count();
+            assertTrue(served > before && served - before <= REPLIES_PER_CYCLE, served - before + " replies in one cycle");
+        }
+        clients.forEach(client -> assertEquals(List.of(written), client.indexes()));
+        assertTrue(clients.stream().filter(client -> client.codes().contains(ChangesReply.PUSHED)).count() <= REPLIES_PER_CYCLE);
+    }
+
+    @Test
+    void shouldEndAReplyAtTheFirstEntryOfATerm() {
+        final Client client = request(STANDING);
+        final long term = cluster.status(0).term();
+        cluster.lead(1);
+        cluster.lead(0);
+        put(1);
+        service.doWork();
+        service.catchUp();
+        assertEquals(List.of(ChangesReply.OK), client.codes());
+        assertEquals(term, client.replies.get(0).terms().earlierTerm());
+        assertEquals(term + 1, client.replies.get(0).terms().lastTerm());
+    }
+
+    @Test
+    void shouldSendAWaitingClientElsewhereWhenItCloses() {
+        final Client client = request(STANDING);
+        service.close();
+        service.doWork();
+        assertEquals(List.of(ChangesReply.ELSEWHERE), client.codes());
+    }
+}
