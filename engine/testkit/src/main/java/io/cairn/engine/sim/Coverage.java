@@ -109,6 +109,11 @@ final class Coverage {
         MIRROR_SAW_EXPIRY,
         MIRROR_SAW_RANGE,
         MIRROR_SAW_DROP,
+        REMOTE_MIRROR_COMPARED,
+        BATCH_PUSHED,
+        BATCH_PUSHED_ON_A_FULL_VOLUME,
+        PUSHED_BATCH_LOST,
+        PUSH_MET_A_FULL_STREAM,
         EVENT_DELIVERED,
         EVENT_GAP_REPORTED,
         SLOW_MACHINE_SNAPSHOT,
@@ -197,7 +202,7 @@ final class Coverage {
 
     /** Possible consequences of faults or of a machine. They are counted, but a campaign is not required to reach them. */
     private static final Set<Event> CONSEQUENCES = EnumSet.of(
-        Event.SLOW_MACHINE_SNAPSHOT, Event.PAGES_SPILLED,
+        Event.SLOW_MACHINE_SNAPSHOT, Event.PAGES_SPILLED, Event.BATCH_PUSHED_ON_A_FULL_VOLUME,
         Event.DAMAGE_STOPPED_A_MEMBER, Event.LEFT_TO_A_PERSON, Event.START_OVER_DAMAGE, Event.RECORDS_REPAIRED, Event.STATE_REBUILT,
         Event.RESTART_NEEDED_AFTER_ERRORS, Event.BLOCKED_CHANGE_ABANDONED, Event.VOLUME_ENLARGED, Event.EVENT_DELIVERED, Event.EVENT_GAP_REPORTED);
 

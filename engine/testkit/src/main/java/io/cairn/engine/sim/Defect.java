@@ -85,7 +85,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
 
     /** Returns every defect that the simulator must detect. */
     static List<Defect> all() {
-        return Stream.of(common(), ofVariants(), ofDiskSpace(), ofLeaseClients(), ofTimers(), ofSlowPaths(), rare())
+        return Stream.of(common(), ofVariants(), ofDiskSpace(), ofLeaseClients(), ofTimers(), ofSlowPaths(), ofRemoteWatches(), rare())
             .flatMap(List::stream).toList();
     }
 
@@ -332,6 +332,21 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("keep-the-log-for-a-minute-after-a-transfer", PIPELINE + "snapshotter/CatchUpRetention.java",
                 "matchIndex != 0 && matchIndex != seenMatchIndex[peer]", "false", 10, isSlow))
             .map(defect -> defect.withVariants().startingAt(22)).toList();
+    }
+
+    private static List<Defect> ofRemoteWatches() {
+        final String rpc = "engine/core:io/cairn/engine/rpc/";
+        final Predicate<FaultMix> hasMirrors = mix -> mix.variant().isRemoteWatch() && mix.features().isWatch();
+        return Stream.of(
+            new Defect("drop-a-pushed-batch", rpc + "server/LiveWatches.java", "watch.replies.push(frame.buffer(), frame.length(), nowNs);",
+                "if (watch.nextIndex % 64 != 0) { watch.replies.push(frame.buffer(), frame.length(), nowNs); }", 20, hasMirrors),
+            new Defect("repeat-a-pushed-batch", rpc + "client/ChangeFeed.java", "entry.index() < nextIndex", "false", 20,
+                hasMirrors),
+            new Defect("push-past-a-full-buffer", rpc + "client/MemberWatches.java", "feed.nextIndex() < fromIndex", "false", 20, hasMirrors),
+            new Defect("push-to-a-client-that-does-not-read", rpc + "server/LiveWatches.java", " && watch.replies.isReady()", "", 20, hasMirrors),
+            new Defect("push-a-command-that-had-no-effect", PIPELINE + "applier/ApplierAgent.java",
+                "type == RecordDescriptor.COMMAND && application.tookEffect()", "type == RecordDescriptor.COMMAND", 20, hasMirrors))
+            .map(Defect::withVariants).toList();
     }
 
     private static List<Defect> rare() {

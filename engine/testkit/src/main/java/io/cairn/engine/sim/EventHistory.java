@@ -25,8 +25,8 @@ final class EventHistory {
     private record Call(long index, int machineVersion) {
     }
 
-    /** What a subscriber got from a member while its stream moved from one index to another. */
-    record Delivery(int member, byte[] prefix, long fromIndex, long nextIndex, List<Event> events) {
+    /** What a subscriber got while its stream moved from one index to another. */
+    record Delivery(String subscriber, byte[] prefix, long fromIndex, long nextIndex, List<Event> events) {
         private boolean selects(final Event event) {
             return event.key().length >= prefix.length && Arrays.equals(event.key(), 0, prefix.length, prefix, 0, prefix.length);
         }
@@ -68,8 +68,8 @@ final class EventHistory {
             final List<Event> expected =
                 reference.subMap(delivery.fromIndex, delivery.nextIndex).values().stream().flatMap(List::stream).filter(delivery::selects).toList();
             if (!expected.equals(delivery.events)) {
-                throw new AssertionError("events differ from the model: a subscriber of member " + delivery.member + " from entry " +
-                    delivery.fromIndex + " got " + difference(delivery.events, expected));
+                throw new AssertionError("events differ from the model: " + delivery.subscriber + " from entry " + delivery.fromIndex +
+                    " got " + difference(delivery.events, expected));
             }
         }
         return reference.values().stream().flatMap(List::stream).toList();

@@ -113,7 +113,7 @@ final class EventSubscriber {
                 count = stream.poll(events::add, 1 + random.nextInt(POLL_MAX));
             } while (count > 0);
         } finally {
-            history.onDelivered(new EventHistory.Delivery(member.id(), prefix, nextIndex, stream.nextIndex(), events));
+            history.onDelivered(new EventHistory.Delivery("a subscriber of member " + member.id(), prefix, nextIndex, stream.nextIndex(), events));
             coverage.add(Coverage.Event.EVENT_DELIVERED, events.size());
             nextIndex = stream.nextIndex();
             term = stream.term();

@@ -35,6 +35,8 @@ final class FeatureScenario {
     private final AcknowledgedWrites acknowledged;
     private final List<Mirror> mirrors = new ArrayList<>();
     private final List<EventSubscriber> subscribers = new ArrayList<>();
+    /** Null unless the run has a remote client that subscribes. */
+    private RemoteSubscribers remote;
     private Application application;
     private BackupChecker backups;
     private BackupChecker backupsOfLostCluster;
@@ -76,9 +78,27 @@ final class FeatureScenario {
         }
     }
 
+    /** Adds {@link RemoteSubscribers} if the variant of the run has them. Their mirrors read the whole state, which must have no damaged pages. */
+    void addRemoteSubscribers(final MachineUnderTest machine, final SplittableRandom own) {
+        final boolean mayMirror = features.isWatch() || machine.isKeyValue() && mix.variant().hasVolume() && !mix.hasPageDamage();
+        if (mix.variant().isRemoteWatch() && (mayMirror || machine.events() != null)) {
+            remote = new RemoteSubscribers(members, machine.events(), own, coverage);
+        }
+    }
+
+    /** Called after each duty cycle of a member that still runs. */
+    void onWork(final SimulatedMember member) {
+        if (remote != null) {
+            remote.onWork(member);
+        }
+    }
+
     /** Lets the subscribers read the last events, before the machine's final checks. */
     void drainSubscribers(final List<SimulatedMember> survivors) {
         subscribers.forEach(subscriber -> subscriber.follow(survivors.get(random.nextInt(survivors.size()))));
+        if (remote != null) {
+            remote.drain(survivors.get(0).engine(), host.simulatedNs());
+        }
     }
 
     private BackupChecker newBackups() {
@@ -95,6 +115,9 @@ final class FeatureScenario {
         }
         for (final Mirror mirror : mirrors) {
             mirror.step(host.simulatedNs());
+        }
+        if (remote != null) {
+            remote.step(host.simulatedNs());
         }
     }
 
@@ -151,6 +174,9 @@ final class FeatureScenario {
         restoredIndex = restored.index();
         acknowledged.onRestored(restoredIndex);
         mirrors.forEach(Mirror::onRestored);
+        if (remote != null) {
+            remote.onRestored();
+        }
         if (application != null) {
             application.onRestored(restored.rows());
         }

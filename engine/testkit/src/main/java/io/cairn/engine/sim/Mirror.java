@@ -29,7 +29,7 @@ final class Mirror {
     private final SplittableRandom random;
     private final long pauseMaxNs;
     private final Coverage coverage;
-    private final KeyValueChanges changes = new KeyValueChanges(this::apply).withAllEvents();
+    private final KeyValueChanges changes;
     private SimulatedMember member;
     private StorageEngine engine;
     private ChangeStream stream;
@@ -47,6 +47,7 @@ final class Mirror {
         this.random = random;
         this.pauseMaxNs = pauseMaxNs;
         this.coverage = coverage;
+        changes = new KeyValueChanges(change -> apply(change, rows, coverage)).withAllEvents();
     }
 
     void step(final long nowNs) {
@@ -173,7 +174,7 @@ final class Mirror {
         }
     }
 
-    private void apply(final KeyValueChange change) {
+    static void apply(final KeyValueChange change, final Rows rows, final Coverage coverage) {
         final String key = Rows.text(change.key());
         final String value = Rows.text(change.value());
         final TreeMap<String, Rows.Value> table = rows.table(change.tableId());

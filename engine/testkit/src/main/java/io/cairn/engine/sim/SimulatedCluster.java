@@ -118,6 +118,7 @@ final class SimulatedCluster {
                 onStopped(id, engine, "stops: " + engine.failure().getMessage());
             } else {
                 onWork(id);
+                features.onWork(member);
                 if (EngineAccess.withholdsTicks(engine)) {
                     machine.onTickWithheld(engine.appendedIndex());
                 }

@@ -49,6 +49,7 @@ final class Simulation implements FeatureScenario.Host {
         shared = new SimulatedCluster.Shared(timeline, random, coverage, machine, features, members, clients);
         features.addApplication(shared, new SplittableRandom(Long.reverse(seed)));
         features.addSubscribers(machine.events());
+        features.addRemoteSubscribers(machine, new SplittableRandom(Long.rotateRight(~seed, Byte.SIZE)));
         readers = new ReaderChecker(new SplittableRandom(Long.reverseBytes(~seed)), coverage);
         faults = new FaultSchedule(shared, random.current().split());
         cluster = new SimulatedCluster(shared, mix, reduction);

@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
  * @param isMoving whether removed members and restored clusters get new addresses.
  * @param bandwidth the bytes per second of each link, whose streams then deliver in order; 0 for no limit and no order.
  * @param isSlowPath whether a {@link SlowPathScenario} follows the run.
+ * @param isRemoteWatch whether {@link RemoteSubscribers} join a run that has watchers, events or a volume.
  * @param isWindows whether disks follow the file rules of Windows. It is never drawn at random; only a {@link Reduction} sets it.
  */
 record Variant(
@@ -41,10 +42,11 @@ record Variant(
     boolean isMoving,
     long bandwidth,
     boolean isSlowPath,
+    boolean isRemoteWatch,
     boolean isWindows) {
 
     static Variant ofBandwidth(final long bytesPerSecond) {
-        return new Variant(false, false, false, 0, 0, false, false, false, false, 0, false, false, bytesPerSecond, false, false);
+        return new Variant(false, false, false, 0, 0, false, false, false, false, 0, false, false, bytesPerSecond, false, false, false);
     }
 
     static Variant draw(final SplittableRandom random) {
@@ -62,9 +64,10 @@ record Variant(
         final boolean isMoving = random.nextInt(3) > 0 && !isSingleNode;
         final long bandwidth = random.nextInt(3) > 0 && !isSingleNode ? 256L << 10 + random.nextInt(8) : 0;
         final boolean isSlowPath = random.nextInt(12) == 0 && !isSingleNode && !isUpgrade;
+        final boolean isRemoteWatch = random.nextInt(4) > 0 && !isSingleNode;
         return new Variant(
             isSingleNode, isLargeState, isApplication, settings, passingErrorMeanNs, isLostPages, isSickDisk, isUpgrade, isPermanentKeys, volume,
-            isSnapshotDamage, isMoving, bandwidth, isSlowPath, false);
+            isSnapshotDamage, isMoving, bandwidth, isSlowPath, isRemoteWatch, false);
     }
 
     /**
