@@ -1,6 +1,10 @@
 package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.EngineAccess;
+import io.cairn.engine.client.AsyncKeyValue;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.embedded.SessionIdentity;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
 import io.cairn.engine.pipeline.outcome.RecentEntries;
@@ -8,6 +12,7 @@ import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.KeyFilter;
+import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandChanges;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -18,10 +23,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -94,6 +102,17 @@ final class LiveWatchesTest {
     private long put(final int valueLength) {
         cluster.put(KEY, new byte[valueLength]);
         return cluster.member(0).appliedIndex();
+    }
+
+    private void send(final Consumer<EmbeddedClient> command) {
+        try (EmbeddedClient client = (EmbeddedClient)cluster.member(0).newClient()) {
+            command.accept(client);
+            cluster.driveUntil("a reply", () -> client.poll((id, status, index, body, offset, length) -> { }, 1) > 0);
+        }
+    }
+
+    private static byte[] entriesOf(final ChangesReply reply) {
+        return AdminFrames.copy(reply.entries(), reply.entries().capacity());
     }
 
     private Client request(final long fromIndex, final int flags, final List<KeyFilter> filters) {
@@ -226,6 +245,62 @@ final class LiveWatchesTest {
         assertEquals(List.of(ChangesReply.OK), client.codes());
         assertEquals(term, client.replies.get(0).terms().earlierTerm());
         assertEquals(term + 1, client.replies.get(0).terms().lastTerm());
+    }
+
+    @Test
+    void shouldPushTheSameEffectsThatTheLogShows() {
+        final SessionIdentity session = new SessionIdentity(cluster.openSession("writer"), 1, false);
+        final long first = cluster.member(0).appliedIndex() + 1;
+        final Client pushed = request(STANDING);
+        send(client -> client.write(new WriteBatch().putUntil(AsyncKeyValue.DEFAULT_TABLE, new byte[] {2}, KEY, 2_000_000_000_000L)));
+        send(client -> client.write(new WriteBatch().ifAbsent(KEY).put(KEY, KEY)));
+        send(client -> client.deleteRange(AsyncKeyValue.DEFAULT_TABLE, new Bytes(), new Bytes(), 1));
+        send(client -> {
+            client.session(session);
+            client.write(new WriteBatch().put(KEY, KEY));
+        });
+        service.doWork();
+        assertEquals(List.of(ChangesReply.PUSHED), pushed.codes());
+
+        // A long entry leaves the second request to the thread.
+        put(20_000);
+        final Client read = request(first, POLLING, List.of());
+        service.doWork();
+        service.catchUp();
+        final byte[] entries = entriesOf(pushed.replies.get(0));
+        assertArrayEquals(Arrays.copyOf(entriesOf(read.replies.get(0)), entries.length), entries);
+        assertEquals(read.indexes(), pushed.indexes());
+    }
+
+    @Test
+    void shouldRefuseAnOlderClientInsteadOfSkippingAnEntryThatItCannotDecode() {
+        final Client older = request(0);
+        send(client -> client.write(new WriteBatch().increment(new byte[] {2}, 1)));
+        service.doWork();
+        service.catchUp();
+        assertEquals(List.of(ChangesReply.REFUSED), older.codes());
+    }
+
+    @Test
+    void shouldSendAClientElsewhereIfTheMemberKnowsNoLeader() {
+        cluster.stop(1);
+        cluster.driveUntil("the leader steps down", () -> cluster.status(0).leader() < 0);
+        final Client client = request(STANDING);
+        nowNs += TimeUnit.MILLISECONDS.toNanos(WAIT_MS);
+        service.doWork();
+        service.catchUp();
+        assertEquals(List.of(ChangesReply.ELSEWHERE), client.codes());
+    }
+
+    @Test
+    void shouldTellAClientThatTheMemberLags() {
+        // The member does not run, so it cannot confirm the read index that the first request asks for.
+        request(STANDING);
+        nowNs += TimeUnit.SECONDS.toNanos(3);
+        final Client client = request(STANDING | ChangesRequest.LAG);
+        service.doWork();
+        service.catchUp();
+        assertEquals(List.of(ChangesReply.LAGGING), client.codes());
     }
 
     @Test
