@@ -34,8 +34,8 @@ final class ReplyDelivery {
     private int feedCount;
     /** True if a watch selects by table or key. */
     private boolean isAnyKeyed;
-    private boolean[] isSelectedByCommand;
-    private boolean[] isSelectedByDetails;
+    private boolean[] isSelectedByCommand = new boolean[0];
+    private boolean[] isSelectedByDetails = new boolean[0];
     private int position;
 
     /**
