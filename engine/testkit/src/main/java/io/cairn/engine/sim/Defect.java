@@ -338,8 +338,9 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
         final String rpc = "engine/core:io/cairn/engine/rpc/";
         final Predicate<FaultMix> hasMirrors = mix -> mix.variant().isRemoteWatch() && mix.features().isWatch();
         return Stream.of(
-            new Defect("drop-a-pushed-batch", rpc + "server/LiveWatches.java", "watch.replies.push(frame.buffer(), frame.length(), nowNs);",
-                "if (watch.nextIndex % 64 != 0) { watch.replies.push(frame.buffer(), frame.length(), nowNs); }", 20, hasMirrors),
+            new Defect("drop-a-pushed-batch", rpc + "server/LiveWatches.java", "recent.tryRead(watch.nextIndex, lastIndex,",
+                "recent.tryRead(lastIndex % 64 == 0 ? lastIndex + 1 : watch.nextIndex, lastIndex,", 20, hasMirrors),
+            new Defect("go-on-after-a-lost-batch", rpc + "client/MemberWatches.java", "reply.fromIndex() != fromIndex", "false", 40, hasMirrors),
             new Defect("repeat-a-pushed-batch", rpc + "client/ChangeFeed.java", "entry.index() < nextIndex", "false", 20,
                 hasMirrors),
             new Defect("push-past-a-full-buffer", rpc + "client/MemberWatches.java", "feed.nextIndex() < fromIndex", "false", 20, hasMirrors),

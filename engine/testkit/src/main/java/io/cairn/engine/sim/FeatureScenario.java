@@ -96,9 +96,14 @@ final class FeatureScenario {
     /** Lets the subscribers read the last events, before the machine's final checks. */
     void drainSubscribers(final List<SimulatedMember> survivors) {
         subscribers.forEach(subscriber -> subscriber.follow(survivors.get(random.nextInt(survivors.size()))));
+    }
+
+    /** Runs a settled cluster until the remote subscribers have caught up. Returns false if the run has none. */
+    boolean drainRemoteSubscribers() {
         if (remote != null) {
-            remote.drain(survivors.get(0).engine(), host.simulatedNs());
+            remote.drain(host);
         }
+        return remote != null;
     }
 
     private BackupChecker newBackups() {

@@ -44,8 +44,7 @@ final class RemoteSubscribers {
     private final Watches watches;
     private final List<Subscriber> subscribers = new ArrayList<>();
     private long nowNs;
-    /** How far this client's clock is ahead, because it ran alone in {@link #drain}. */
-    private long aheadNs;
+    private boolean isDraining;
 
     /** @param events null for the key-value machine. */
     RemoteSubscribers(final List<SimulatedMember> members, final EventHistory events, final SplittableRandom random, final Coverage coverage) {
@@ -64,7 +63,7 @@ final class RemoteSubscribers {
     }
 
     void step(final long simulatedNs) {
-        nowNs = simulatedNs + aheadNs;
+        nowNs = simulatedNs;
         network.step(nowNs);
         if (!network.isFrozen()) {
             watches.deliver();
@@ -78,19 +77,24 @@ final class RemoteSubscribers {
         subscribers.forEach(subscriber -> subscriber.isFromBeforeRestore = subscriber.isOpen);
     }
 
-    /** Runs the client and the members' services alone, until every subscriber has all that a member of the settled cluster has applied. */
-    void drain(final StorageEngine settled, final long simulatedNs) {
-        network.setHealed(true);
-        final long endNs = aheadNs + DRAIN_NS;
-        while (!subscribers.stream().allMatch(subscriber -> subscriber.hasPassed(settled.appliedIndex()))) {
-            if (aheadNs > endNs) {
-                throw new AssertionError("a remote stream does not advance: it has not reached entry " + settled.appliedIndex());
+    /** Runs the settled cluster until every subscriber has all that its members have applied so far. None stops meanwhile. */
+    void drain(final FeatureScenario.Host host) {
+        final long index = members.stream().filter(SimulatedMember::isUp).mapToLong(member -> member.engine().appliedIndex()).max().orElse(0);
+        final long endNs = host.simulatedNs() + DRAIN_NS;
+        setDraining(true);
+        while (!subscribers.stream().allMatch(subscriber -> subscriber.hasPassed(index))) {
+            if (host.simulatedNs() > endNs) {
+                throw new AssertionError(
+                    "a remote stream does not advance: it has not reached entry " + index + "; " + SimulatedMember.describe(members));
             }
-            aheadNs += Timeline.MS;
-            step(simulatedNs);
-            members.forEach(network::onWork);
+            host.advance();
         }
-        network.setHealed(false);
+        setDraining(false);
+    }
+
+    private void setDraining(final boolean value) {
+        isDraining = value;
+        network.setHealed(value);
     }
 
     /** A stream, which starts again from a member's state whenever it cannot go on. */
@@ -120,7 +124,7 @@ final class RemoteSubscribers {
         }
 
         void step() {
-            if (nowNs < dueNs) {
+            if (nowNs < dueNs && !isDraining) {
                 return;
             }
             dueNs = nowNs + random.nextLong(pauseMaxNs);

@@ -329,6 +329,7 @@ final class SimulatedCluster {
     }
 
     private boolean onSent(final Message message) {
+        coverage.add(Coverage.Event.SUBSCRIBER_REPORTED_TO_LEADER, message.hasSubscribers ? 1 : 0);
         return injector.onSent(message);
     }
 }

@@ -19,8 +19,8 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Connects the production watches of a client to the production change service of each member, in place of the gateway and Aeron. Like those, it
- * delivers in order, and ends the connection if it loses a message. At times the client freezes. Single-threaded.
+ * Connects the production watches of a client to the production change service of each member, in place of the gateway and Aeron. It delivers in
+ * order. If it loses a reply, it ends the connection or goes on with the next. At times the client freezes. Single-threaded.
  */
 final class SimulatedWatchNetwork implements WatchNetwork {
     private static final long TRANSIT_MAX_NS = 4 * Timeline.MS;
@@ -29,7 +29,7 @@ final class SimulatedWatchNetwork implements WatchNetwork {
     private static final int FREEZE_ONE_IN = 800;
     private static final int LOSS_ONE_IN = 150;
     /** The replies that fit into a client's stream. */
-    private static final int UNREAD_MAX = 16;
+    private static final int UNREAD_MAX = 6;
     private static final int MESSAGE_BYTES_MAX = 1 << 16;
     private static final int WINDOW_BYTES = 256 << 10;
 
@@ -181,7 +181,7 @@ final class SimulatedWatchNetwork implements WatchNetwork {
             final boolean isPushed = ChangesReply.isPushed(reply);
             if (!isHealed && random.nextInt(LOSS_ONE_IN) == 0) {
                 coverage.add(Coverage.Event.PUSHED_BATCH_LOST, isPushed ? 1 : 0);
-                return lose();
+                return isPushed && random.nextBoolean() || lose();
             }
             heardNs = nowNs;
             caller.onReply(reply, nowNs);

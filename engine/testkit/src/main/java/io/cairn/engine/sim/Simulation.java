@@ -134,6 +134,10 @@ final class Simulation implements FeatureScenario.Host {
             clients.forEach(SimulatedClient::resume);
             isSettled = checks.runUntilSettled();
         }
+        if (isSettled && features.drainRemoteSubscribers()) {
+            clients.forEach(SimulatedClient::resume);
+            isSettled = checks.runUntilSettled();
+        }
         if (!isSettled || !checks.verify()) {
             coverage.add(Coverage.Event.LEFT_TO_A_PERSON);
             clients.forEach(SimulatedClient::crash);

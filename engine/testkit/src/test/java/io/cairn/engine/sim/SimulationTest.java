@@ -63,6 +63,15 @@ final class SimulationTest {
 
     @Test
     @Tag("full")
+    void shouldPushChangesToARemoteClient() {
+        final Coverage coverage = run(6, Reduction.NONE, mix -> mix.variant().isRemoteWatch() && mix.features().isWatch() && mix.members() > 1);
+        final List<Coverage.Event> expected = List.of(Coverage.Event.BATCH_PUSHED, Coverage.Event.PUSHED_BATCH_LOST,
+            Coverage.Event.REMOTE_MIRROR_COMPARED, Coverage.Event.SUBSCRIBER_REPORTED_TO_LEADER);
+        assertEquals(List.of(), coverage.missing().stream().filter(expected::contains).toList());
+    }
+
+    @Test
+    @Tag("full")
     void shouldBackUpRestoreMirrorAndExpire() {
         final Coverage coverage = run(4, Reduction.WITHOUT_VARIANTS, mix -> mix.features().isRestore() && mix.features().isExpiryBurst());
         final List<Coverage.Event> expected = List.of(

@@ -236,6 +236,10 @@ final class MemberWatches {
             if (reply.code() != ChangesReply.OK && !isStanding) {
                 return new Refusal(Cause.of(reply), reply.text());
             }
+            if (reply.fromIndex() != 0 && reply.fromIndex() != fromIndex) {
+                // The transport has resumed the stream after a long silence.
+                return new Refusal(Cause.BUSY, "a reply of member " + target + " was lost");
+            }
             final boolean lacksDetails = sent.has(ChangesRequest.DETAILS) && !reply.hasDetails();
             return lacksDetails ? refused("member " + target + " runs a release that does not report expired keys; upgrade it") : null;
         }

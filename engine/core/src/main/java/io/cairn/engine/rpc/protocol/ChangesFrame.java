@@ -7,7 +7,7 @@ import org.agrona.ExpandableArrayBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-/** Encodes a {@link ChangesReply} into a buffer that it reuses. Call {@link #begin}, {@link #body} and {@link #terms} in turn. Not thread-safe. */
+/** Encodes a {@link ChangesReply} into a buffer that it reuses. Call its methods in the order in which they stand. Not thread-safe. */
 public final class ChangesFrame {
     static final int TERMS_LENGTH = 3 * Long.BYTES;
 
@@ -39,6 +39,14 @@ public final class ChangesFrame {
             buffer.putLong(length + Long.BYTES, lastIndex, LITTLE_ENDIAN);
             buffer.putLong(length + 2 * Long.BYTES, lastTerm, LITTLE_ENDIAN);
             length += TERMS_LENGTH;
+        }
+    }
+
+    /** Appends where the reply starts, unless that is 0. The terms must be known. */
+    void start(final long fromIndex) {
+        if (fromIndex != 0) {
+            buffer.putLong(length, fromIndex, LITTLE_ENDIAN);
+            length += Long.BYTES;
         }
     }
 

@@ -23,8 +23,10 @@ import java.nio.ByteOrder;
  * @param hasDetails true if the entries include details. Members before version 3 of the schema send none.
  * @param terms the terms from the entry before the request's first on. If known, they follow the message as three i64, which older clients ignore.
  *     Release 0.3.0 sends them only with a custom machine's details, and earlier ones never.
+ * @param fromIndex the next index of the previous reply to the same request, or 0 if there was none. It follows the terms as an i64, and shows the
+ *     client that it has lost no pushed reply.
  */
-public record ChangesReply(int code, long nextIndex, String text, DirectBuffer entries, boolean hasDetails, LogTerms terms) {
+public record ChangesReply(int code, long nextIndex, String text, DirectBuffer entries, boolean hasDetails, LogTerms terms, long fromIndex) {
     /** Success. The reply has no entries if there are no new ones yet. */
     public static final int OK = 0;
     /** The requested entry has been compacted out of this member's log. */
@@ -44,7 +46,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
     private static final int BLOCK_OFFSET = MessageHeaderDecoder.ENCODED_LENGTH;
 
     public ChangesReply(final int code, final long nextIndex, final String text, final DirectBuffer entries, final boolean hasDetails) {
-        this(code, nextIndex, text, entries, hasDetails, LogTerms.UNKNOWN);
+        this(code, nextIndex, text, entries, hasDetails, LogTerms.UNKNOWN, 0);
     }
 
     /**
@@ -118,11 +120,16 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
 
     /** Returns a copy of this reply that is marked as including details. */
     public ChangesReply withDetails() {
-        return new ChangesReply(code, nextIndex, text, entries, true, terms);
+        return new ChangesReply(code, nextIndex, text, entries, true, terms, fromIndex);
     }
 
     public ChangesReply withTerms(final LogTerms known) {
-        return new ChangesReply(code, nextIndex, text, entries, hasDetails, known);
+        return new ChangesReply(code, nextIndex, text, entries, hasDetails, known, fromIndex);
+    }
+
+    /** Returns a copy of this reply that continues a pushed one, unless the index is 0. */
+    public ChangesReply from(final long index) {
+        return new ChangesReply(code, nextIndex, text, entries, hasDetails, terms, index);
     }
 
     public byte[] encode() {
@@ -131,6 +138,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         frame.begin(code, nextIndex, hasDetails);
         frame.body(said, entries, entries.capacity());
         frame.terms(terms.earlierTerm(), terms.lastIndex(), terms.lastTerm());
+        frame.start(terms.lastTerm() == 0 ? 0 : fromIndex);
         return frame.toArray();
     }
 
@@ -172,6 +180,7 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
             return null;
         }
         final DirectBuffer entries = new UnsafeBuffer(body, at, length);
+        final int startAt = at + length + ChangesFrame.TERMS_LENGTH;
         final int detailsOffset = ChangesReplyDecoder.hasDetailsEncodingOffset();
         return !isWellFormed(entries) ? null : new ChangesReply(
             Byte.toUnsignedInt(body.getByte(BLOCK_OFFSET + ChangesReplyDecoder.codeEncodingOffset())),
@@ -179,7 +188,8 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
             textLength == 0 ? "" : body.getStringWithoutLengthUtf8(textAt, textLength),
             entries,
             blockLength > detailsOffset && body.getByte(BLOCK_OFFSET + detailsOffset) == 1,
-            decodeTerms(body, at + length));
+            decodeTerms(body, at + length),
+            body.capacity() - startAt < Long.BYTES ? 0 : body.getLong(startAt, ByteOrder.LITTLE_ENDIAN));
     }
 
     private static boolean isWellFormed(final DirectBuffer entries) {

@@ -84,11 +84,13 @@ public final class ChangesWriter implements Changes.Handler {
      * Encodes a reply with the collected entries, if any, without allocating. The writer must not be {@linkplain #isComplete complete}.
      *
      * @param term the term of all entries that were read, and of the one before them.
+     * @param fromIndex see {@link ChangesReply#fromIndex}.
      */
-    public void encode(final int code, final long term, final ChangesFrame to) {
+    public void encode(final int code, final long term, final long fromIndex, final ChangesFrame to) {
         to.begin(code, changes.nextIndex(), wantsDetails());
         to.body(NO_TEXT, entries, length);
         to.terms(term, changes.nextIndex() - 1, term);
+        to.start(fromIndex);
     }
 
     @Override

@@ -124,7 +124,7 @@ final class CatchUpWatches {
             }
             final LogChanges changes = pending.reader.changes;
             final ChangesReply reply = read(pending);
-            return reply == null ? null : reply.withTerms(changes.terms());
+            return reply == null ? null : reply.withTerms(changes.terms()).from(pending.pushedIndex);
         } catch (final RuntimeException ex) {
             // This member's copy of the log is probably damaged. Send the client to a member with an intact copy.
             discard(pending);
@@ -165,7 +165,9 @@ final class CatchUpWatches {
         }
         // If an entry is applied but cannot be read, it is being repaired, and the client should try another member.
         final boolean isCurrent = pending.knowsLeader && (result > 0 || changes.nextIndex() > positions.applied.get());
-        return ChangesReply.empty(isCurrent ? ChangesReply.OK : ChangesReply.ELSEWHERE, changes.nextIndex(), "");
+        // A client would take a reply without terms for one of a release that has none, and give up.
+        final boolean hasTerms = changes.terms().lastTerm() != 0;
+        return ChangesReply.empty(isCurrent && hasTerms ? ChangesReply.OK : ChangesReply.ELSEWHERE, changes.nextIndex(), "");
     }
 
     private Reader readerAt(final long index) {

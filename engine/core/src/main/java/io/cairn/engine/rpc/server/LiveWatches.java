@@ -137,11 +137,12 @@ final class LiveWatches {
         watch.creditBytes -= MESSAGE_BYTES + writer.length();
         final boolean mayStand = watch.creditBytes > 0 && !watch.isLate(nowNs);
         if (mayStand && !isOverloaded && watch.replies.isReady()) {
-            writer.encode(ChangesReply.PUSHED, term, frame);
+            writer.encode(ChangesReply.PUSHED, term, watch.pushedIndex, frame);
+            watch.pushedIndex = watch.nextIndex;
             watch.replies.push(frame.buffer(), frame.length(), nowNs);
             return true;
         }
-        writer.encode(ChangesReply.OK, term, frame);
+        writer.encode(ChangesReply.OK, term, watch.pushedIndex, frame);
         watch.replies.complete(frame.toArray());
         return false;
     }

@@ -24,6 +24,8 @@ final class PendingWatch {
     final long deadlineNs;
     /** The client has been sent every selected entry before this one. */
     long nextIndex;
+    /** The next index of the last pushed reply, or 0 if there was none. */
+    long pushedIndex;
     /** The bytes that replies may still take before the request ends. */
     long creditBytes;
     /** Null until {@link CatchUpWatches} reads the log for it. */

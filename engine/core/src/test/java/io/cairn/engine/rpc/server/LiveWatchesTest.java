@@ -12,6 +12,7 @@ import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.KeyFilter;
+import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandChanges;
 import org.agrona.DirectBuffer;
@@ -35,6 +36,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** What the Sequencer serves itself, and what it leaves to the thread that reads the log. That thread runs only where a test says so. */
 final class LiveWatchesTest {
+    private static final int APPLIER = 1;
     private static final int WAIT_MS = 500;
     private static final int POLLING = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LARGE_BATCHES | ChangesRequest.DETAILS;
     private static final int STANDING = POLLING | ChangesRequest.STANDING;
@@ -47,6 +49,7 @@ final class LiveWatchesTest {
     private HandDrivenCluster cluster;
     private ChangeService service;
     private long nowNs;
+    private boolean isApplierBlocked = true;
 
     /** Records the replies to one request. */
     private static final class Client implements WatchReplies {
@@ -96,6 +99,7 @@ final class LiveWatchesTest {
 
     @AfterEach
     void close() {
+        isApplierBlocked = false;
         cluster.close();
     }
 
@@ -185,6 +189,7 @@ final class LiveWatchesTest {
         service.catchUp();
         assertEquals(written, client.indexes());
         assertEquals(List.of(ChangesReply.PUSHED, ChangesReply.OK), client.codes());
+        assertEquals(List.of(0L, first + 1), client.replies.stream().map(ChangesReply::fromIndex).toList());
     }
 
     @Test
@@ -301,6 +306,27 @@ final class LiveWatchesTest {
         service.doWork();
         service.catchUp();
         assertEquals(List.of(ChangesReply.LAGGING), client.codes());
+    }
+
+    @Test
+    void shouldSendAClientElsewhereUntilItHasAppliedAnEntry() {
+        cluster.kill(1, dir.resolve("image"));
+        cluster.hooks(new SimulationHooks() {
+            @Override
+            public boolean isBlocked(final int agent) {
+                return isApplierBlocked && agent == APPLIER;
+            }
+        });
+        cluster.launch(1);
+        cluster.driveUntil("member 1 knows the leader", () -> cluster.status(1).leader() == 0);
+        assertEquals(0, cluster.member(1).appliedIndex());
+        final ChangeService blank = EngineAccess.changeService(cluster.member(1), () -> nowNs);
+        final Client client = new Client();
+        blank.submit(new ChangesRequest(2, 0, CommandChanges.NO_TABLE, new byte[0], STANDING, List.of()),
+            EngineAccess.control(cluster.member(1)), client);
+        blank.doWork();
+        blank.catchUp();
+        assertEquals(List.of(ChangesReply.ELSEWHERE), client.codes());
     }
 
     @Test
