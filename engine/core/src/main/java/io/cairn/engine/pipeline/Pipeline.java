@@ -503,6 +503,11 @@ public final class Pipeline implements AutoCloseable {
         }
     }
 
+    /** Returns the steps of a close, for tests: the close of a hand-driven engine takes no last snapshot. */
+    Shutdown shutdown() {
+        return shutdown;
+    }
+
     private void stop() {
         threading.stop();
         try {
