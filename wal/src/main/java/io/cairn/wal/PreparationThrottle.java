@@ -64,6 +64,10 @@ final class PreparationThrottle {
         isUnthrottled = true;
     }
 
+    boolean isUnthrottled() {
+        return isUnthrottled;
+    }
+
     void awaited(final boolean value) {
         isAwaited = value;
     }

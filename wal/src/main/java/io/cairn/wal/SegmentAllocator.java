@@ -171,8 +171,8 @@ public final class SegmentAllocator implements Agent {
         work += deleteSurplus();
         work += replaceOversized();
         work += preTouch.doWork();
-        if (isShrinking && context.acknowledgesUnforced()) {
-            // Delete at full speed, because a compaction is waiting for the space and no commit waits for an fsync.
+        if (throttle.isUnthrottled() || isShrinking && context.acknowledgesUnforced()) {
+            // Delete at full speed, because a close or a compaction is waiting for the space and no commit waits for an fsync.
             removal.unthrottle();
         }
         work += freeDeleted();
@@ -409,7 +409,7 @@ public final class SegmentAllocator implements Agent {
         return diskBytes.get();
     }
 
-    /** Finishes the segment in preparation without pauses, because the log is about to close. Any thread may call this. */
+    /** Prepares segments and frees deleted ones without pauses, because the log is about to close. Any thread may call this. */
     public void unthrottle() {
         throttle.unthrottle();
     }

@@ -3,12 +3,15 @@ package io.cairn.wal;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class SegmentAllocatorTest {
     private static final int SEGMENT_BYTES = 1 << 20;
@@ -84,6 +87,31 @@ final class SegmentAllocatorTest {
                 assertEquals(isSliced, unforcedMax * SECTOR_BYTES < SEGMENT_BYTES / 2, unforcedMax + " sectors waited at once");
                 assertSurvivesPowerLoss(disk, fixture);
             }
+        }
+    }
+
+    /** With pauses, a duty cycle frees at most one mebibyte. */
+    @Test
+    void shouldFreeWholeSegmentsWithoutPausesWhenTheLogIsAboutToClose(@TempDir final Path dir) {
+        final LogFixture fixture = new LogFixture(dir);
+        try (WriteAheadLog log = new WriteAheadLog(
+            fixture.context().segmentBytes(8 << 20).throttlePreparation(true).acknowledgesUnforced(false).conclude())) {
+            fixture.log = log;
+            for (int index = 1; index <= 3_000; index++) {
+                fixture.append(RecordDescriptor.COMMAND, index, 1, 8_000);
+            }
+            log.publish();
+            log.force();
+            log.releasePrefix(3_000);
+            assertTrue(log.firstIndex() > 2_000, "two segments have left the log");
+
+            log.allocator().unthrottle();
+            log.allocator().shrink(true);
+            for (int cycle = 0; cycle < 10; cycle++) {
+                log.allocator().doWork();
+            }
+
+            assertTrue(log.allocator().isTrimmed());
         }
     }
 

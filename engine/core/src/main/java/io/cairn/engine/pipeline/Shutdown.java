@@ -20,6 +20,16 @@ import java.util.function.IntSupplier;
  * The steps of an orderly close, in order: drain the requests, take a last snapshot, and refuse late requests after the agents have stopped. Created
  * with the pipeline, because a full heap could not load this class. Owner: the thread that closes the engine.
  *
+ * <p>Crash safety: a close adds no step of its own to the disk, and only removes the pauses between the usual ones.
+ * <ol>
+ * <li>A running snapshot is finished and published. A crash leaves the previous snapshot, and the log after it.</li>
+ * <li>The last snapshot is written and published. A crash, a failure or the timeout leaves the snapshot of step 1, and the log after it.</li>
+ * <li>Older snapshots, and segments that a published snapshot covers, are deleted. A crash leaves files that recovery does not need. Blocks are freed
+ * only after their file has lost its name, so recovery never reads a file that is partly freed.</li>
+ * </ol>
+ *
+ * <p>Step 1 is not skipped even if step 2 replaces its snapshot: a close that then ran out of time would leave neither.
+ *
  * @param timeoutNs how long to wait for the last snapshot; 0 to take none.
  * @param dutyCycle runs the engine in invoker mode, and otherwise returns 0.
  */
@@ -59,6 +69,10 @@ record Shutdown(
 
     /** Takes a snapshot to shorten the next startup, and frees the log before it. If that fails or times out, the startup replays the log instead. */
     void takeLastSnapshot() {
+        if (!isMember) {
+            // No commit waits for this disk any more. A member's fsyncs may still be needed for its leader's commits.
+            log.allocator().unthrottle();
+        }
         if (!failure.isFailed()) {
             saveState();
         }
