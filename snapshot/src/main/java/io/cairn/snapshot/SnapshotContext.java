@@ -446,6 +446,10 @@ public final class SnapshotContext {
         return cacheBytes;
     }
 
+    IoBudget budget() {
+        return budget;
+    }
+
     void budget(final IoBudget value) {
         budget = value;
     }

@@ -110,7 +110,7 @@ record SnapshotReader(SnapshotContext context, ReadPace pace) {
             return read(chain, image.pageSize(), cached::preload);
         }
         if (context.preloadBytes() != Long.MAX_VALUE) {
-            cached.requestFilePrefetch(liveBytes);
+            cached.filePrefetch().request(liveBytes, context::budget);
             return 0;
         }
         for (int pages = cached.warm(); pages > 0; pages = cached.warm()) {

@@ -82,7 +82,7 @@ public final class SnapshotStore implements AutoCloseable {
 
     /**
      * Makes new snapshots fsync in slices short enough not to stall a log on the same disk. The caller must charge the time spent in {@code doWork}
-     * to the budget.
+     * to the budget. The prefetch of page files charges it itself.
      */
     public void ioBudget(final IoBudget budget) {
         context.budget(budget);

@@ -1,6 +1,7 @@
 package io.cairn.snapshot;
 
 import io.cairn.snapshot.cache.CachedPages;
+import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageFile;
@@ -29,6 +30,10 @@ final class FilePrefetchTest {
     private Path dir;
     private long prefetchedBytes;
     private long fileBytes;
+    /** How far a read has waited for the prefetch, and the most that was ever requested beyond that. */
+    private long awaitedBytes;
+    private long inFlightBytesMax;
+    private IoBudget budget;
 
     /** Passes every call on to the real files, and counts what is prefetched. */
     private <T> T counting(final Class<T> type, final T target) {
@@ -37,6 +42,9 @@ final class FilePrefetchTest {
                 assertEquals(prefetchedBytes, arguments[0]);
                 prefetchedBytes += (int)arguments[1];
                 fileBytes = ((StorageFile)target).size();
+                inFlightBytesMax = Math.max(inFlightBytesMax, prefetchedBytes - awaitedBytes);
+            } else if ("read".equals(method.getName()) && prefetchedBytes > 0) {
+                awaitedBytes = (long)arguments[0] + 1;
             }
             try {
                 final Object result = method.invoke(target, arguments);
@@ -68,6 +76,7 @@ final class FilePrefetchTest {
             }
             final PageCache cache = new PageCache(cacheBytes, PAGE_SIZE);
             try (TestState state = new TestState(store.restoreNewest((size, count) -> cache.newArena(1 << 20)).loaded().orElseThrow().tables())) {
+                store.ioBudget(budget);
                 check.accept((CachedPages)state.tables().arena().memory());
             }
         }
@@ -84,6 +93,28 @@ final class FilePrefetchTest {
             assertTrue(fileBytes > STATE_BYTES);
             assertEquals(fileBytes, prefetchedBytes);
         });
+    }
+
+    @Test
+    void shouldPrefetchEverythingInSlicesWhileTheLogStaysLoaded() {
+        budget = new IoBudget(3, 1_000_000, Long.MAX_VALUE);
+        final long startNs = System.nanoTime();
+        budget.onLogSynced(startNs, 1_234_567);
+        restore(2 * STATE_BYTES, 0, pages -> pages.prefetchFiles(Long.MAX_VALUE, () -> false));
+        assertTrue(prefetchedBytes > STATE_BYTES);
+        assertEquals(fileBytes, prefetchedBytes);
+        assertEquals(IoBudget.SLICE_BYTES_MIN, inFlightBytesMax);
+        assertTrue(budget.isPausing(startNs), "the slices were charged");
+    }
+
+    @Test
+    void shouldKeepTwoWindowsInFlightWhileTheLogIsIdle() {
+        budget = new IoBudget();
+        final long startNs = System.nanoTime();
+        restore(2 * STATE_BYTES, 0, pages -> pages.prefetchFiles(Long.MAX_VALUE, () -> false));
+        assertEquals(fileBytes, prefetchedBytes);
+        assertEquals(4 << 20, inFlightBytesMax);
+        assertFalse(budget.isPausing(startNs));
     }
 
     @Test

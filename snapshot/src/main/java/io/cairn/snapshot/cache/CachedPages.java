@@ -516,9 +516,8 @@ public final class CachedPages implements PageMemory, MissTimes {
         return work == 0 && locations.expandNextExtents() ? 1 : work;
     }
 
-    /** Notes that a restore has left this many bytes of pages on disk. */
-    public void requestFilePrefetch(final long liveBytes) {
-        filePrefetch.request(liveBytes);
+    public FilePrefetch filePrefetch() {
+        return filePrefetch;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.cache;
 
+import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 
@@ -7,10 +8,14 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Has the kernel read the page files of a restored arena ahead of the {@link CacheWarmer}. They were written past the OS page cache, and the warmer
  * needs processor time for each page, so on a busy machine misses would go to the device for seconds.
+ *
+ * <p>An fsync of the log would queue behind these reads. While the log is {@linkplain IoBudget#isLogLoaded loaded}, the prefetch therefore reads one
+ * slice at a time, and pauses after each. The pauses are bounded, so it ends under any load.
  *
  * <p>This changes neither a file nor the cache. The store's thread requests and claims it, and any one thread then runs it.
  *
@@ -18,13 +23,14 @@ import java.util.function.BooleanSupplier;
  * of both the machine and the control group. The open does not wait for it. A read-only open does not prefetch, nor does a single command on a
  * directory, such as {@code cairn kv put}.
  */
-final class FilePrefetch {
+public final class FilePrefetch {
     /** Linux cuts a request down to the device's read-ahead size, which is this by default. */
     private static final int REQUEST_LENGTH = 128 << 10;
-    /** At most two windows are in flight, which bounds the device queue in front of a miss or an fsync. */
+    /** At most two windows are in flight, which bounds the device queue in front of a miss or the first fsync. */
     private static final int WINDOW_LENGTH = 2 << 20;
 
     private final CachedPages pages;
+    private Supplier<IoBudget> logBudget = () -> null;
     private long liveBytes;
     private boolean isRequested;
 
@@ -32,7 +38,13 @@ final class FilePrefetch {
         this.pages = pages;
     }
 
-    void request(final long bytes) {
+    /**
+     * Notes that a restore has left this many bytes of pages on disk.
+     *
+     * @param budget is asked when the prefetch runs, because it is set after the first restore. It returns null if there are no commits to yield to.
+     */
+    public void request(final long bytes, final Supplier<IoBudget> budget) {
+        logBudget = budget;
         liveBytes = bytes;
         isRequested = bytes > 2 * WINDOW_LENGTH && bytes <= pages.pool().capacityBytes();
     }
@@ -54,26 +66,45 @@ final class FilePrefetch {
         }
         if (neededBytes <= freeBytes) {
             for (final OpenFile file : files) {
-                prefetch(file.file, isCancelled);
+                prefetch(file.file, logBudget.get(), isCancelled);
             }
         }
     }
 
-    private void prefetch(final StorageFile file, final BooleanSupplier isCancelled) {
+    private void prefetch(final StorageFile file, final IoBudget budget, final BooleanSupplier isCancelled) {
         final ByteBuffer oneByte = ByteBuffer.allocate(1);
         final long size = sizeOf(file);
-        for (long position = 0; position < size && pages.mayMiss() && !isCancelled.getAsBoolean(); position += REQUEST_LENGTH) {
-            try {
-                if (position > WINDOW_LENGTH && position % WINDOW_LENGTH == 0) {
-                    // Waits for the window before the last.
-                    file.read(position - WINDOW_LENGTH - 1, oneByte.clear());
+        try {
+            for (long start = 0; start < size; ) {
+                final long startNs = System.nanoTime();
+                final boolean isYielding = budget != null && budget.isLogLoaded(startNs);
+                final long end = Math.min(size, start + (isYielding ? budget.sliceBytes() / REQUEST_LENGTH * REQUEST_LENGTH : WINDOW_LENGTH));
+                if (!requestRange(file, start, end, isCancelled)) {
+                    return;
                 }
-                file.prefetch(position, (int)Math.min(REQUEST_LENGTH, size - position));
-            } catch (final StorageException ex) {
-                // The file was closed because no page needs it, or it has damage, which the reader of that page reports.
-                return;
+                // Reading the last byte of a range waits for it: for this slice, or else for the window before this one.
+                if (isYielding) {
+                    file.read(end - 1, oneByte.clear());
+                    budget.pace(startNs);
+                } else if (start > 0 && end < size) {
+                    file.read(start - 1, oneByte.clear());
+                }
+                start = end;
             }
+        } catch (final StorageException ex) {
+            // The file was closed because no page needs it, or it has damage, which the reader of that page reports.
         }
+    }
+
+    /** Returns false if the prefetch is no longer wanted. */
+    private boolean requestRange(final StorageFile file, final long start, final long end, final BooleanSupplier isCancelled) {
+        for (long position = start; position < end; position += REQUEST_LENGTH) {
+            if (!pages.mayMiss() || isCancelled.getAsBoolean()) {
+                return false;
+            }
+            file.prefetch(position, (int)Math.min(REQUEST_LENGTH, end - position));
+        }
+        return true;
     }
 
     private static long sizeOf(final StorageFile file) {

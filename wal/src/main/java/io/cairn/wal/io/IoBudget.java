@@ -28,6 +28,9 @@ public final class IoBudget {
     /** Caps the pause, so that one slice delayed by a disk stall does not starve the background work that lets the log be compacted. */
     private static final long PAUSE_MAX_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long LOG_IDLE_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** The log is loaded if it spends more than an eighth of the time in fsyncs. */
+    private static final int LOADED_SHARE_DIVISOR = 8;
+    private static final int AVERAGE_SAMPLES = 4;
 
     final RemovalRate removalRate = new RemovalRate();
 
@@ -38,6 +41,8 @@ public final class IoBudget {
     private volatile long foregroundNs;
     private volatile boolean hasForegroundIo;
     private volatile long typicalSyncNs;
+    /** The moving average of the time from one log fsync to the next. Only the thread that fsyncs writes it. */
+    private volatile long syncIntervalNs;
     /** When the last pause ends; valid once there has been one. Guarded by the monitor. */
     private long pausedUntilNs;
     private boolean hasPaused;
@@ -67,6 +72,9 @@ public final class IoBudget {
      */
     public void onLogSynced(final long nowNs, final long usualNs) {
         typicalSyncNs = usualNs;
+        // The log starts out as loaded, and one long gap does not change that.
+        final long averageNs = syncIntervalNs;
+        syncIntervalNs = averageNs == 0 ? usualNs : averageNs + (Math.min(nowNs - foregroundNs, 2 * averageNs) - averageNs) / AVERAGE_SAMPLES;
         onForegroundIo(nowNs);
     }
 
@@ -84,6 +92,11 @@ public final class IoBudget {
     /** Returns true if foreground I/O has ended recently, so that slices are followed by pauses. */
     public boolean isForegroundBusy(final long nowNs) {
         return hasForegroundIo && nowNs - foregroundNs < idleNs;
+    }
+
+    /** Returns true if the log's recent fsyncs take so much of the time that commits would pile up if each took a little longer. */
+    public boolean isLogLoaded(final long nowNs) {
+        return isForegroundBusy(nowNs) && syncIntervalNs < LOADED_SHARE_DIVISOR * typicalSyncNs;
     }
 
     /** Returns true if the last pause has not ended. */

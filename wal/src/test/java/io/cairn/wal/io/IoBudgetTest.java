@@ -7,11 +7,40 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.util.PriorityQueue;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class IoBudgetTest {
     private static final long MS = 1_000_000;
 
     private final IoBudget budget = new IoBudget();
+
+    @Test
+    void shouldCountTheLogAsLoadedOnlyWhileFsyncsTakeOverAnEighthOfTheTime() {
+        assertFalse(budget.isLogLoaded(0));
+        budget.onLogSynced(-MS, MS);
+        assertTrue(budget.isLogLoaded(0));
+
+        long nowNs = syncEvery(7 * MS, 0);
+        assertTrue(budget.isLogLoaded(nowNs));
+        nowNs = syncEvery(9 * MS, nowNs);
+        assertFalse(budget.isLogLoaded(nowNs));
+        nowNs = syncEvery(MS, nowNs);
+        assertTrue(budget.isLogLoaded(nowNs));
+
+        nowNs += 1000 * MS;
+        assertFalse(budget.isLogLoaded(nowNs));
+        budget.onLogSynced(nowNs, MS);
+        assertTrue(budget.isLogLoaded(nowNs), "after one gap");
+    }
+
+    /** Reports fifty fsyncs of a millisecond each, and returns when the last one ended. */
+    private long syncEvery(final long intervalNs, final long startNs) {
+        for (int i = 1; i <= 50; i++) {
+            budget.onLogSynced(startNs + i * intervalNs, MS);
+        }
+        return startNs + 50 * intervalNs;
+    }
 
     @Test
     void shouldAskForNoPauseWhileTheLogIsIdle() {
