@@ -179,6 +179,20 @@ final class Call<T> implements CycleArbiter.Request {
         return deadline != null && deadline.leftNs() <= 0;
     }
 
+    /** Returns why the caller stopped waiting before the call was done. */
+    KeyValueException unfinishedError() {
+        return isOverdue() ? deadline.failure() : unknownOutcome();
+    }
+
+    /** Returns the failure of a call whose caller stopped waiting, because of an interrupt or because the engine failed. */
+    static KeyValueException unknownOutcome() {
+        return Thread.currentThread().isInterrupted() ? interruptedError() : new KeyValueException(ReplyStatus.UNKNOWN);
+    }
+
+    static KeyValueException interruptedError() {
+        return new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while it waited; the request may take effect");
+    }
+
     boolean isAbandoned() {
         return isAbandoned;
     }

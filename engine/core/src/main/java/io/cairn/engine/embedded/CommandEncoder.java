@@ -59,6 +59,13 @@ final class CommandEncoder {
         length = commands.encodePut(buffer, 0, tableId, key, 0, keyArray.length, value, 0, valueArray.length, ttlMs);
     }
 
+    void put(final int tableId, final Bytes keyPart, final Bytes valuePart, final long ttlMs) {
+        reserve((long)keyPart.length() + valuePart.length());
+        length = commands.encodePut(
+            buffer, 0, tableId, keyPart.buffer(), keyPart.offset(), keyPart.length(), valuePart.buffer(), valuePart.offset(), valuePart.length(),
+            ttlMs);
+    }
+
     void putIfAbsent(final int tableId, final byte[] keyArray, final byte[] valueArray, final long ttlMs) {
         wrap(keyArray, valueArray);
         length = commands.encodePutIfAbsent(buffer, 0, tableId, key, 0, keyArray.length, value, 0, valueArray.length, ttlMs);

@@ -40,7 +40,6 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     private static final int NAME = 0;
 
     private final StoreGroup group;
-    private final StoreCalls calls;
     private final StoreAdapter storeAdapter;
 
     /**
@@ -57,13 +56,12 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     }
 
     EmbeddedKeyValueStore(final StoreGroup group) {
-        this(group, group.newStoreCalls());
+        this(group, group.connections.newStoreCalls());
     }
 
     private EmbeddedKeyValueStore(final StoreGroup group, final StoreCalls calls) {
         super(null, group, calls, DEFAULT_TABLE, AsyncKeyValue.DEFAULT_TABLE);
         this.group = group;
-        this.calls = calls;
         storeAdapter = new StoreAdapter(this, calls);
     }
 
@@ -270,7 +268,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("a timeout must be positive: " + timeout);
         }
-        return new EmbeddedKeyValueStore(group, new StoreCalls(calls, TimeUnit.NANOSECONDS.convert(timeout)));
+        return new EmbeddedKeyValueStore(group, calls.withTimeout(TimeUnit.NANOSECONDS.convert(timeout)));
     }
 
     @Override

@@ -26,7 +26,7 @@ public final class EmbeddedMachineClient implements MachineClient {
      * @param isInvoker true if waiting callers must drive the engine.
      */
     public EmbeddedMachineClient(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker) {
-        this(StoreGroup.single(client, sessionTimeoutNs, isInvoker, null).newMachineCalls());
+        this(StoreGroup.single(client, sessionTimeoutNs, isInvoker, null).connections.newMachineCalls());
     }
 
     EmbeddedMachineClient(final StoreCalls calls) {
@@ -35,7 +35,7 @@ public final class EmbeddedMachineClient implements MachineClient {
 
     /** Returns a view of this client whose calls fail with {@code UNKNOWN} after a positive timeout. Closing either closes both. */
     public MachineClient withTimeout(final long timeoutNs) {
-        return new EmbeddedMachineClient(new StoreCalls(calls, timeoutNs));
+        return new EmbeddedMachineClient(calls.withTimeout(timeoutNs));
     }
 
     /** Returns a view for leases. On a remote client, its calls never wait for room, and closing it does not outlast an outage. */

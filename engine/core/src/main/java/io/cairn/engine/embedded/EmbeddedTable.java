@@ -11,7 +11,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TimeToLive;
-import io.cairn.engine.embedded.StoreCalls.FirstReply;
+import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
@@ -40,16 +40,14 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     private static final int EXPECTED = 2;
     private static final int AFTER = 3;
     private static final byte[] ANY_KEY = {0};
-    private static final byte[] ANY_NAME = {'x'};
     /** An iterator copies a range of up to this many bytes instead of pinning the state. */
     private static final int COPIED_RANGE_BYTES_MAX = 4 << 10;
-    private static final int REMOTE_PIN_TRIES_MAX = 3;
 
     final TableAdapter adapter;
+    final StoreCalls calls;
 
     private final KeyValueStore store;
     private final StoreGroup group;
-    private final StoreCalls calls;
     private final String name;
     private final int id;
     /** The rows of the indexes describe all other tables, so every write concerns their readers. */
@@ -100,7 +98,12 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     /** Sends a query that may read any key of this table. */
     private <T> CompletableFuture<T> query(final Call.Request request, final Call.Decoder<T> decoder) {
-        return calls.query(isBlocking, isPending(), request, decoder);
+        return query(isPending(), request, decoder);
+    }
+
+    /** @param followsWrites true if an asynchronous write of this store may change the result. */
+    <T> CompletableFuture<T> query(final boolean followsWrites, final Call.Request request, final Call.Decoder<T> decoder) {
+        return calls.query(isBlocking, followsWrites, request, decoder);
     }
 
     /** Sends a query for the rows of these keys. */
@@ -143,12 +146,16 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     @Override
     public long put(final byte[] key, final byte[] value) {
-        return calls.put(id, key, value, blockingView.preparePut(key, value, Duration.ZERO));
+        return put(key, value, Duration.ZERO);
     }
 
     @Override
     public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        return calls.put(id, key, value, blockingView.preparePut(key, value, timeToLive));
+        final long ttlMs = blockingView.preparePut(key, value, timeToLive);
+        try (KeyCall call = calls.takeKeyCall()) {
+            calls.write(call.put(id, key, value, ttlMs));
+            return call.index();
+        }
     }
 
     /** Checks the arguments of a put and loads its leaf. Returns its time to live in milliseconds. */
@@ -337,47 +344,12 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (!calls.canReadBeside(isBlocking)) {
             return queryCount();
         }
-        return calls.readBeside(isBlocking, beginCount(followsWrites), blockingView::countFrom, this::queryCount);
+        return calls.readBeside(isBlocking, group.counting.begin(this, followsWrites), blockingView::countFrom, this::queryCount);
     }
 
-    private CompletableFuture<FirstReply<Long>> beginCount(final boolean followsWrites) {
-        if (calls.isRemote()) {
-            final RemoteCount count = new RemoteCount(id);
-            return calls.query(isBlocking, followsWrites, count, count);
-        }
-        final LiveState state = followsWrites ? null : stateOfSingleNode();
-        if (state != null) {
-            return CompletableFuture.completedFuture(new FirstReply<>(state.index(), null));
-        }
-        // Any query gives a read index. This one needs no rows, which may be lost.
-        return calls.query(
-            isBlocking, followsWrites, out -> out.client().tableByName(out.wrap(KEY, ANY_NAME)), (status, at, answer) -> new FirstReply<>(at, null));
-    }
-
-    /** Counts without the Applier, which would have to look up every expired key that is not evicted yet, while all writes wait. */
     private long countFrom(final long readIndex) {
-        final Long count = calls.isRemote() ? countRemotely(readIndex) : countLocally(readIndex);
+        final Long count = group.counting.tryFinish(this, readIndex);
         return count != null ? count : await(queryCount());
-    }
-
-    private Long countLocally(final long readIndex) {
-        final LocalReads reads = calls.localReads();
-        final Long live = reads == null ? null : reads.count(id);
-        return live != null ? live : readPinned(() -> readIndex, pinned -> pinned.count(id));
-    }
-
-    /** Returns null if the caller should send a query instead, as {@link #readPinned} does. */
-    private Long countRemotely(final long readIndex) {
-        try {
-            return readBriefly(readIndex == RemoteCount.NO_READ_INDEX ? indexToPin() : readIndex, pinned -> pinned.count(id));
-        } catch (final KeyValueException ex) {
-            if (ex.status() == ReplyStatus.UNKNOWN || ex.status() == ReplyStatus.UNAVAILABLE) {
-                throw ex;
-            }
-            return null;
-        } catch (final HistoryChangedException ex) {
-            return null;
-        }
     }
 
     /** Runs a read that can be repeated on a pinned version, blocking. Returns null if no version can be pinned or kept. */
@@ -386,9 +358,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     /** If a member is lost, the read begins again. Its new read index waits for the failover, as a get does. */
-    private <T> T readBriefly(final long firstIndex, final Function<PinnedReads, T> read) {
-        final int triesMax = calls.isRemote() ? REMOTE_PIN_TRIES_MAX : 1;
-        for (int tries = 0; tries < triesMax; tries++) {
+    <T> T readBriefly(final long firstIndex, final Function<PinnedReads, T> read) {
+        for (int tries = 0; tries < group.pinTriesMax; tries++) {
             final long index = tries == 0 ? firstIndex : indexToPin();
             final PinnedReads pinned = PinnedReads.timed(calls.versionTimeoutNs(), () -> group.tryPinBriefly(index));
             if (pinned == null) {
@@ -476,7 +447,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     /** Returns null if the caller should send a query instead, which gives the status of a failure, awaits a rebuild, and follows a restore. */
-    private <T> T readPinned(final LongSupplier readIndex, final Function<PinnedReads, T> read) {
+    <T> T readPinned(final LongSupplier readIndex, final Function<PinnedReads, T> read) {
         try (PinnedReads pinned = PinnedReads.timed(calls.versionTimeoutNs(), () -> group.tryPin(readIndex))) {
             return pinned == null ? null : read.apply(pinned);
         } catch (final KeyValueException ex) {
@@ -528,7 +499,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     /** Returns the index that a pinned version must include. A single node needs no query for that, which would wait for a long entry. */
-    private long indexToPin() {
+    long indexToPin() {
         final boolean followsWrites = calls.pending.mayChangeAnything();
         final LiveState state = followsWrites || needsTimedQueryToPin() ? null : stateOfSingleNode();
         final long index = state == null ? -1 : state.index();
@@ -546,7 +517,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         return state != null && state.isFrozen();
     }
 
-    private LiveState stateOfSingleNode() {
+    LiveState stateOfSingleNode() {
         final LocalReads reads = calls.localReads();
         return reads == null || reads.needsReadIndex() ? null : reads.state();
     }
@@ -585,7 +556,13 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
             return new VersionRows(local.index(), group.positionOf(local.index()), local.page().rows(), range);
         }
         return CallDeadline.within(calls.versionTimeoutNs(), () -> new VersionRows(
-            calls.version(local == null || needsTimedQueryToPin() ? awaitReadIndex(isPending()) : local.index()), id, range));
+            version(local == null || needsTimedQueryToPin() ? awaitReadIndex(isPending()) : local.index()), id, range));
+    }
+
+    /** Pins a state that includes the entry at {@code leastIndex}. */
+    private Version version(final long leastIndex) {
+        RunningBodies.beforeRead();
+        return TimedVersion.of(group.version(leastIndex), calls.versionTimeoutNs());
     }
 
     private static ScanRange toScanRange(final CallWindow out, final KeyRange range) {

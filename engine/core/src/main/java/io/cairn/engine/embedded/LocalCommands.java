@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 
 /** Runs the commands of an engine's stores through its {@link StoreWriter}, in place of a {@link StoreConnection}. Thread-safe. */
 final class LocalCommands {
-    final StoreWriter writer;
     final WriteSlots slots;
 
+    private final StoreWriter writer;
     private final ClientChannel readers;
     /** Decodes the replies to asynchronous commands. Owner: the thread that runs the duty cycle. */
     private final KeyValueReplies replies = new KeyValueReplies();
@@ -44,6 +44,22 @@ final class LocalCommands {
         } catch (final KeyValueException tooLarge) {
             call.fail(tooLarge);
             return true;
+        }
+    }
+
+    /** Runs a blocking write of one key without allocating, and throws unless it has succeeded. */
+    void write(final KeyCall call) {
+        try (WriteSlots.Slot slot = slots.take()) {
+            call.encode(slot.encoder);
+            final LocalWrite write = slot.prepare();
+            writer.write(write, null);
+            if (!write.isDone()) {
+                throw Call.unknownOutcome();
+            }
+            if (write.status() < 0) {
+                throw failure(write);
+            }
+            call.decode(write.status(), write.index(), null);
         }
     }
 
@@ -85,7 +101,7 @@ final class LocalCommands {
     }
 
     /** Returns the exception for a write that was refused or has failed. */
-    KeyValueException failure(final LocalWrite write) {
+    private KeyValueException failure(final LocalWrite write) {
         final int status = write.status();
         return status == ReplyStatus.NO_SPACE ? new KeyValueException(status, readers.explainNoSpace()) : new KeyValueException(status);
     }

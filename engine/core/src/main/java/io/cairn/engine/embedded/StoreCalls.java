@@ -3,20 +3,15 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
-import io.cairn.engine.pipeline.local.LocalWrite;
-import io.cairn.engine.pipeline.local.StackGuard;
 import io.cairn.engine.transaction.RunningBodies;
-import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.threads.Threads;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -25,7 +20,7 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Routes the calls of one store to a connection or, for commands, to the local writer, and turns them into futures. Thread-safe.
+ * Counts the open calls of one store, passes them to its {@link Route}, and turns them into futures. Thread-safe.
  *
  * <p>A blocking call returns a future that is already complete, so dependent stages run on the caller's thread. The {@link CallbackExecutor}
  * completes the futures of asynchronous calls.
@@ -40,73 +35,55 @@ final class StoreCalls {
 
     final PendingWrites pending;
 
-    private final StoreGroup group;
+    private final Connections group;
+    private final Route route;
     private final StoreConnection commands;
-    /** Null if commands use the connection. */
-    private final LocalCommands localCommands;
-    /** Null if the queries of a custom state machine use a connection. */
-    private final LocalQueries localQueries;
+    /** Null if all reads need a connection. */
     private final LocalReads localReads;
-    private final boolean isInvoker;
     /** 0 for none. */
     private final long timeoutNs;
     private final PaddedCounter incompleteFutures;
     private final PaddedCounter openCalls;
-    /** The open commands that {@link #close} awaits even in an outage. Counted only on a remote client. */
-    private final AtomicInteger openWrites;
-    private final Call.AtLimit atLimit;
-    private final AtomicBoolean usesSession;
     private final AtomicBoolean isClosed;
 
-    StoreCalls(
-        final StoreGroup group, final StoreConnection commands, final LocalCommands localCommands, final LocalReads localReads,
-        final boolean isInvoker) {
-        this.localCommands = localCommands;
-        localQueries = group.localQueries();
+    StoreCalls(final Connections group, final Route route) {
         this.group = group;
-        this.commands = commands;
-        this.localReads = localReads;
-        this.isInvoker = isInvoker;
+        this.route = route;
+        commands = route.connection();
+        localReads = route.localReads();
         timeoutNs = 0;
         pending = new PendingWrites(group.writeMarks);
         incompleteFutures = new PaddedCounter();
         openCalls = new PaddedCounter();
-        openWrites = new AtomicInteger();
-        atLimit = group.atLimit();
-        usesSession = new AtomicBoolean();
         isClosed = new AtomicBoolean();
     }
 
-    /** Creates a view of a store's calls with a timeout. Those that may need the disk use the connection, since their caller could not leave. */
-    StoreCalls(final StoreCalls store, final long timeoutNs) {
-        this(store, timeoutNs, store.atLimit);
-    }
-
-    private StoreCalls(final StoreCalls store, final long timeoutNs, final Call.AtLimit atLimit) {
+    /** Creates a view of a store's calls. */
+    private StoreCalls(final StoreCalls store, final Route route, final long timeoutNs) {
+        this.route = route;
         this.timeoutNs = timeoutNs;
-        this.atLimit = atLimit;
-        localCommands = null;
-        localQueries = null;
-        localReads = store.localReads == null ? null : store.localReads.withoutDisk();
+        commands = route.connection();
+        localReads = route.localReads();
         group = store.group;
-        commands = store.commands;
-        isInvoker = store.isInvoker;
         pending = store.pending;
         incompleteFutures = store.incompleteFutures;
         openCalls = store.openCalls;
-        openWrites = store.openWrites;
-        usesSession = store.usesSession;
         isClosed = store.isClosed;
     }
 
-    /** Returns a view whose remote calls never wait for room, and whose commands do not delay {@link #close} in an outage. */
+    /** Returns a view whose calls fail after a positive timeout. */
+    StoreCalls withTimeout(final long limitNs) {
+        return new StoreCalls(this, route.forTimeouts(), limitNs);
+    }
+
+    /** See {@link Route#inBackground}. */
     StoreCalls inBackground() {
-        return commands.isRemote() ? new StoreCalls(this, timeoutNs, Call.AtLimit.EXCEED) : this;
+        return new StoreCalls(this, route.inBackground(), timeoutNs);
     }
 
     /** Returns a view for the asynchronous steps of a caller that blocks anyway, which must not fail because too many calls are open. */
     StoreCalls waitingForRoom() {
-        return atLimit == Call.AtLimit.FAIL ? new StoreCalls(this, timeoutNs, Call.AtLimit.WAIT) : this;
+        return new StoreCalls(this, route.waitingForRoom(), timeoutNs);
     }
 
     /** Waits for a future, unless a remote cluster does not answer or the thread is interrupted. Returns true if it is done. */
@@ -123,31 +100,18 @@ final class StoreCalls {
         return commands.client().channel();
     }
 
-    /** Pins a state that includes the entry at {@code leastIndex}. */
-    Version version(final long leastIndex) {
-        RunningBodies.beforeRead();
-        return TimedVersion.of(group.version(leastIndex), versionTimeoutNs());
-    }
-
-    /** Returns the limit for pinning or reading a version, or 0. There is none in the engine's process, where the caller reads the disk itself. */
+    /** See {@link Route#versionTimeoutNs}. */
     long versionTimeoutNs() {
-        return commands.isRemote() ? timeoutNs : 0;
+        return route.versionTimeoutNs(timeoutNs);
     }
 
     boolean hasTimeout() {
         return timeoutNs != 0;
     }
 
-    /**
-     * Returns true if a long read can run on a pinned version. That takes the key-value machine. In invoker mode it would hold up the thread that
-     * runs the engine, or that must not wait in an asynchronous call.
-     */
+    /** See {@link Route#canReadBeside}. */
     boolean canReadBeside(final boolean isBlocking) {
-        return commands.isRemote() ? isBlocking || !isInvoker : group.hasLiveState();
-    }
-
-    boolean isRemote() {
-        return commands.isRemote();
+        return route.canReadBeside(isBlocking);
     }
 
     /**
@@ -172,7 +136,8 @@ final class StoreCalls {
             if (reply.value() != null) {
                 return CompletableFuture.completedFuture(reply.value());
             }
-            if (timeoutNs == 0 || commands.isRemote()) {
+            final boolean isLimitedByVersion = versionTimeoutNs() == timeoutNs;
+            if (isLimitedByVersion) {
                 return CompletableFuture.completedFuture(read.apply(reply.readIndex()));
             }
             final CompletableFuture<T> beside = group.longReads.trySubmit(() -> read.apply(reply.readIndex()));
@@ -183,7 +148,7 @@ final class StoreCalls {
         }
         final ReadResult<T> result = new ReadResult<>();
         if (timeoutNs != 0) {
-            CallDeadline.after(timeoutNs).limit(result.future, group.callbacks());
+            CallDeadline.after(timeoutNs).limit(result.future, group.callbacks);
         }
         commands.reserve();
         openCalls.increment();
@@ -204,7 +169,7 @@ final class StoreCalls {
         future.whenComplete((value, failure) -> LockSupport.unpark(caller));
         while (!future.isDone()) {
             if (caller.isInterrupted() || deadline.leftNs() <= 0) {
-                future.completeExceptionally(caller.isInterrupted() ? interruptedError() : deadline.failure());
+                future.completeExceptionally(caller.isInterrupted() ? Call.interruptedError() : deadline.failure());
             } else {
                 LockSupport.parkNanos(this, deadline.leftNs());
             }
@@ -212,9 +177,9 @@ final class StoreCalls {
         return future;
     }
 
-    /** Returns what ends a wait behind other callers, given its length, once the cluster has answered nobody for a timeout. Null if embedded. */
+    /** See {@link Route#outageCheck}. */
     LongConsumer outageCheck() {
-        return commands.isRemote() ? waitedNs -> commands.silence().check(waitedNs, timeoutNs) : null;
+        return route.outageCheck(timeoutNs);
     }
 
     /** Returns the reader of the live state, or null if there is none. A read may use it only if no {@link #pending} write concerns it. */
@@ -237,58 +202,32 @@ final class StoreCalls {
 
     /** @param marks describe what an asynchronous command may change; null for a blocking command. */
     <T> CompletableFuture<T> command(final long[] marks, final Call.Command command, final Call.Decoder<T> decoder) {
-        group.transactions().beforeWrite();
+        group.beforeWrite();
         if (marks == null) {
             return submit(commands, Call.Kind.COMMAND, command, decoder);
         }
         return submitAsync(commands, Call.Kind.COMMAND, marks, command, decoder);
     }
 
-    /**
-     * Runs a blocking put, and returns its log index. With a local writer it bypasses {@link LocalCommands#submit}, so that it allocates nothing and
-     * reaches the tree in few stack frames.
-     */
-    long put(final int tableId, final byte[] key, final byte[] value, final long ttlMs) {
-        if (localCommands == null) {
-            return putThroughConnection(tableId, key, value, ttlMs);
-        }
-        group.transactions().beforeWrite();
-        StackGuard.requireForRequest(ThreadLocalRandom.current().nextInt());
+    /** Returns an object for one blocking call on a key, which the caller must close. */
+    KeyCall takeKeyCall() {
+        // The probe covers the close too, without which the object would stay in use.
+        route.requireStackForWrite();
+        return group.keyCalls.take();
+    }
+
+    /** Runs a blocking write of one key without allocating, and throws unless it has succeeded. */
+    void write(final KeyCall write) {
+        group.beforeWrite();
+        final CallDeadline deadline = CallDeadline.after(timeoutNs);
         if (!tryBeginCall(Call.Kind.COMMAND)) {
             throw new KeyValueException(ReplyStatus.CLOSED);
         }
-        try (WriteSlots.Slot slot = localCommands.slots.take()) {
-            slot.encoder.put(tableId, key, value, ttlMs);
-            localCommands.writer.write(slot.prepare(), null);
-            return indexOf(slot.write);
+        try {
+            route.write(write, deadline);
         } finally {
-            openCalls.decrement();
+            endCall(Call.Kind.COMMAND);
         }
-    }
-
-    private long putThroughConnection(final int tableId, final byte[] key, final byte[] value, final long ttlMs) {
-        group.transactions().beforeWrite();
-        commands.requireStack();
-        try (PutCalls.Put put = group.putCalls.take(tableId, key, value, ttlMs)) {
-            final KeyValueException unfinished = runBlocking(commands, put.call);
-            if (unfinished != null) {
-                throw unfinished;
-            }
-            if (!put.call.hasSucceeded()) {
-                await(put.call.toFuture());
-            }
-            return put.index();
-        }
-    }
-
-    private long indexOf(final LocalWrite write) {
-        if (!write.isDone()) {
-            throw unknownOutcome();
-        }
-        if (write.status() < 0) {
-            throw localCommands.failure(write);
-        }
-        return write.index();
     }
 
     /** Runs a query that may read anything. */
@@ -306,8 +245,7 @@ final class StoreCalls {
 
     /** Runs a query of a custom state machine. The future may be incomplete even if the caller awaits it. */
     <T> CompletableFuture<T> machineQuery(final boolean isAwaited, final byte[] query, final Call.Decoder<T> decoder) {
-        final boolean prefersAsync = localQueries != null && localQueries.prefersAsync();
-        return query(isAwaited && !prefersAsync, new Call.MachineQuery(new UnsafeBuffer(query)), decoder);
+        return query(isAwaited && !route.prefersAsyncQuery(), new Call.MachineQuery(new UnsafeBuffer(query)), decoder);
     }
 
     long sync() {
@@ -324,7 +262,7 @@ final class StoreCalls {
             return CompletableFuture.completedFuture(value);
         }
         commands.requireStack();
-        group.callbacks().throttle();
+        group.callbacks.throttle();
         final LocalResult<T> result = new LocalResult<>(value);
         commands.reserve();
         dispatch(result);
@@ -336,31 +274,15 @@ final class StoreCalls {
         final StoreConnection connection, final Call.Kind kind, final Call.Request request, final Call.Decoder<T> decoder) {
         connection.requireStack();
         final Call<T> call = new Call<>(kind, request, decoder, null);
-        final KeyValueException unfinished = runBlocking(connection, call);
-        return unfinished == null ? call.toFuture() : CompletableFuture.failedFuture(unfinished);
-    }
-
-    /** Returns null once the call is done, or else why it was not begun or not awaited. */
-    private KeyValueException runBlocking(final StoreConnection connection, final Call<?> call) {
         call.deadline = CallDeadline.after(timeoutNs);
-        if (!tryBeginCall(call.kind)) {
-            return new KeyValueException(ReplyStatus.CLOSED);
+        if (!tryBeginCall(kind)) {
+            return closedFuture();
         }
         try {
-            if (route(connection, call)) {
-                return null;
-            }
-            return call.isOverdue() ? call.deadline.failure() : unknownOutcome();
+            return route.submit(connection, call) ? call.toFuture() : CompletableFuture.failedFuture(call.unfinishedError());
         } finally {
-            endCall(call.kind);
+            endCall(kind);
         }
-    }
-
-    private boolean route(final StoreConnection connection, final Call<?> call) {
-        if (localQueries != null && call.kind == Call.Kind.UNORDERED_QUERY && call.request instanceof Call.MachineQuery) {
-            return localQueries.submit(connection, call);
-        }
-        return localCommands != null && call.kind == Call.Kind.COMMAND ? localCommands.submit(call) : connection.submit(call);
     }
 
     boolean isClosed() {
@@ -374,28 +296,18 @@ final class StoreCalls {
     private boolean tryBeginCall(final Call.Kind kind) {
         // Increment first: either close() waits for this call, or this call sees that the store is closed.
         openCalls.increment();
-        if (isRemoteWrite(kind)) {
-            openWrites.incrementAndGet();
-        }
+        route.onOpened(kind);
         if (isClosed.get()) {
             endCall(kind);
             return false;
         }
-        if (kind == Call.Kind.COMMAND && localCommands == null && !usesSession.get() && !usesSession.getAndSet(true)) {
-            group.useSession();
-        }
+        route.onAccepted(kind);
         return true;
     }
 
     private void endCall(final Call.Kind kind) {
-        if (isRemoteWrite(kind)) {
-            openWrites.decrementAndGet();
-        }
+        route.onEnded(kind);
         openCalls.decrement();
-    }
-
-    private boolean isRemoteWrite(final Call.Kind kind) {
-        return localCommands == null && kind == Call.Kind.COMMAND && commands.isRemote() && atLimit != Call.AtLimit.EXCEED;
     }
 
     private static <T> CompletableFuture<T> closedFuture() {
@@ -409,17 +321,17 @@ final class StoreCalls {
         if (isClosed.get()) {
             return closedFuture();
         }
-        group.callbacks().throttle();
+        group.callbacks.throttle();
         if (marks != null) {
             group.writeMarks.allocate(commands.client().inFlightMax());
         }
         final CallResult<T> result = new CallResult<>(marks);
         final Call<T> call = new Call<>(kind, request, decoder, result);
-        call.atLimit = atLimit;
+        call.atLimit = route.atLimit();
         call.isFromCallback = result.isNested;
         call.deadline = CallDeadline.after(timeoutNs);
         if (call.deadline != null) {
-            call.deadline.limit(result.future, group.callbacks());
+            call.deadline.limit(result.future, group.callbacks);
         }
         commands.reserve();
         if (!tryBeginCall(kind)) {
@@ -429,7 +341,7 @@ final class StoreCalls {
         if (marks != null) {
             pending.add(marks);
         }
-        route(connection, call);
+        route.submit(connection, call);
         return result.future;
     }
 
@@ -533,48 +445,7 @@ final class StoreCalls {
     }
 
     <T> T await(final CompletableFuture<T> future) {
-        if (!future.isDone()) {
-            awaitDone(future);
-        }
-        try {
-            return future.join();
-        } catch (final CompletionException ex) {
-            if (ex.getCause() instanceof KeyValueException known) {
-                throw new KeyValueException(known);
-            }
-            if (ex.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw new IllegalStateException(ex.getCause());
-        }
-    }
-
-    /** Waits without {@code join()}, which could run the future's other callbacks on this thread, where they might block it. */
-    private void awaitDone(final CompletableFuture<?> future) {
-        final Thread caller = Thread.currentThread();
-        if (!isInvoker) {
-            future.whenComplete((value, failure) -> LockSupport.unpark(caller));
-        }
-        int idleCount = 0;
-        while (!future.isDone()) {
-            if (caller.isInterrupted()) {
-                throw interruptedError();
-            }
-            if (isInvoker) {
-                idleCount = commands.drive(idleCount);
-            } else {
-                LockSupport.parkNanos(this, AWAIT_CHECK_NS);
-            }
-        }
-    }
-
-    /** Returns the failure of a call whose caller stopped waiting, because of an interrupt or because the engine failed. */
-    private static KeyValueException unknownOutcome() {
-        return Thread.currentThread().isInterrupted() ? interruptedError() : new KeyValueException(ReplyStatus.UNKNOWN);
-    }
-
-    private static KeyValueException interruptedError() {
-        return new KeyValueException(ReplyStatus.UNKNOWN, "the thread was interrupted while it waited; the request may take effect");
+        return commands.await(future);
     }
 
     /**
@@ -588,11 +459,7 @@ final class StoreCalls {
         }
         boolean isInterrupted = Thread.interrupted();
         int idleCount = 0;
-        // In invoker mode, do not wait for openCalls: an unfinished blocking call is further up this thread's stack.
-        while (isInvoker ? commands.isBusy() : openCalls.get() != 0) {
-            if (commands.endsCloseWait() && openWrites.get() == 0) {
-                break;
-            }
+        while (commands.hasCallsToAwait(openCalls) && !route.endsCloseWait()) {
             isInterrupted |= Thread.interrupted();
             idleCount = commands.drive(idleCount);
         }
@@ -600,7 +467,7 @@ final class StoreCalls {
         while (incompleteFutures.get() > 0 && !CallbackExecutor.isCallbackThread() && System.nanoTime() - startNs < CALLBACKS_WAIT_NS) {
             idleCount = commands.drive(idleCount);
         }
-        group.onStoreClosed(usesSession.get());
+        route.onClosed();
         Threads.keepInterrupt(isInterrupted);
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.pipeline.link.RequestDeadlines;
 import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.pipeline.local.StackGuard;
@@ -8,6 +9,8 @@ import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.threads.Threads;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -30,6 +33,7 @@ final class StoreConnection implements AutoCloseable {
     private static final int CORES = Runtime.getRuntime().availableProcessors();
     /** A parked caller is normally unparked. This timeout covers an engine that fails while its threads are blocked. */
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long AWAIT_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long RETRY_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
     private final Outlined<Call<?>> admitFunction = (call, unused) -> sendOrEnqueue(call);
@@ -104,7 +108,11 @@ final class StoreConnection implements AutoCloseable {
         return silence;
     }
 
-    boolean isRemote() {
+    boolean isInvoker() {
+        return isInvoker;
+    }
+
+    private boolean isRemote() {
         return backlog != null;
     }
 
@@ -374,9 +382,46 @@ final class StoreConnection implements AutoCloseable {
         }
     }
 
-    /** Returns true if any call is queued or in flight. Safe only in invoker mode. */
-    boolean isBusy() {
-        return client.inFlight() > 0 || hasUnsent() || queued.peek() != null;
+    /** Returns the result of a store's future, and drives the engine meanwhile in invoker mode. */
+    <T> T await(final CompletableFuture<T> future) {
+        if (!future.isDone()) {
+            awaitDone(future);
+        }
+        try {
+            return future.join();
+        } catch (final CompletionException ex) {
+            if (ex.getCause() instanceof KeyValueException known) {
+                throw new KeyValueException(known);
+            }
+            if (ex.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw new IllegalStateException(ex.getCause());
+        }
+    }
+
+    /** Waits without {@code join()}, which could run the future's other callbacks on this thread, where they might block it. */
+    private void awaitDone(final CompletableFuture<?> future) {
+        final Thread caller = Thread.currentThread();
+        if (!isInvoker) {
+            future.whenComplete((value, failure) -> LockSupport.unpark(caller));
+        }
+        int idleCount = 0;
+        while (!future.isDone()) {
+            if (caller.isInterrupted()) {
+                throw Call.interruptedError();
+            }
+            if (isInvoker) {
+                idleCount = drive(idleCount);
+            } else {
+                LockSupport.parkNanos(this, AWAIT_CHECK_NS);
+            }
+        }
+    }
+
+    /** Returns true while a store's close must wait. In invoker mode, an open call that is not here is further up this thread's stack. */
+    boolean hasCallsToAwait(final PaddedCounter openCalls) {
+        return isInvoker ? client.inFlight() > 0 || hasUnsent() || queued.peek() != null : openCalls.get() != 0;
     }
 
     /** Closes the session, unless there is none or commands are in flight. The next command opens a new one. */

@@ -14,41 +14,34 @@ import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.transaction.TransactionGroup;
 import io.cairn.engine.versions.Version;
-import org.agrona.CloseHelper;
 import org.agrona.concurrent.NanoClock;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The resources that all stores of one engine or remote client share, so that each store costs only a few objects. These are the command connection
- * and its session, a query connection on an embedded engine, the reader of the live state, the transaction queues and the callback threads. Internal
- * and thread-safe.
+ * The resources that all stores of one engine or remote client share, so that each store costs only a few objects. These are their
+ * {@link Connections}, pinned versions, loaders and transaction queues. Internal and thread-safe.
  *
  * @hidden
  */
 public final class StoreGroup implements AutoCloseable {
     /** Limits the versions pinned for transactions and multi-gets, because a member allows only a few per client and iterators need some too. */
     private static final int REMOTE_PINS_MAX = 4;
+    private static final int REMOTE_PIN_TRIES_MAX = 3;
 
-    final PendingWrites.Sets writeMarks = new PendingWrites.Sets();
-    final PutCalls putCalls = new PutCalls();
+    final Connections connections;
     final PinnedStores pinnedStores = new PinnedStores();
+    final Counting counting;
+    /** How often a read on a pinned version begins. A member may be lost meanwhile. */
+    final int pinTriesMax;
 
-    final LongReads longReads = new LongReads();
-    private final CallbackExecutor callbacks = new CallbackExecutor();
-    private final AtomicInteger sessionUsers = new AtomicInteger();
-    private final Supplier<EmbeddedClient> clients;
-    private final long sessionTimeoutNs;
     private final boolean isInvoker;
-    private final boolean areRepliesSlow;
     private final Kind kind;
-    private final LocalReads localReads;
     private final Version.Source versions;
     private final Semaphore pins;
     /** Open transactions have a limit of their own, so that no other call waits for their versions. */
@@ -58,15 +51,6 @@ public final class StoreGroup implements AutoCloseable {
     private volatile LoadTarget loadTarget = LoadTarget.REMOTE;
     private volatile LongSupplier historyId = () -> 0;
     private volatile TransactionGroup transactions;
-    /** Null unless the group is a remote client's. */
-    private volatile Silence silence;
-    private volatile Call.AtLimit atLimit = Call.AtLimit.WAIT;
-    private StoreWriter localWriter;
-    private LocalCommands localCommands;
-    private MachineReader machineReader;
-    private volatile LocalQueries localQueries;
-    private volatile StoreConnection commands;
-    private volatile StoreConnection queries;
 
     private enum Kind {
         /** The stores of an engine in this process. */
@@ -106,17 +90,17 @@ public final class StoreGroup implements AutoCloseable {
         final LocalReads localReads,
         final Version.Source versions) {
         this.kind = kind;
-        this.clients = clients;
-        this.sessionTimeoutNs = sessionTimeoutNs;
         this.isInvoker = isInvoker;
-        this.areRepliesSlow = areRepliesSlow;
-        this.localReads = localReads;
         this.versions = versions;
+        connections = new Connections(
+            new Owner(), new Connections.Settings(clients, sessionTimeoutNs, isInvoker, areRepliesSlow, kind != Kind.LOCAL, localReads));
+        counting = kind == Kind.REMOTE ? Counting.REMOTE : Counting.LOCAL;
+        pinTriesMax = kind == Kind.REMOTE ? REMOTE_PIN_TRIES_MAX : 1;
         transactions = new TransactionGroup(new ThreadScheduler(), this::historyId, isInvoker, areRepliesSlow);
         pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
-    /** Creates a group for a single store that owns the client. The store must then call {@link #newMachineCalls}. */
+    /** Creates a group for a single store that owns the client. */
     static StoreGroup single(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
         return new StoreGroup(Kind.SINGLE, () -> client, sessionTimeoutNs, isInvoker, true, null, versions);
     }
@@ -141,18 +125,13 @@ public final class StoreGroup implements AutoCloseable {
      * @param leaderContacts returns a number that grows while the client hears from a leader.
      */
     public StoreGroup waitingWith(final NanoClock clock, final long timeoutNs, final boolean failsWhenFull, final LongSupplier leaderContacts) {
-        silence = new Silence(clock, timeoutNs, leaderContacts);
-        atLimit = failsWhenFull ? Call.AtLimit.FAIL : Call.AtLimit.WAIT;
+        connections.waitWith(new Silence(clock, timeoutNs, leaderContacts), failsWhenFull);
         return this;
     }
 
     /** Makes this group's closes share their wait with those of another group of the same client. */
     public void waitingWith(final StoreGroup other) {
-        silence = other.silence;
-    }
-
-    Call.AtLimit atLimit() {
-        return atLimit;
+        connections.waitWith(other.connections.silence(), false);
     }
 
     /**
@@ -170,8 +149,8 @@ public final class StoreGroup implements AutoCloseable {
      *
      * @param writer null to send commands through the connection.
      */
-    public synchronized StoreGroup writingWith(final StoreWriter writer) {
-        localWriter = writer;
+    public StoreGroup writingWith(final StoreWriter writer) {
+        connections.writeWith(writer);
         return this;
     }
 
@@ -180,20 +159,14 @@ public final class StoreGroup implements AutoCloseable {
      *
      * @param reader null to send both through the connection.
      */
-    public synchronized StoreGroup queryingWith(final MachineReader reader) {
-        machineReader = reader;
+    public StoreGroup queryingWith(final MachineReader reader) {
+        connections.queryWith(reader);
         return this;
     }
 
     /** Waits for the queries that are accepted but unknown to the engine. Call it before the engine stops. */
     public void drainQueries() {
-        if (localQueries != null) {
-            localQueries.drain();
-        }
-    }
-
-    LocalQueries localQueries() {
-        return localQueries;
+        connections.drainQueries();
     }
 
     /** Tells the stores' loaders about the engine's limits and disk. */
@@ -226,57 +199,12 @@ public final class StoreGroup implements AutoCloseable {
 
     /** Returns a new client of a custom state machine. */
     public MachineClient machineClient() {
-        return new EmbeddedMachineClient(newMachineCalls());
+        return new EmbeddedMachineClient(connections.newMachineCalls());
     }
 
     /** Returns the executor that completes the futures given to the application. */
     public CallbackExecutor callbacks() {
-        return callbacks;
-    }
-
-    /** Returns the calls of a new machine client. Those of the key-value machine carry leases, which rely on the order of one connection. */
-    synchronized StoreCalls newMachineCalls() {
-        return machineReader != null ? newStoreCalls() : new StoreCalls(this, commands(), null, localReads, isInvoker);
-    }
-
-    synchronized StoreCalls newStoreCalls() {
-        if (localWriter != null && localCommands == null) {
-            localCommands = new LocalCommands(localWriter, commands().client());
-            localQueries = machineReader == null ? null : new LocalQueries(machineReader, localCommands.slots, callbacks, areRepliesSlow);
-        }
-        return new StoreCalls(this, commands(), localCommands, localReads, isInvoker);
-    }
-
-    private StoreConnection commands() {
-        if (commands == null) {
-            commands = connect();
-        }
-        return commands;
-    }
-
-    /** Called on a store's first command. The session is closed when the last store that has used it is closed. */
-    void useSession() {
-        sessionUsers.incrementAndGet();
-    }
-
-    void onStoreClosed(final boolean usedSession) {
-        if (usedSession && sessionUsers.decrementAndGet() == 0) {
-            commands.closeSession();
-        }
-        if (kind == Kind.SINGLE) {
-            close();
-        }
-    }
-
-    StoreConnection queries() {
-        if (queries == null) {
-            synchronized (this) {
-                if (queries == null) {
-                    queries = kind != Kind.LOCAL || isInvoker ? commands : connect();
-                }
-            }
-        }
-        return queries;
+        return connections.callbacks;
     }
 
     Version version(final long leastIndex) {
@@ -284,11 +212,6 @@ public final class StoreGroup implements AutoCloseable {
             throw new UnsupportedOperationException("this store holds no versions of its state");
         }
         return versions.open(leastIndex);
-    }
-
-    /** Returns true if the key-value machine runs in this process, and its state may be read by any thread. */
-    boolean hasLiveState() {
-        return localReads != null && localReads.isAvailable();
     }
 
     /** Returns the position of a local read, or null if it is unknown. */
@@ -307,8 +230,8 @@ public final class StoreGroup implements AutoCloseable {
     }
 
     PinnedReads tryPinForOpenTransaction(final LongSupplier readIndex, final boolean mayWait) {
-        return PinnedReads.tryOpenWithoutPermit(readIndex, kind != Kind.REMOTE ? this::version :
-            index -> openTransactionVersions.borrow(this::version, historyId(), index, mayWait && !isInvoker ? silence.timeoutNs() : 0));
+        return PinnedReads.tryOpenWithoutPermit(readIndex, kind != Kind.REMOTE ? this::version : index -> openTransactionVersions.borrow(
+            this::version, historyId(), index, mayWait && !isInvoker ? connections.silence().timeoutNs() : 0));
     }
 
     /** Gives transactions another scheduler or other time limits. Call it while none runs. */
@@ -347,26 +270,26 @@ public final class StoreGroup implements AutoCloseable {
         return historyId.getAsLong();
     }
 
-    private StoreConnection connect() {
-        return new StoreConnection(clients.get(), sessionTimeoutNs, callbacks, isInvoker, areRepliesSlow, silence);
-    }
-
     /** Completes the calls in flight, and releases rings and threads even if stores are still open. Call after the engine has stopped. */
     @Override
     public void close() {
-        closeConnections();
+        connections.close();
         pinnedStores.close();
         // A loader that waited for a reply has failed by now.
         closeLoaders(null);
     }
 
-    private synchronized void closeConnections() {
-        if (localCommands != null) {
-            localCommands.slots.clear();
+    private final class Owner implements Connections.Owner {
+        @Override
+        public void beforeWrite() {
+            transactions.beforeWrite();
         }
-        CloseHelper.close(commands);
-        CloseHelper.close(queries);
-        queries = commands;
-        callbacks.close();
+
+        @Override
+        public void onStoreClosed() {
+            if (kind == Kind.SINGLE) {
+                close();
+            }
+        }
     }
 }

@@ -187,7 +187,7 @@ final class LongEntriesTest {
     void shouldNotFindACachedKeyThatHasExpiredButIsNotEvicted() {
         open();
         store.put(key(1), NEW, Duration.ofDays(1));
-        final LiveState live = ((EmbeddedTable)store).group().newStoreCalls().localReads().state();
+        final LiveState live = ((EmbeddedTable)store).group().connections.newStoreCalls().localReads().state();
         for (final int days : new int[] {0, 2}) {
             final long timeMs = live.logTimeMs() + TimeUnit.DAYS.toMillis(days);
             byte[] value = LocalReads.DECLINED;
@@ -204,8 +204,8 @@ final class LongEntriesTest {
         open();
         final CompletableFuture<Void> finished = new CompletableFuture<>();
         final StoreGroup group = ((EmbeddedTable)store).group();
-        final StoreCalls limited = new StoreCalls(group.newStoreCalls(), TimeUnit.MILLISECONDS.toNanos(20));
-        group.longReads.trySubmit(finished::join);
+        final StoreCalls limited = group.connections.newStoreCalls().withTimeout(TimeUnit.MILLISECONDS.toNanos(20));
+        group.connections.longReads.trySubmit(finished::join);
         try {
             final CompletableFuture<Long> count =
                 limited.readBeside(true, CompletableFuture.completedFuture(new StoreCalls.FirstReply<Long>(1, null)), index -> index, null);

@@ -67,7 +67,7 @@ final class RemoteCountTest {
     void shouldNotWaitForTheThreadOfLongReadsIfNoKeyIsDue() {
         launch(1);
         final CompletableFuture<Void> finished = new CompletableFuture<>();
-        ((EmbeddedTable)store).group().longReads.trySubmit(finished::join);
+        ((EmbeddedTable)store).group().connections.longReads.trySubmit(finished::join);
         try {
             assertEquals(EXPIRING + 1, store.await(store.countAsync()));
         } finally {

@@ -8,50 +8,53 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 /** A pooled call is reused only when no other thread can reach it. */
-final class PutCallsTest {
+final class KeyCallsTest {
     private static final byte[] BYTES = {1};
 
-    private final PutCalls pool = new PutCalls();
+    private final KeyCalls pool = new KeyCalls();
+    /** The call of the last {@link #takeAndComplete}. */
+    private Call<Void> call;
 
-    private PutCalls.Put take() {
-        return pool.take(1, BYTES, BYTES, 0);
+    private KeyCall take() {
+        return pool.take().put(1, BYTES, BYTES, 0);
     }
 
-    private PutCalls.Put takeAndComplete(final int status, final boolean isReleased) {
-        final PutCalls.Put put = take();
-        put.call.isSent = true;
-        put.call.complete(status, 1, null);
-        put.call.isReleased = isReleased;
+    private KeyCall takeAndComplete(final int status, final boolean isReleased) {
+        final KeyCall put = take();
+        call = put.beginCommand();
+        call.isSent = true;
+        call.complete(status, 1, null);
+        call.isReleased = isReleased;
         return put;
     }
 
     @Test
     void shouldReuseACallOnlyAfterItsRelease() {
-        final PutCalls.Put put = takeAndComplete(ReplyStatus.OK, false);
+        final KeyCall put = takeAndComplete(ReplyStatus.OK, false);
         put.close();
         assertNotSame(put, take());
 
-        put.call.isReleased = true;
+        call.isReleased = true;
         assertSame(put, take());
-        assertFalse(put.call.isSent || put.call.isDone || put.call.isReleased);
+        assertFalse(call.isSent || call.isDone || call.isReleased);
     }
 
     @Test
     void shouldReuseACallOnlyAfterItHasLeftItsQueue() {
-        final PutCalls.Put put = takeAndComplete(ReplyStatus.OK, true);
+        final KeyCall put = takeAndComplete(ReplyStatus.OK, true);
         final CallQueue queue = new CallQueue();
-        queue.add(put.call);
+        queue.add(call);
         put.close();
         assertNotSame(put, take());
 
-        assertSame(put.call, queue.peek());
+        assertSame(call, queue.peek());
         queue.remove();
         assertSame(put, take());
     }
 
     @Test
     void shouldNotReuseAFailedCall() {
-        final PutCalls.Put put = takeAndComplete(ReplyStatus.NO_SPACE, true);
+        final KeyCall put = takeAndComplete(ReplyStatus.NO_SPACE, true);
         put.close();
 
         assertNotSame(put, take());
@@ -59,8 +62,8 @@ final class PutCallsTest {
 
     @Test
     void shouldNotReuseACallThatSucceededWhileItsCallerGaveUp() {
-        final PutCalls.Put put = takeAndComplete(ReplyStatus.OK, true);
-        put.call.abandon();
+        final KeyCall put = takeAndComplete(ReplyStatus.OK, true);
+        call.abandon();
         put.close();
 
         assertNotSame(put, take());

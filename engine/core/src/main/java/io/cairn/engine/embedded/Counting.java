@@ -1,0 +1,64 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.HistoryChangedException;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.embedded.StoreCalls.FirstReply;
+import io.cairn.fsm.LiveState;
+
+import java.util.concurrent.CompletableFuture;
+
+/** How a table counts without the Applier, which would have to look up every expired key that is not evicted yet, while all writes wait. */
+enum Counting {
+    /** On the live state, or else on a pinned version. */
+    LOCAL {
+        @Override
+        CompletableFuture<FirstReply<Long>> begin(final EmbeddedTable table, final boolean followsWrites) {
+            final LiveState state = followsWrites ? null : table.stateOfSingleNode();
+            if (state != null) {
+                return CompletableFuture.completedFuture(new FirstReply<>(state.index(), null));
+            }
+            // Any query gives a read index. This one needs no rows, which may be lost.
+            return table.query(
+                followsWrites, out -> out.client().tableByName(out.wrap(0, ANY_NAME)), (status, at, answer) -> new FirstReply<>(at, null));
+        }
+
+        @Override
+        Long tryFinish(final EmbeddedTable table, final long readIndex) {
+            final LocalReads reads = table.calls.localReads();
+            final Long live = reads == null ? null : reads.count(table.id());
+            return live != null ? live : table.readPinned(() -> readIndex, pinned -> pinned.count(table.id()));
+        }
+    },
+    /** By a {@link RemoteCount}, or else on a version that a member pins. */
+    REMOTE {
+        @Override
+        CompletableFuture<FirstReply<Long>> begin(final EmbeddedTable table, final boolean followsWrites) {
+            final RemoteCount count = new RemoteCount(table.id());
+            return table.query(followsWrites, count, count);
+        }
+
+        @Override
+        Long tryFinish(final EmbeddedTable table, final long readIndex) {
+            try {
+                final long index = readIndex == RemoteCount.NO_READ_INDEX ? table.indexToPin() : readIndex;
+                return table.readBriefly(index, pinned -> pinned.count(table.id()));
+            } catch (final KeyValueException ex) {
+                if (ex.status() == ReplyStatus.UNKNOWN || ex.status() == ReplyStatus.UNAVAILABLE) {
+                    throw ex;
+                }
+                return null;
+            } catch (final HistoryChangedException ex) {
+                return null;
+            }
+        }
+    };
+
+    private static final byte[] ANY_NAME = {'x'};
+
+    /** Gets the count, or the read index from which to finish it. */
+    abstract CompletableFuture<FirstReply<Long>> begin(EmbeddedTable table, boolean followsWrites);
+
+    /** Counts a state that includes the read index, blocking. Returns null if the caller should send a query instead. */
+    abstract Long tryFinish(EmbeddedTable table, long readIndex);
+}
