@@ -31,6 +31,7 @@ import static com.tngtech.archunit.lang.conditions.ArchConditions.callMethod;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 /**
@@ -80,6 +81,16 @@ final class HouseTest {
     /** Each package counts together with its subpackages. */
     @ArchTest
     static final ArchRule LAYERS_OF_THE_ENGINE_HAVE_NO_CYCLES = slices().matching("io.cairn.engine.(*)..").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule PARTS_OF_A_STORE_DEPEND_ONE_WAY = layeredArchitecture().consideringOnlyDependenciesInLayers()
+        .layer("tables").definedBy("io.cairn.engine.embedded")
+        .layer("pinned").definedBy("io.cairn.engine.embedded.pinned")
+        .layer("call").definedBy("io.cairn.engine.embedded.call")
+        .layer("live").definedBy("io.cairn.engine.embedded.live")
+        .whereLayer("tables").mayNotBeAccessedByAnyLayer()
+        .whereLayer("pinned").mayOnlyBeAccessedByLayers("tables")
+        .whereLayer("call").mayOnlyBeAccessedByLayers("tables", "pinned");
 
     @ArchTest
     static final ArchRule RAFT_SEES_NOTHING_BUT_ITSELF_AND_PURE_VALUES = classes().that().resideInAPackage("io.cairn.engine.raft..")

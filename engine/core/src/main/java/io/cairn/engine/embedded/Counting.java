@@ -3,7 +3,9 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.HistoryChangedException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.embedded.StoreCalls.FirstReply;
+import io.cairn.engine.embedded.call.RemoteCount;
+import io.cairn.engine.embedded.call.StoreCalls.FirstReply;
+import io.cairn.engine.embedded.live.LiveReader;
 import io.cairn.fsm.LiveState;
 
 import java.util.concurrent.CompletableFuture;
@@ -20,12 +22,12 @@ enum Counting {
             }
             // Any query gives a read index. This one needs no rows, which may be lost.
             return table.query(
-                followsWrites, out -> out.client().tableByName(out.wrap(0, ANY_NAME)), (status, at, answer) -> new FirstReply<>(at, null));
+                followsWrites, out -> out.requests().tableByName(out.wrap(0, ANY_NAME)), (status, at, answer) -> new FirstReply<>(at, null));
         }
 
         @Override
         Long tryFinish(final EmbeddedTable table, final long readIndex) {
-            final LocalReads reads = table.calls.localReads();
+            final LiveReader reads = table.calls.localReads();
             final Long live = reads == null ? null : reads.count(table.id());
             return live != null ? live : table.readPinned(() -> readIndex, pinned -> pinned.count(table.id()));
         }

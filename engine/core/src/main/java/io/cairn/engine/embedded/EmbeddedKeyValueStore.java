@@ -12,6 +12,11 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.attempt.CurrentAttempt;
+import io.cairn.engine.embedded.call.BatchCall;
+import io.cairn.engine.embedded.call.CallDeadline;
+import io.cairn.engine.embedded.call.StoreCalls;
+import io.cairn.engine.embedded.pinned.PinnedReads;
+import io.cairn.engine.embedded.pinned.ReadOnlyStore;
 import io.cairn.engine.export.Importer;
 import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.versions.Version;
@@ -90,7 +95,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
         return calls.query(
             isAwaited,
             calls.pending.mayChangeTableNames(),
-            out -> out.client().tableByName(out.wrap(NAME, nameBytes)),
+            out -> out.requests().tableByName(out.wrap(NAME, nameBytes)),
             (status, index, answer) -> {
                 if (status == ApplyStatus.NOT_FOUND) {
                     throw new KeyValueException(
@@ -188,7 +193,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
 
     private CompletableFuture<List<String>> tableNames(final boolean isAwaited) {
         return calls.query(
-            isAwaited, calls.pending.mayChangeTableNames(), out -> out.client().listTables(), (status, index, answer) -> names(answer));
+            isAwaited, calls.pending.mayChangeTableNames(), out -> out.requests().listTables(), (status, index, answer) -> names(answer));
     }
 
     private static List<String> names(final KeyValueReplies answer) {
@@ -217,10 +222,6 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     private CompletableFuture<BatchResult> write(final boolean isAwaited, final WriteBatch batch) {
         final BatchCall call = new BatchCall(batch, calls.channel(), null);
         return calls.command(isAwaited ? null : calls.pending.marksOfBatch(batch.buffer(), batch.lengthBytes()), call, call);
-    }
-
-    static BatchResult batchResult(final int status, final long index, final KeyValueReplies answer) {
-        return status == ApplyStatus.OK ? new BatchResult(true, index, -1) : new BatchResult(false, index, answer.failedCondition());
     }
 
     @Override

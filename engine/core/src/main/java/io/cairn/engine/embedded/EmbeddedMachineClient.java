@@ -1,6 +1,8 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.MachineClient;
+import io.cairn.engine.embedded.call.Call;
+import io.cairn.engine.embedded.call.StoreCalls;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;

@@ -11,12 +11,23 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TimeToLive;
+import io.cairn.engine.embedded.call.Call;
+import io.cairn.engine.embedded.call.CallDeadline;
+import io.cairn.engine.embedded.call.CallWindow;
+import io.cairn.engine.embedded.call.KeyCall;
+import io.cairn.engine.embedded.call.StoreCalls;
+import io.cairn.engine.embedded.live.LiveReader;
+import io.cairn.engine.embedded.pinned.LeadingRows;
+import io.cairn.engine.embedded.pinned.PinnedReads;
+import io.cairn.engine.embedded.pinned.RangeQueries;
+import io.cairn.engine.embedded.pinned.RowReplies;
+import io.cairn.engine.embedded.pinned.TimedVersion;
+import io.cairn.engine.embedded.pinned.VersionRows;
 import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.ScanRange;
 import io.cairn.fsm.page.DamagedPageException;
@@ -24,7 +35,6 @@ import org.agrona.ExpandableArrayBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -181,8 +191,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     /** Returns the reader for a linearizable read on this thread, or null if the read must go through the pipeline. */
-    private LocalReads localReads(final boolean followsWrites) {
-        final LocalReads reads = followsWrites ? null : calls.localReads();
+    private LiveReader localReads(final boolean followsWrites) {
+        final LiveReader reads = followsWrites ? null : calls.localReads();
         if (reads != null && reads.needsReadIndex()) {
             if (!isBlocking) {
                 return null;
@@ -204,31 +214,31 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
                 throw ex;
             }
             // The dummy key is on a lost page, but the list of tables needs no rows.
-            return await(calls.query(true, followsWrites, out -> out.client().listTables(), (status, index, answer) -> index));
+            return await(calls.query(true, followsWrites, out -> out.requests().listTables(), (status, index, answer) -> index));
         }
     }
 
     @Override
     public byte[] get(final byte[] key) {
         final byte[] value = blockingView.getLocally(key);
-        return value != LocalReads.DECLINED ? value : await(blockingView.queryValue(key));
+        return value != LiveReader.DECLINED ? value : await(blockingView.queryValue(key));
     }
 
     @Override
     public CompletableFuture<byte[]> getAsync(final byte[] key) {
         final byte[] value = getLocally(key);
-        return value != LocalReads.DECLINED ? calls.result(isBlocking, value) : queryValue(key);
+        return value != LiveReader.DECLINED ? calls.result(isBlocking, value) : queryValue(key);
     }
 
     private byte[] getLocally(final byte[] key) {
         Objects.requireNonNull(key, "key");
-        final LocalReads reads = localReads(isPending(key));
-        return reads == null ? LocalReads.DECLINED : reads.get(id, key);
+        final LiveReader reads = localReads(isPending(key));
+        return reads == null ? LiveReader.DECLINED : reads.get(id, key);
     }
 
     /** Reads the live state on this thread, and records the version in the span. Returns null if the read must go through the pipeline. */
-    private <T> T readLocally(final ReadSpan span, final boolean followsWrites, final Function<LocalReads, T> read) {
-        final LocalReads reads = localReads(followsWrites);
+    private <T> T readLocally(final ReadSpan span, final boolean followsWrites, final Function<LiveReader, T> read) {
+        final LiveReader reads = localReads(followsWrites);
         final LiveState state = reads == null ? null : reads.state();
         if (state == null) {
             return null;
@@ -258,13 +268,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         }
         return get(key, isPending(key), (status, index, answer) -> {
             span.add(index);
-            return row(key, status, answer);
+            return RowReplies.row(key, status, answer);
         });
-    }
-
-    /** Decodes the reply to a get. Returns null if the key is absent. */
-    static Row row(final byte[] key, final int status, final KeyValueReplies answer) {
-        return status == ApplyStatus.NOT_FOUND ? null : new Row(key, answer.value(new Bytes()).toArray(), answer.expiryMs());
     }
 
     @Override
@@ -291,7 +296,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     private <T> CompletableFuture<T> get(final byte[] key, final boolean followsWrites, final Call.Decoder<T> decoder) {
-        return calls.query(isBlocking, followsWrites, out -> out.client().get(id, out.wrap(KEY, key).buffer(), 0, key.length), decoder);
+        return calls.query(isBlocking, followsWrites, out -> out.requests().get(id, out.wrap(KEY, key).buffer(), 0, key.length), decoder);
     }
 
     @Override
@@ -336,7 +341,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     @Override
     public CompletableFuture<Long> countAsync() {
         final boolean followsWrites = isPending();
-        final LocalReads reads = followsWrites ? null : calls.localReads();
+        final LiveReader reads = followsWrites ? null : calls.localReads();
         final Long count = reads == null || reads.needsReadIndex() ? null : reads.count(id);
         if (count != null) {
             return calls.result(isBlocking, count);
@@ -386,7 +391,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
         final int length = RangeQueries.encodeEstimate(query, id, range);
         final Call.Decoder<SizeEstimate> decoder = (status, index, answer) -> RangeQueries.decodeEstimate(answer, range);
-        return await(blockingView.query(out -> out.client().query(query, 0, length), decoder.unsupportedAs(ApplyStatus.MALFORMED)));
+        return await(blockingView.query(out -> out.requests().query(query, 0, length), decoder.unsupportedAs(ApplyStatus.MALFORMED)));
     }
 
     @Override
@@ -394,8 +399,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (!isBlocking) {
             return blockingView.pageKeys(range);
         }
-        final LocalReads reads = localReads(isPending());
-        final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, Integer.MAX_VALUE, false);
+        final LiveReader reads = localReads(isPending());
+        final LiveReader.IndexedPage local = reads == null ? null : reads.page(id, range, Integer.MAX_VALUE, false);
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
             return local.page();
         }
@@ -406,7 +411,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
         final int length = RangeQueries.encodeScanKeys(query, id, range, calls.channel().bodyBytesMax());
         try {
-            return await(blockingView.query(out -> out.client().query(query, 0, length), (status, index, answer) -> page(answer)));
+            return await(blockingView.query(out -> out.requests().query(query, 0, length), (status, index, answer) -> RowReplies.page(answer)));
         } catch (final KeyValueException ex) {
             // A custom machine that serves scans, such as that on RocksDB, refuses with a status of its own.
             if (!isUnsupportedQuery(ex) && ex.status() > ApplyStatus.USER_ERROR_FIRST) {
@@ -422,7 +427,7 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     private CompletableFuture<Page> page(final KeyRange range, final ReadSpan span) {
-        final LocalReads.IndexedPage local = readLocally(span, isPending(), reads -> reads.page(id, range, Integer.MAX_VALUE, true));
+        final LiveReader.IndexedPage local = readLocally(span, isPending(), reads -> reads.page(id, range, Integer.MAX_VALUE, true));
         if (local != null && !(local.page().rows().isEmpty() && local.page().hasMore())) {
             return calls.result(isBlocking, local.page());
         }
@@ -434,15 +439,15 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         if (pinned != null) {
             return calls.result(isBlocking, pinned);
         }
-        return query(out -> out.client().scan(id, toScanRange(out, range)), (status, index, answer) -> {
+        return query(out -> out.requests().scan(id, toScanRange(out, range)), (status, index, answer) -> {
             span.add(index);
-            return page(answer);
+            return RowReplies.page(answer);
         });
     }
 
     /** A scan of expired rows keeps conflicting with their eviction, and the Applier would have to pass them all. Returns null for any other. */
     private Page pageBesideEviction(final Function<PinnedReads, Page> read) {
-        final LocalReads reads = isBlocking ? calls.localReads() : null;
+        final LiveReader reads = isBlocking ? calls.localReads() : null;
         return reads != null && reads.mayHaveExpiredKeys() ? readPinned(this::indexToPin, read) : null;
     }
 
@@ -468,6 +473,15 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     List<Row> readRows(final List<byte[]> keys, final ReadSpan span) {
         final List<Row> rows = blockingView.readLocally(span, isPending(keys), reads -> reads.rows(id, keys));
         return rows != null ? rows : new MultiGet(blockingView, keys).readLive(span);
+    }
+
+    /** Reads as many leading keys as one query holds. */
+    List<Row> readLeadingRows(final List<byte[]> keys, final ReadSpan span) {
+        final List<byte[]> asked = LeadingRows.firstQuery(keys);
+        return await(blockingView.queryRows(asked, (status, index, answer) -> {
+            span.add(index);
+            return LeadingRows.decode(asked, answer);
+        }));
     }
 
     Page readPage(final KeyRange range, final ReadSpan span) {
@@ -518,14 +532,14 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     LiveState stateOfSingleNode() {
-        final LocalReads reads = calls.localReads();
+        final LiveReader reads = calls.localReads();
         return reads == null || reads.needsReadIndex() ? null : reads.state();
     }
 
     /** Looks up another table of the same store, blocking. Returns null if it does not exist. */
     EmbeddedTable findTable(final String tableName) {
         final byte[] bytes = tableName.getBytes(StandardCharsets.UTF_8);
-        return await(calls.query(true, calls.pending.mayChangeTableNames(), out -> out.client().tableByName(out.wrap(KEY, bytes)),
+        return await(calls.query(true, calls.pending.mayChangeTableNames(), out -> out.requests().tableByName(out.wrap(KEY, bytes)),
             (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null :
                 new EmbeddedTable(store, group, calls, tableName, answer.tableId())));
     }
@@ -550,8 +564,8 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     @Override
     public RowIterator iterate(final KeyRange range) {
         Objects.requireNonNull(range, "range");
-        final LocalReads reads = blockingView.localReads(isPending());
-        final LocalReads.IndexedPage local = reads == null ? null : reads.page(id, range, COPIED_RANGE_BYTES_MAX, true);
+        final LiveReader reads = blockingView.localReads(isPending());
+        final LiveReader.IndexedPage local = reads == null ? null : reads.page(id, range, COPIED_RANGE_BYTES_MAX, true);
         if (local != null && !local.page().hasMore()) {
             return new VersionRows(local.index(), group.positionOf(local.index()), local.page().rows(), range);
         }
@@ -572,15 +586,6 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         filled.prefix().wrap(out.wrap(EXPECTED, range.prefix()));
         filled.startAfter().wrap(out.wrap(AFTER, range.after()));
         return filled.reverse(range.isReversed()).rowsMax(range.limit());
-    }
-
-    static Page page(final KeyValueReplies answer) {
-        final Bytes bytes = new Bytes();
-        final List<Row> rows = new ArrayList<>(answer.rows());
-        while (answer.nextRow()) {
-            rows.add(new Row(answer.rowKey(bytes).toArray(), answer.rowValue(bytes).toArray(), answer.rowExpiryMs()));
-        }
-        return new Page(rows, answer.hasMore());
     }
 
     private static void requireKeyAndValue(final byte[] key, final byte[] value) {

@@ -3,6 +3,8 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.embedded.call.Call;
+import io.cairn.engine.embedded.pinned.PinnedReads;
 import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.engine.transaction.port.Table;
 import io.cairn.fsm.ApplyStatus;

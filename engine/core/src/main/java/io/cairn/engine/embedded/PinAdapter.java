@@ -4,6 +4,8 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.embedded.pinned.LeadingRows;
+import io.cairn.engine.embedded.pinned.PinnedReads;
 import io.cairn.engine.transaction.port.Pin;
 import io.cairn.engine.transaction.port.Table;
 

@@ -5,6 +5,10 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.embedded.call.BatchCall;
+import io.cairn.engine.embedded.call.StoreCalls;
+import io.cairn.engine.embedded.pinned.ReadOnlyTable;
+import io.cairn.engine.embedded.pinned.SharedVersion;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.transaction.port.Pin;
 import io.cairn.engine.transaction.port.Store;
@@ -77,7 +81,7 @@ record StoreAdapter(EmbeddedKeyValueStore store, StoreCalls calls) implements St
     @Override
     public BatchResult check(final WriteBatch conditions) {
         final int length = conditions.lengthBytes();
-        return calls.await(calls.query(true, false, out -> out.client().query(conditions.buffer(), 0, length), EmbeddedKeyValueStore::batchResult));
+        return calls.await(calls.query(true, false, out -> out.requests().query(conditions.buffer(), 0, length), BatchCall::result));
     }
 
     @Override

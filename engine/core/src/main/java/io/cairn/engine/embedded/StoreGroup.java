@@ -7,6 +7,12 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.StreamPosition;
+import io.cairn.engine.embedded.call.Connections;
+import io.cairn.engine.embedded.call.Silence;
+import io.cairn.engine.embedded.pinned.PinnedReads;
+import io.cairn.engine.embedded.pinned.PinnedStores;
+import io.cairn.engine.embedded.pinned.VersionPool;
+import io.cairn.engine.embedded.pinned.VersionRows;
 import io.cairn.engine.load.LoadTarget;
 import io.cairn.engine.load.StoreLoader;
 import io.cairn.engine.pipeline.link.MachineReader;
@@ -40,6 +46,7 @@ public final class StoreGroup implements AutoCloseable {
     /** How often a read on a pinned version begins. A member may be lost meanwhile. */
     final int pinTriesMax;
 
+    private final CallbackExecutor callbacks = new CallbackExecutor();
     private final boolean isInvoker;
     private final Kind kind;
     private final Version.Source versions;
@@ -92,8 +99,8 @@ public final class StoreGroup implements AutoCloseable {
         this.kind = kind;
         this.isInvoker = isInvoker;
         this.versions = versions;
-        connections = new Connections(
-            new Owner(), new Connections.Settings(clients, sessionTimeoutNs, isInvoker, areRepliesSlow, kind != Kind.LOCAL, localReads));
+        connections = new Connections(new Owner(), callbacks, new Connections.Settings(
+            () -> new StoreClient(clients.get()), sessionTimeoutNs, isInvoker, areRepliesSlow, kind != Kind.LOCAL, localReads));
         counting = kind == Kind.REMOTE ? Counting.REMOTE : Counting.LOCAL;
         pinTriesMax = kind == Kind.REMOTE ? REMOTE_PIN_TRIES_MAX : 1;
         transactions = new TransactionGroup(new ThreadScheduler(), this::historyId, isInvoker, areRepliesSlow);
@@ -204,7 +211,7 @@ public final class StoreGroup implements AutoCloseable {
 
     /** Returns the executor that completes the futures given to the application. */
     public CallbackExecutor callbacks() {
-        return connections.callbacks;
+        return callbacks;
     }
 
     Version version(final long leastIndex) {

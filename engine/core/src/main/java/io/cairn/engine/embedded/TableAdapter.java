@@ -48,7 +48,7 @@ record TableAdapter(EmbeddedTable table) implements Table {
 
     @Override
     public List<Row> leadingRows(final List<byte[]> keys, final ReadSpan span) {
-        return span.isLocal() ? rows(keys.subList(0, Math.min(keys.size(), LOCAL_KEYS_MAX)), span) : LeadingRows.read(table, keys, span);
+        return span.isLocal() ? rows(keys.subList(0, Math.min(keys.size(), LOCAL_KEYS_MAX)), span) : table.readLeadingRows(keys, span);
     }
 
     @Override

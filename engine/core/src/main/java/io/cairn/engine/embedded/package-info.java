@@ -1,2 +1,5 @@
-/** The implementations of stores and clients. They run on the application's threads and communicate with the engine through ring buffers. */
+/**
+ * The stores, tables and clients that applications hold. They run on the application's threads, and use the subpackages in one direction:
+ * {@code pinned}, {@code call}, {@code live}.
+ */
 package io.cairn.engine.embedded;

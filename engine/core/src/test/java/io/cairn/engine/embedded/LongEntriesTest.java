@@ -14,6 +14,9 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.embedded.call.StoreCalls;
+import io.cairn.engine.embedded.live.LiveReader;
+import io.cairn.engine.embedded.live.LiveValues;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.page.OptimisticTree;
@@ -190,8 +193,8 @@ final class LongEntriesTest {
         final LiveState live = ((EmbeddedTable)store).group().connections.newStoreCalls().localReads().state();
         for (final int days : new int[] {0, 2}) {
             final long timeMs = live.logTimeMs() + TimeUnit.DAYS.toMillis(days);
-            byte[] value = LocalReads.DECLINED;
-            while (value == LocalReads.DECLINED) {
+            byte[] value = LiveReader.DECLINED;
+            while (value == LiveReader.DECLINED) {
                 final long version = live.version();
                 value = version < 0 ? value : LiveValues.findIfCached(live.tree(store.id()), version, key(1), timeMs);
             }

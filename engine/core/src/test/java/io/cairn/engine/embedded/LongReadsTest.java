@@ -7,6 +7,11 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.embedded.live.LiveReader;
+import io.cairn.engine.embedded.live.LocalCount;
+import io.cairn.engine.embedded.live.LocalMultiGet;
+import io.cairn.engine.embedded.live.LocalScan;
+import io.cairn.engine.embedded.live.ReadAttempt;
 import io.cairn.engine.transaction.KeyBounds;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.ReadView;
@@ -154,7 +159,7 @@ final class LongReadsTest {
                     change(random);
                 }
                 final List<Row> rows = attempt(multiGet, version);
-                final LocalReads.IndexedPage page = attempt(scan, version);
+                final LiveReader.IndexedPage page = attempt(scan, version);
                 if (rows != null || left == 0) {
                     assertRows(expected, rows);
                 }

@@ -1,5 +1,7 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.embedded.call.RemoteCount;
+import io.cairn.engine.embedded.call.StoreCalls;
 import io.cairn.fsm.ApplyStatus;
 import org.junit.jupiter.api.Test;
 

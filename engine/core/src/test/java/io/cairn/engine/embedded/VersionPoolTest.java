@@ -4,6 +4,7 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.embedded.pinned.VersionPool;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.versions.Version;
 import org.junit.jupiter.api.Tag;

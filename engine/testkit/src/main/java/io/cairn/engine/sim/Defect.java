@@ -195,7 +195,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "entry > 0 && (entry & STATE) == CLEAN && replace(pageId, entry, absentEntry(TRIED))",
                 "entry > 0 && replace(pageId, entry, absentEntry(TRIED))", 60, mix -> mix.variant().isSingleNode() && mix.variant().isLargeState())
                 .startingAt(2),
-            new Defect("read-past-the-write-buffer-on-the-callers-thread", EMBEDDED + "LocalReads.java",
+            new Defect("read-past-the-write-buffer-on-the-callers-thread", EMBEDDED + "live/LiveReader.java",
                 "state.bufferedValue(version, tableId, key)", "null", 60,
                 mix -> mix.variant().isSingleNode() && mix.variant().isPermanentKeys() && mix.cache().cachePages() > 0).startingAt(50),
             new Defect("reply-to-a-local-write-before-the-fsync", PIPELINE + "local/CycleArbiter.java",

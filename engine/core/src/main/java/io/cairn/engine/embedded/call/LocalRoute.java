@@ -1,0 +1,61 @@
+package io.cairn.engine.embedded.call;
+
+import io.cairn.engine.embedded.live.LiveReader;
+import io.cairn.engine.pipeline.local.StackGuard;
+
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Runs a store's commands on their callers' threads, without a session. All else takes the ring.
+ *
+ * @param queries null if the queries of a custom state machine take the ring too.
+ */
+record LocalRoute(RingRoute ring, LocalCommands commands, LocalQueries queries) implements Route {
+    @Override
+    public StoreConnection connection() {
+        return ring.connection();
+    }
+
+    @Override
+    public LiveReader localReads() {
+        return ring.localReads();
+    }
+
+    @Override
+    public Route forTimeouts() {
+        return ring.forTimeouts();
+    }
+
+    @Override
+    public boolean submit(final StoreConnection via, final Call<?> call) {
+        if (queries != null && call.kind == Call.Kind.UNORDERED_QUERY && call.request instanceof Call.MachineQuery) {
+            return queries.submit(via, call);
+        }
+        return call.kind == Call.Kind.COMMAND ? commands.submit(call) : via.submit(call);
+    }
+
+    @Override
+    public void requireStackForWrite() {
+        StackGuard.requireForRequest(ThreadLocalRandom.current().nextInt());
+    }
+
+    @Override
+    public void write(final KeyCall write, final CallDeadline deadline) {
+        commands.write(write);
+    }
+
+    @Override
+    public void onClosed() {
+        ring.onClosed();
+    }
+
+    @Override
+    public boolean prefersAsyncQuery() {
+        return queries != null && queries.prefersAsync();
+    }
+
+    @Override
+    public boolean canReadBeside(final boolean isBlocking) {
+        return ring.canReadBeside(isBlocking);
+    }
+}

@@ -1,0 +1,95 @@
+package io.cairn.engine.embedded.live;
+
+import io.cairn.fsm.LiveState;
+import io.cairn.fsm.StoredValue;
+import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.page.OptimisticTree;
+import io.cairn.fsm.page.PageMemory;
+import org.agrona.collections.IntArrayList;
+import org.agrona.concurrent.UnsafeBuffer;
+
+import java.util.Arrays;
+
+/** Copies stored values out of a live tree, on any thread. */
+public final class LiveValues {
+    private static final byte[] DECLINED = LiveState.CONFLICT;
+    private static final int EXPIRY_OFFSET = 1;
+
+    private LiveValues() {
+    }
+
+    /** Looks up a key. Declines on a damaged page, because the pipeline can wait for the state to be rebuilt. */
+    static byte[] find(
+        final OptimisticTree tree, final long version, final byte[] key, final long timeMs, final long[] expiryOut, final IntArrayList path) {
+        final PageMemory memory = tree.memory();
+        memory.awaitFrames();
+        final int[] abandoned = memory.abandonedGuards();
+        final int guard = memory.enter();
+        try {
+            return value(tree, version, tree.find(version, key, path), timeMs, expiryOut, true);
+        } catch (final DamagedPageException damaged) {
+            return DECLINED;
+        } finally {
+            try {
+                memory.exit(guard);
+            } catch (final StackOverflowError overflow) {
+                // The stack has no room for a method call, so count the guard as abandoned inline. An open guard would stop the cache from reusing
+                // frames.
+                if (guard > 0) {
+                    synchronized (abandoned) {
+                        abandoned[guard]++;
+                    }
+                }
+                throw overflow;
+            }
+        }
+    }
+
+    /** Looks up a key without reading from disk. Declines unless its pages are in memory and its value fits in one of them. */
+    public static byte[] findIfCached(final OptimisticTree tree, final long version, final byte[] key, final long timeMs) {
+        final UnsafeBuffer stored = new UnsafeBuffer(new byte[tree.arena().pageSize()]);
+        final int guard = tree.memory().enter();
+        try {
+            final int length = tree.copyIfCached(version, key, stored.byteArray());
+            if (length == OptimisticTree.CONFLICT) {
+                return DECLINED;
+            }
+            return length == OptimisticTree.ABSENT || StoredValue.isExpired(stored, 0, timeMs) ? null :
+                Arrays.copyOfRange(stored.byteArray(), StoredValue.headerLength(stored, 0), length);
+        } catch (final DamagedPageException damaged) {
+            return DECLINED;
+        } finally {
+            tree.memory().exit(guard);
+        }
+    }
+
+    /**
+     * Decodes a {@link StoredValue}.
+     *
+     * @param expiryOut receives the expiry time; may be null.
+     * @param isCopied false to return an empty array in place of the value.
+     * @return the value, null if it is absent or expired, or {@link #DECLINED} on a conflict.
+     */
+    static byte[] value(
+        final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut, final boolean isCopied) {
+        if (entry < 0) {
+            return entry == OptimisticTree.ABSENT ? null : DECLINED;
+        }
+        final long form = isCopied ? tree.firstByteOfCopy(version, entry) : tree.valueField(version, entry, 0, false);
+        final long expiryMs = form == StoredValue.PLAIN ? Long.MAX_VALUE : form < 0 ? form : tree.valueField(version, entry, EXPIRY_OFFSET, true);
+        if (expiryMs < 0) {
+            return DECLINED;
+        }
+        if (form != StoredValue.PLAIN && expiryMs <= timeMs) {
+            return null;
+        }
+        if (expiryOut != null) {
+            expiryOut[0] = expiryMs;
+        }
+        if (!isCopied) {
+            return PageBuilder.NO_VALUE;
+        }
+        final byte[] value = tree.value(version, entry, form == StoredValue.PLAIN ? StoredValue.PLAIN_HEADER : StoredValue.EXPIRING_HEADER);
+        return value == null ? DECLINED : value;
+    }
+}

@@ -1,0 +1,71 @@
+package io.cairn.engine.embedded.call;
+
+import io.cairn.engine.client.ReplyStatus;
+import org.junit.jupiter.api.Test;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+/** A pooled call is reused only when no other thread can reach it. */
+final class KeyCallsTest {
+    private static final byte[] BYTES = {1};
+
+    private final KeyCalls pool = new KeyCalls();
+    /** The call of the last {@link #takeAndComplete}. */
+    private Call<Void> call;
+
+    private KeyCall take() {
+        return pool.take().put(1, BYTES, BYTES, 0);
+    }
+
+    private KeyCall takeAndComplete(final int status, final boolean isReleased) {
+        final KeyCall put = take();
+        call = put.beginCommand();
+        call.isSent = true;
+        call.complete(status, 1, null);
+        call.isReleased = isReleased;
+        return put;
+    }
+
+    @Test
+    void shouldReuseACallOnlyAfterItsRelease() {
+        final KeyCall put = takeAndComplete(ReplyStatus.OK, false);
+        put.close();
+        assertNotSame(put, take());
+
+        call.isReleased = true;
+        assertSame(put, take());
+        assertFalse(call.isSent || call.isDone || call.isReleased);
+    }
+
+    @Test
+    void shouldReuseACallOnlyAfterItHasLeftItsQueue() {
+        final KeyCall put = takeAndComplete(ReplyStatus.OK, true);
+        final CallQueue queue = new CallQueue();
+        queue.add(call);
+        put.close();
+        assertNotSame(put, take());
+
+        assertSame(call, queue.peek());
+        queue.remove();
+        assertSame(put, take());
+    }
+
+    @Test
+    void shouldNotReuseAFailedCall() {
+        final KeyCall put = takeAndComplete(ReplyStatus.NO_SPACE, true);
+        put.close();
+
+        assertNotSame(put, take());
+    }
+
+    @Test
+    void shouldNotReuseACallThatSucceededWhileItsCallerGaveUp() {
+        final KeyCall put = takeAndComplete(ReplyStatus.OK, true);
+        call.abandon();
+        put.close();
+
+        assertNotSame(put, take());
+    }
+}
