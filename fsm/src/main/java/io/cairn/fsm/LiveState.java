@@ -4,11 +4,13 @@ import io.cairn.fsm.page.OptimisticCursor;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageVersions;
 import io.cairn.fsm.page.Tables;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.collections.Int2ObjectHashMap;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -113,6 +115,18 @@ public final class LiveState {
      */
     public byte[] bufferedValue(final long version, final int tableId, final byte[] key) {
         return buffer == null ? null : buffer.value(version, tableId, key);
+    }
+
+    /**
+     * Like {@link #bufferedValue}, for a key at the start of an array. Copies the value into a part of a buffer, if it fits.
+     *
+     * @return the value's length; {@link OptimisticTree#ABSENT} if the key must be read from the tree; or {@link OptimisticTree#CONFLICT}.
+     */
+    public int copyBufferedValue(
+        final long version, final int tableId, final byte[] key, final int keyLength, final MutableDirectBuffer target, final int offset,
+        final int capacity) {
+        Objects.checkIndex(keyLength, key.length + 1);
+        return buffer == null ? OptimisticTree.ABSENT : buffer.copyValue(version, tableId, key, keyLength, target, offset, capacity);
     }
 
     /** Returns false if the key is not in the write buffer as of a version, so that the tree alone determines its value. Does not allocate. */

@@ -3,10 +3,12 @@ package io.cairn.fsm;
 import io.cairn.fsm.jit.Outlined;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.LookupBatch;
+import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.fsm.page.PageVersions;
 import org.agrona.BufferUtil;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -173,7 +175,7 @@ final class WriteBuffer {
      * invalidated the read. May be called from any thread.
      */
     byte[] value(final long version, final int tableId, final byte[] key) {
-        final Slot slot = find(version, tableId, key);
+        final Slot slot = find(version, tableId, key, key.length);
         if (slot == null) {
             return null;
         }
@@ -181,19 +183,38 @@ final class WriteBuffer {
         return isIntact(version) ? value : LiveState.CONFLICT;
     }
 
-    /** Returns false if the key is not buffered as of a version, so that the tree alone determines its value. May be called from any thread. */
-    boolean mayContain(final long version, final int tableId, final byte[] key) {
-        return find(version, tableId, key) != null;
+    /** See {@link LiveState#copyBufferedValue}. May be called from any thread. */
+    int copyValue(
+        final long version, final int tableId, final byte[] key, final int keyLength, final MutableDirectBuffer target, final int offset,
+        final int capacity) {
+        final Slot slot = find(version, tableId, key, keyLength);
+        if (slot == null) {
+            return OptimisticTree.ABSENT;
+        }
+        final int from = slot.offset + slot.keyLength + StoredValue.PLAIN_HEADER;
+        final int length = slot.valueLength;
+        if (from > bytes.length - length) {
+            return OptimisticTree.CONFLICT;
+        }
+        if (length <= capacity) {
+            target.putBytes(offset, bytes, from, length);
+        }
+        return isIntact(version) ? length : OptimisticTree.CONFLICT;
     }
 
-    private Slot find(final long version, final int tableId, final byte[] key) {
+    /** Returns false if the key is not buffered as of a version, so that the tree alone determines its value. May be called from any thread. */
+    boolean mayContain(final long version, final int tableId, final byte[] key) {
+        return find(version, tableId, key, key.length) != null;
+    }
+
+    private Slot find(final long version, final int tableId, final byte[] key, final int keyLength) {
         final int seen = (int)COUNT.getAcquire(this);
         if (seen == 0) {
             return null;
         }
-        final int hash = hash(key, 0, key.length);
+        final int hash = hash(key, 0, keyLength);
         for (int i = seen - 1; i >= 0; i--) {
-            if (hashes[i] == hash && isVisible(slots[i], version, tableId) && hasKey(slots[i], key)) {
+            if (hashes[i] == hash && isVisible(slots[i], version, tableId) && hasKey(slots[i], key, keyLength)) {
                 return slots[i];
             }
         }
@@ -226,9 +247,9 @@ final class WriteBuffer {
         return (long)REUSED.getOpaque(this) <= version;
     }
 
-    private boolean hasKey(final Slot slot, final byte[] key) {
+    private boolean hasKey(final Slot slot, final byte[] key, final int keyLength) {
         final int from = slot.offset;
-        return slot.keyLength == key.length && Arrays.equals(bytes, from, Math.min(bytes.length, from + key.length), key, 0, key.length);
+        return slot.keyLength == keyLength && Arrays.equals(bytes, from, Math.min(bytes.length, from + keyLength), key, 0, keyLength);
     }
 
     private byte[] copyValue(final Slot slot) {

@@ -23,7 +23,9 @@ import io.cairn.engine.readonly.StoppedNode;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.threads.Threads;
 import org.agrona.CloseHelper;
+import org.agrona.DirectBuffer;
 import org.agrona.IoUtil;
+import org.agrona.MutableDirectBuffer;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -289,6 +291,25 @@ public final class Cairn implements KeyValueStore {
     @Override
     public byte[] get(final byte[] key) {
         return store.get(key);
+    }
+
+    @Override
+    public int get(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final MutableDirectBuffer value, final int valueOffset,
+        final int valueCapacity) {
+        return store.get(key, keyOffset, keyLength, value, valueOffset, valueCapacity);
+    }
+
+    @Override
+    public long put(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength,
+        final Duration timeToLive) {
+        return store.put(key, keyOffset, keyLength, value, valueOffset, valueLength, timeToLive);
+    }
+
+    @Override
+    public boolean delete(final DirectBuffer key, final int keyOffset, final int keyLength) {
+        return store.delete(key, keyOffset, keyLength);
     }
 
     @Override

@@ -23,8 +23,8 @@ final class Snippets {
     private static final String PARAMETERS = "java: ";
     private static final String[] PACKAGES = {
         "io.cairn.engine", "io.cairn.engine.client", "io.cairn.engine.config", "io.cairn.engine.embedded", "io.cairn.engine.machine",
-        "io.cairn.fsm", "io.cairn.snapshot", "io.cairn.wal", "java.nio.file", "java.util", "java.util.concurrent", "java.util.concurrent.locks",
-        "io.cairn.engine.lease", "org.agrona", "org.agrona.concurrent"
+        "io.cairn.fsm", "io.cairn.snapshot", "io.cairn.wal", "java.nio", "java.nio.file", "java.util", "java.util.concurrent",
+        "java.util.concurrent.locks", "io.cairn.engine.lease", "org.agrona", "org.agrona.concurrent"
     };
 
     private static final class Source extends SimpleJavaFileObject {

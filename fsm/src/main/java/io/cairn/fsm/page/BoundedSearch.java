@@ -29,20 +29,23 @@ final class BoundedSearch {
         return Math.min(SlottedPage.count(page), (pageSize - HEADER_LENGTH) / SLOT_LENGTH);
     }
 
-    /** Returns the key's slot index. If the key is absent, returns the bitwise complement of its insertion point, which is at least {@code first}. */
-    static int search(final long page, final int pageSize, final int first, final byte[] key) {
+    /**
+     * Returns the slot index of the key at the start of an array. If the key is absent, returns the bitwise complement of its insertion point, which
+     * is at least {@code first}.
+     */
+    static int search(final long page, final int pageSize, final int first, final byte[] key, final int keyLength) {
         final int count = count(page, pageSize);
         if (count <= first) {
             return ~first;
         }
         final int prefix = Math.min(SlottedPage.prefixLength(page), pageSize - HEADER_LENGTH);
         if (prefix != 0) {
-            final int order = Bytes.compare(page + pageSize - prefix, prefix, key, 0, Math.min(prefix, key.length));
+            final int order = Bytes.compare(page + pageSize - prefix, prefix, key, 0, Math.min(prefix, keyLength));
             if (order != 0) {
                 return order > 0 ? ~first : ~count;
             }
         }
-        final long head = head(key, prefix);
+        final long head = head(key, keyLength, prefix);
         int low = SlottedPage.lowerBound(page + HEADER_LENGTH, first, count, head >>> 1);
         if (first == 0 && low < count) {
             consume(SlottedPage.prefetchEntry(page, SlottedPage.slot(page, low), pageSize));
@@ -54,7 +57,7 @@ final class BoundedSearch {
         for (int probe = low; low <= high; probe = low + high >>> 1) {
             final long slot = SlottedPage.slot(page, probe);
             final long slotHead = SlottedPage.head(slot);
-            final int order = slotHead == head ? compareTail(page, pageSize, slot, key, prefix) : Long.compareUnsigned(slotHead, head);
+            final int order = slotHead == head ? compareTail(page, pageSize, slot, key, keyLength, prefix) : Long.compareUnsigned(slotHead, head);
             if (order == 0) {
                 return probe;
             }
@@ -68,9 +71,9 @@ final class BoundedSearch {
         return ~low;
     }
 
-    private static int compareTail(final long page, final int pageSize, final long slot, final byte[] key, final int prefix) {
+    private static int compareTail(final long page, final int pageSize, final long slot, final byte[] key, final int keyLength, final int prefix) {
         final int slotTail = SlottedPage.suffixLength(slot) - Long.BYTES;
-        final int keyTail = key.length - prefix - Long.BYTES;
+        final int keyTail = keyLength - prefix - Long.BYTES;
         if (slotTail <= 0 || keyTail <= 0) {
             return slotTail - keyTail;
         }
@@ -79,12 +82,12 @@ final class BoundedSearch {
     }
 
     /** Returns the key's head: the eight bytes after the page prefix as a big-endian number, padded with zeros. */
-    private static long head(final byte[] key, final int prefix) {
-        if (prefix + Long.BYTES <= key.length) {
+    private static long head(final byte[] key, final int keyLength, final int prefix) {
+        if (prefix + Long.BYTES <= keyLength) {
             return Long.reverseBytes(UnsafeApi.getLong(key, Bytes.ARRAY_BASE + prefix));
         }
         long head = 0;
-        for (int i = prefix; i < key.length; i++) {
+        for (int i = prefix; i < keyLength; i++) {
             head |= (key[i] & 0xFFL) << (Long.BYTES - 1 - i + prefix) * Byte.SIZE;
         }
         return head;

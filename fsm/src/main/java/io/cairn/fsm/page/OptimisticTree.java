@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import org.agrona.MutableDirectBuffer;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.IntArrayList;
 
@@ -80,7 +81,12 @@ public final class OptimisticTree {
 
     /** Like {@link #find(long, byte[])}, and appends the ids of the pages on the way to {@code path}, for {@link #isPathUnchanged}. */
     public long find(final long version, final byte[] key, final IntArrayList path) {
-        return find(version, key, false, path);
+        return find(version, key, key.length, false, path);
+    }
+
+    /** Like {@link #find(long, byte[])}, for a key that takes only the start of its array. */
+    public long findPart(final long version, final byte[] key, final int keyLength) {
+        return find(version, key, Objects.checkIndex(keyLength, key.length + 1), false, null);
     }
 
     /**
@@ -110,7 +116,7 @@ public final class OptimisticTree {
      *     long to fit in a page, or the value exceeds {@code target} or one overflow page.
      */
     public int copyIfCached(final long version, final byte[] key, final byte[] target) {
-        final long entry = key.length > shortLengthMax ? CONFLICT : find(version, key, true, null);
+        final long entry = key.length > shortLengthMax ? CONFLICT : find(version, key, key.length, true, null);
         if (entry < 0) {
             return (int)entry;
         }
@@ -139,10 +145,10 @@ public final class OptimisticTree {
         }
         Bytes.copy(null, address + LeafValues.SPLIT_HEADER_LENGTH, target, Bytes.ARRAY_BASE + paged, rest);
         final int start = -LeafValues.pagedOffset(field, pageSize);
-        return isUnchanged(leafId, version) && copyChain(version, chain, start, target, 0, paged) ? paged + rest : CONFLICT;
+        return isUnchanged(leafId, version) && copyChain(version, chain, start, target, Bytes.ARRAY_BASE, 0, paged) ? paged + rest : CONFLICT;
     }
 
-    private long find(final long version, final byte[] key, final boolean isCachedOnly, final IntArrayList path) {
+    private long find(final long version, final byte[] key, final int keyLength, final boolean isCachedOnly, final IntArrayList path) {
         int pageId = root(version);
         int parentLevel = 0;
         while (pageId >= 0) {
@@ -161,7 +167,7 @@ public final class OptimisticTree {
             }
             parentLevel = PageDescriptor.level(page);
             final boolean isLeaf = SlottedPage.isLeaf(page);
-            final int index = search(version, pageId, page, isLeaf ? 0 : 1, key);
+            final int index = search(version, pageId, page, isLeaf ? 0 : 1, key, keyLength);
             if (index == SEARCH_CONFLICT) {
                 return CONFLICT;
             }
@@ -175,12 +181,18 @@ public final class OptimisticTree {
 
     /** Starts an asynchronous disk read of the leaf for a key, if that leaf is not in memory. Does nothing on a conflict. */
     public void prefetch(final long version, final byte[] key) {
+        prefetch(version, key, key.length);
+    }
+
+    /** Like {@link #prefetch(long, byte[])}, for a key that takes only the start of its array. */
+    public void prefetch(final long version, final byte[] key, final int keyLength) {
+        Objects.checkIndex(keyLength, key.length + 1);
         int pageId = root(version);
         int level = Integer.MAX_VALUE;
         while (pageId >= 0 && level > 1) {
             final long page = memory.address(pageId);
             level = PageDescriptor.level(page);
-            final int index = SlottedPage.isLeaf(page) ? SEARCH_CONFLICT : search(version, pageId, page, 1, key);
+            final int index = SlottedPage.isLeaf(page) ? SEARCH_CONFLICT : search(version, pageId, page, 1, key, keyLength);
             pageId = index == SEARCH_CONFLICT ? CONFLICT : child(version, pageId, index >= 0 ? index : ~index - 1);
         }
         if (pageId >= 0 && memory.addressIfCached(pageId) == 0) {
@@ -200,7 +212,7 @@ public final class OptimisticTree {
                 return pageId;
             }
             final boolean isLeaf = SlottedPage.isLeaf(page);
-            final int index = BoundedSearch.search(page, pageSize, isLeaf ? 0 : 1, key);
+            final int index = BoundedSearch.search(page, pageSize, isLeaf ? 0 : 1, key, key.length);
             if (isLeaf) {
                 return index < 0 ? ABSENT : missingOverflowPage(version, pageId, page, index);
             }
@@ -232,7 +244,7 @@ public final class OptimisticTree {
     private byte[] fullKey(final long version, final byte[] stored) {
         final long reference = UnsafeApi.getLong(stored, Bytes.ARRAY_BASE + shortLengthMax);
         final byte[] key = Arrays.copyOf(stored, shortLengthMax + LongKeys.excessLength(reference));
-        return copyChain(version, (int)reference, shortLengthMax, key, shortLengthMax, key.length) ? key : null;
+        return copyChain(version, (int)reference, shortLengthMax, key, Bytes.ARRAY_BASE, shortLengthMax, key.length) ? key : null;
     }
 
     private byte[] storedKey(final long version, final long entry) {
@@ -323,25 +335,73 @@ public final class OptimisticTree {
     }
 
     private byte[] pagedValue(final long version, final int leafId, final int field, final long address, final int skip) {
-        final int chain = LeafValues.firstPage(address);
-        final int paged = LeafValues.pagedLength(field, address);
-        if (!isUnchanged(leafId, version)) {
+        final int length = copyPaged(version, leafId, field, address, skip, null, 0, -1);
+        if (length == CONFLICT) {
             return null;
         }
-        final int length = paged + LeafValues.tailLength(field);
-        final byte[] value = new byte[length - Objects.checkIndex(skip, length + 1)];
-        final int restAt = Math.max(0, paged - skip);
-        final long rest = address + LeafValues.SPLIT_HEADER_LENGTH + skip + restAt - paged;
-        Bytes.copy(null, rest, value, Bytes.ARRAY_BASE + restAt, value.length - restAt);
-        final int start = -skip - LeafValues.pagedOffset(field, pageSize);
-        return isUnchanged(leafId, version) && (restAt == 0 || copyChain(version, chain, start, value, 0, restAt)) ? value : null;
+        final byte[] value = new byte[length];
+        return copyPaged(version, leafId, field, address, skip, value, Bytes.ARRAY_BASE, length) == CONFLICT ? null : value;
     }
 
     /**
-     * Fills {@code target} between {@code from} and {@code to} from an overflow chain whose first byte corresponds to index {@code start}. Returns
-     * false on a conflict.
+     * Like {@link #value}, but copies into a part of a buffer, and only if the value fits.
+     *
+     * @return the value's length, or {@link #CONFLICT}, which may leave any bytes in that part.
      */
-    private boolean copyChain(final long version, final int firstPageId, final int start, final byte[] target, final int from, final int to) {
+    public int copyValue(
+        final long version, final long entry, final int skip, final MutableDirectBuffer target, final int offset, final int capacity) {
+        Objects.checkFromIndexSize(offset, capacity, target.capacity());
+        final int pageId = pageId(entry);
+        final long page = memory.address(pageId);
+        final long slot = SlottedPage.slot(page, (int)entry);
+        final int stored = SlottedPage.value(slot);
+        final long address = SlottedPage.valueAddress(page, slot);
+        if (!isUnchanged(pageId, version)) {
+            return CONFLICT;
+        }
+        try {
+            if (stored < 0) {
+                return copyPaged(version, pageId, stored, address, skip, target.byteArray(), target.addressOffset() + offset, capacity);
+            }
+            final int length = stored - Objects.checkIndex(skip, stored + 1);
+            if (length <= capacity) {
+                UnsafeApi.copyMemory(null, address + skip, target.byteArray(), target.addressOffset() + offset, length);
+            }
+            return isUnchanged(pageId, version) ? length : CONFLICT;
+        } finally {
+            Reference.reachabilityFence(target);
+        }
+    }
+
+    /** Returns the length of a value in overflow pages, or {@link #CONFLICT}. Copies the value if it is no longer than the capacity. */
+    private int copyPaged(
+        final long version, final int leafId, final int field, final long address, final int skip, final byte[] base, final long target,
+        final int capacity) {
+        final int chain = LeafValues.firstPage(address);
+        final int paged = LeafValues.pagedLength(field, address);
+        if (!isUnchanged(leafId, version)) {
+            return CONFLICT;
+        }
+        final int whole = paged + LeafValues.tailLength(field);
+        final int length = whole - Objects.checkIndex(skip, whole + 1);
+        if (length > capacity) {
+            return length;
+        }
+        final int restAt = Math.max(0, paged - skip);
+        final long rest = address + LeafValues.SPLIT_HEADER_LENGTH + skip + restAt - paged;
+        Bytes.copy(null, rest, base, target + restAt, length - restAt);
+        final int start = -skip - LeafValues.pagedOffset(field, pageSize);
+        return isUnchanged(leafId, version) && (restAt == 0 || copyChain(version, chain, start, base, target, 0, restAt)) ? length : CONFLICT;
+    }
+
+    /**
+     * Fills the target between {@code from} and {@code to} from an overflow chain whose first byte corresponds to index {@code start}. Returns
+     * false on a conflict.
+     *
+     * @param base the array in which {@code target} is an offset, or null if that is an address.
+     */
+    private boolean copyChain(
+        final long version, final int firstPageId, final int start, final byte[] base, final long target, final int from, final int to) {
         int pageId = firstPageId;
         int position = start;
         int window = OverflowPages.WINDOW_MAX;
@@ -355,7 +415,7 @@ public final class OptimisticTree {
             final int begin = Math.max(from, position);
             final int length = Math.min(position + piece, to) - begin;
             if (length > 0) {
-                UnsafeApi.copyMemory(null, page + HEADER_LENGTH + begin - position, target, Bytes.ARRAY_BASE + begin, length);
+                UnsafeApi.copyMemory(null, page + HEADER_LENGTH + begin - position, base, target + begin, length);
             }
             if (!isUnchanged(pageId, version)) {
                 return false;
@@ -371,14 +431,19 @@ public final class OptimisticTree {
 
     /** Searches a page for a key. Returns the same result as {@link BoundedSearch#search}, or {@link #SEARCH_CONFLICT}. */
     int search(final long version, final int pageId, final long page, final int first, final byte[] key) {
-        return key.length <= shortLengthMax ? BoundedSearch.search(page, pageSize, first, key) : searchLong(version, pageId, first, key);
+        return search(version, pageId, page, first, key, key.length);
+    }
+
+    private int search(final long version, final int pageId, final long page, final int first, final byte[] key, final int keyLength) {
+        return keyLength <= shortLengthMax ? BoundedSearch.search(page, pageSize, first, key, keyLength) :
+            searchLong(version, pageId, first, key, keyLength);
     }
 
     /**
      * Searches a page for a long key. Compares validated copies of the stored keys, because resolving a tie means following a reference to overflow
      * pages.
      */
-    private int searchLong(final long version, final int pageId, final int first, final byte[] key) {
+    private int searchLong(final long version, final int pageId, final int first, final byte[] key, final int keyLength) {
         int low = first;
         int high = BoundedSearch.count(memory.address(pageId), pageSize) - 1;
         while (low <= high) {
@@ -390,7 +455,7 @@ public final class OptimisticTree {
             if (other == null) {
                 return SEARCH_CONFLICT;
             }
-            final int order = Arrays.compareUnsigned(other, key);
+            final int order = Arrays.compareUnsigned(other, 0, other.length, key, 0, keyLength);
             if (order < 0) {
                 low = middle + 1;
             } else if (order > 0) {

@@ -141,7 +141,7 @@ final class OptimisticTreeTest {
                 noise[at] = (byte)(random.nextBoolean() ? 0 : random.nextInt(random.nextBoolean() ? 3 : 256));
             }
             new UnsafeBuffer(page, PAGE_SIZE).putBytes(0, noise);
-            final int found = BoundedSearch.search(page, PAGE_SIZE, 0, new byte[20]);
+            final int found = BoundedSearch.search(page, PAGE_SIZE, 0, new byte[20], 20);
             assertTrue(SlottedPage.slot(page, found < 0 ? ~found : found + 1) <= page + PAGE_SIZE);
             assertEquals(OptimisticTree.CONFLICT, reader.find(1, key));
             assertEquals(OptimisticTree.CONFLICT, new OptimisticCursor(reader, 1, true).seek(null));

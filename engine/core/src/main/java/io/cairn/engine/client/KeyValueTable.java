@@ -1,5 +1,9 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.buffer.BufferParts;
+import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,8 +18,8 @@ import java.util.stream.Collectors;
  * An ordered table of keys and values. Keys have 1 to 32,768 bytes and are compared as unsigned bytes. Values are limited by configuration, to
  * about 1.5 MiB by default. Operations have a blocking form and an asynchronous form that returns a future.
  *
- * <p>Thread-safe. The caller may reuse its arrays as soon as a method returns or throws, even if the future is incomplete. The commands of one thread
- * take effect in the order they were made. Reads are linearizable: they see every command acknowledged before they began.
+ * <p>Thread-safe. The caller may reuse its arrays and buffers as soon as a method returns or throws, even if the future is incomplete. The commands
+ * of one thread take effect in the order they were made. Reads are linearizable: they see every command acknowledged before they began.
  *
  * <p>A time to live is measured in log time, starting at the command. An expired key is absent for all later operations. Setting a key without a time
  * to live removes its previous one, except that {@link #increment} keeps it.
@@ -144,6 +148,25 @@ public interface KeyValueTable {
     }
 
     /**
+     * Like {@link #put(byte[], byte[])}, for parts of buffers. An embedded store allocates nothing for it.
+     *
+     * @throws IndexOutOfBoundsException if a part is outside its buffer.
+     */
+    default long put(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength) {
+        return put(key, keyOffset, keyLength, value, valueOffset, valueLength, Duration.ZERO);
+    }
+
+    /** Like {@link #put(DirectBuffer, int, int, DirectBuffer, int, int)}, with a time to live; {@link Duration#ZERO} for no expiry. */
+    default long put(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength,
+        final Duration timeToLive) {
+        final byte[] keyBytes = BufferParts.copy("key", key, keyOffset, keyLength);
+        final byte[] valueBytes = BufferParts.copy("value", value, valueOffset, valueLength);
+        return timeToLive.isZero() ? put(keyBytes, valueBytes) : put(keyBytes, valueBytes, timeToLive);
+    }
+
+    /**
      * Writes any number of rows in their order, each with its expiry, in as few batches as the store's limits allow. It is not atomic: after a
      * failure the earlier batches stay, and the call can be repeated.
      */
@@ -181,6 +204,23 @@ public interface KeyValueTable {
     }
 
     /**
+     * Copies the value of a key into a part of a buffer, if it fits. An embedded store allocates nothing for it. The part may overlap the key.
+     * Those of its bytes that do not hold a returned value are undefined afterwards.
+     *
+     * @param valueCapacity the length of the part; 0 to ask only for the value's length.
+     * @return the value's length, or -1 if the key is absent. If that exceeds {@code valueCapacity}, the part does not hold the value: call again
+     *     with a longer one.
+     * @throws IndexOutOfBoundsException if a part is outside its buffer. An expandable buffer does not grow.
+     */
+    default int get(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final MutableDirectBuffer value, final int valueOffset,
+        final int valueCapacity) {
+        final byte[] keyBytes = BufferParts.copy("key", key, keyOffset, keyLength);
+        BufferParts.check("value", value, valueOffset, valueCapacity);
+        return BufferParts.fill(value, valueOffset, valueCapacity, get(keyBytes));
+    }
+
+    /**
      * Reads many keys. Each group of 1,024 keys, or 32 KiB of keys, is read from one version of the state, regardless of the size of the values. If
      * the values exceed one reply while the state is changing, the read pins a version, as {@link #iterate} does. A read that an embedded store runs
      * on the caller's thread takes all its keys from one version.
@@ -204,6 +244,15 @@ public interface KeyValueTable {
      */
     default boolean delete(final byte[] key) {
         return call(table -> table.deleteAsync(key));
+    }
+
+    /**
+     * Like {@link #delete(byte[])}, for a part of a buffer. An embedded store allocates nothing for it.
+     *
+     * @throws IndexOutOfBoundsException if the part is outside its buffer.
+     */
+    default boolean delete(final DirectBuffer key, final int keyOffset, final int keyLength) {
+        return delete(BufferParts.copy("key", key, keyOffset, keyLength));
     }
 
     /**

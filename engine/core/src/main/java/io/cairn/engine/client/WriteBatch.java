@@ -1,5 +1,6 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.buffer.BufferParts;
 import io.cairn.fsm.KeyValueBatch;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.lease.LeaseRules;
@@ -251,8 +252,14 @@ public final class WriteBatch {
         return operation();
     }
 
+    /** Sets the value of a key, without allocating. Both parts are copied at once. */
+    public WriteBatch put(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength) {
+        return put(AsyncKeyValue.DEFAULT_TABLE, key, keyOffset, keyLength, value, valueOffset, valueLength, 0);
+    }
+
     /**
-     * Sets the value of a key, without allocating.
+     * Sets the value of a key in the given table, without allocating.
      *
      * @param ttlMs the time to live in milliseconds of log time; 0 for no expiry.
      */
@@ -265,12 +272,20 @@ public final class WriteBatch {
         final int valueOffset,
         final int valueLength,
         final long ttlMs) {
+        BufferParts.check("key", key, keyOffset, keyLength);
+        BufferParts.check("value", value, valueOffset, valueLength);
         batch.put(tableId, key, keyOffset, keyLength, value, valueOffset, valueLength, ttlMs);
         return operation();
     }
 
     /** Deletes a key, which may be absent, without allocating. */
+    public WriteBatch delete(final DirectBuffer key, final int keyOffset, final int keyLength) {
+        return delete(AsyncKeyValue.DEFAULT_TABLE, key, keyOffset, keyLength);
+    }
+
+    /** Deletes a key, which may be absent, from the given table, without allocating. */
     public WriteBatch delete(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
+        BufferParts.check("key", key, keyOffset, keyLength);
         batch.delete(tableId, key, keyOffset, keyLength);
         return operation();
     }

@@ -31,7 +31,9 @@ import io.cairn.fsm.Bytes;
 import io.cairn.fsm.LiveState;
 import io.cairn.fsm.ScanRange;
 import io.cairn.fsm.page.DamagedPageException;
+import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
+import org.agrona.MutableDirectBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -96,13 +98,13 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     private void preload(final byte[] key) {
-        preload(key, null);
+        preload(key, LiveReader.NO_PLAIN_PUT);
     }
 
     /** Loads a key's pages into the cache before a blocking write. Asynchronous callers skip this, because it may wait for the disk. */
-    private void preload(final byte[] key, final byte[] plainValue) {
+    private void preload(final byte[] key, final int plainLength) {
         if (isBlocking) {
-            calls.preload(id, key, plainValue);
+            calls.preload(id, key, key.length, plainLength);
         }
     }
 
@@ -126,13 +128,17 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         return calls.waitingForRoom().query(false, isPending(keys), out -> out.client().getMany(id, keys), decoder);
     }
 
-    /** Returns true if an asynchronous write of this store may still change this table. The two methods below ask the same about keys. */
+    /** Returns true if an asynchronous write of this store may still change this table. The methods below ask the same about keys. */
     private boolean isPending() {
         return holdsIndexes ? calls.pending.mayChangeAnything() : calls.pending.mayChangeTable(id);
     }
 
     private boolean isPending(final byte[] key) {
-        return holdsIndexes ? isPending() : calls.pending.mayChangeKey(id, key);
+        return isPending(key, key.length);
+    }
+
+    boolean isPending(final byte[] key, final int keyLength) {
+        return holdsIndexes ? isPending() : calls.pending.mayChangeKey(id, key, keyLength);
     }
 
     private boolean isPending(final List<byte[]> keys) {
@@ -156,23 +162,44 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
 
     @Override
     public long put(final byte[] key, final byte[] value) {
-        return put(key, value, Duration.ZERO);
+        blockingView.preparePut(key, value, Duration.ZERO);
+        try (KeyCall call = calls.beginWrite()) {
+            return calls.writer.write(call.put(id, key, value, 0));
+        }
     }
 
     @Override
     public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
         final long ttlMs = blockingView.preparePut(key, value, timeToLive);
-        try (KeyCall call = calls.takeKeyCall()) {
-            calls.write(call.put(id, key, value, ttlMs));
-            return call.index();
+        try (KeyCall call = calls.beginWrite()) {
+            return calls.writer.write(call.put(id, key, value, ttlMs));
         }
+    }
+
+    @Override
+    public long put(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength,
+        final Duration timeToLive) {
+        return BufferCalls.put(this, key, keyOffset, keyLength, value, valueOffset, valueLength, TimeToLive.ms(timeToLive));
+    }
+
+    @Override
+    public boolean delete(final DirectBuffer key, final int keyOffset, final int keyLength) {
+        return BufferCalls.delete(this, key, keyOffset, keyLength);
+    }
+
+    @Override
+    public int get(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final MutableDirectBuffer value, final int valueOffset,
+        final int valueCapacity) {
+        return BufferCalls.get(this, key, keyOffset, keyLength, value, valueOffset, valueCapacity);
     }
 
     /** Checks the arguments of a put and loads its leaf. Returns its time to live in milliseconds. */
     private long preparePut(final byte[] key, final byte[] value, final Duration timeToLive) {
         requireKeyAndValue(key, value);
         final long ttlMs = TimeToLive.ms(timeToLive);
-        preload(key, ttlMs == 0 ? value : null);
+        preload(key, ttlMs == 0 ? value.length : LiveReader.NO_PLAIN_PUT);
         return ttlMs;
     }
 
@@ -202,13 +229,18 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
         return reads;
     }
 
+    /** Like {@link #localReads}, for a caller that blocks. */
+    LiveReader blockingReader(final boolean followsWrites) {
+        return blockingView.localReads(followsWrites);
+    }
+
     /**
      * Waits for a read index by sending a dummy get, which is answered only once the state is up to date. Raft confirms all waiting queries in one
      * round.
      */
     private long awaitReadIndex(final boolean followsWrites) {
-        try {
-            return await(blockingView.get(ANY_KEY, followsWrites, (status, index, answer) -> index));
+        try (KeyCall call = calls.takeKeyCall()) {
+            return calls.runGet(call.get(id, ANY_KEY, ANY_KEY.length), followsWrites).index();
         } catch (final KeyValueException ex) {
             if (ex.status() != ReplyStatus.DAMAGED) {
                 throw ex;

@@ -8,6 +8,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.MemoryDirectory;
 import org.agrona.CloseHelper;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,6 +113,9 @@ final class StoreContractTest {
         assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.get(new byte[1])));
         assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(model.writes(store).get(0)));
         assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.put(new byte[1], new byte[1])));
+        final UnsafeBuffer buffer = new UnsafeBuffer(new byte[1]);
+        assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.get(buffer, 0, 1, buffer, 0, 1)));
+        assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.delete(buffer, 0, 1)));
     }
 
     private static void checkReadOnly(final StoreModel model, final KeyValueStore store) {

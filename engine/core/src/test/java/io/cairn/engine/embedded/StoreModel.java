@@ -14,6 +14,7 @@ import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.fsm.ApplyStatus;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.function.Executable;
 
 import java.io.ByteArrayInputStream;
@@ -91,6 +92,7 @@ final class StoreModel {
     List<Executable> writes(final KeyValueStore store) {
         final List<Executable> writes = new ArrayList<>();
         writes.addAll(writesOfOneKey(store));
+        writes.addAll(writesOfBuffers(store));
         writes.addAll(writesOfRanges(store));
         writes.addAll(writesOfSeveralKeys(store));
         return writes;
@@ -131,6 +133,40 @@ final class StoreModel {
                 assertEquals(Long.parseLong(valueOf(key)) + 7, sum);
                 set(key, bytes(Long.toString(sum)), true);
             });
+    }
+
+    /** Returns a buffer that has the bytes at offset 3, between others. */
+    private static UnsafeBuffer padded(final byte[] bytes) {
+        return new UnsafeBuffer(bytes("abc" + text(bytes) + "xyz"));
+    }
+
+    private List<Executable> writesOfBuffers(final KeyValueStore store) {
+        final byte[] key = key();
+        final byte[] other = key();
+        final byte[] value = value();
+        final WriteBatch batch = new WriteBatch().delete(padded(other), 3, other.length).put(padded(key), 3, key.length, padded(value), 3, 1);
+        return List.of(
+            () -> onPut(key, value, false, store.put(padded(key), 3, key.length, padded(value), 3, value.length)),
+            () -> onPut(other, value, true, store.put(padded(other), 3, other.length, padded(value), 3, value.length, DAY)),
+            () -> {
+                final long index = store.write(batch).index();
+                rows.remove(text(other));
+                onPut(key, Arrays.copyOf(value, 1), false, index);
+            },
+            () -> {
+                final byte[] any = key();
+                assertEquals(rows.containsKey(text(any)), removed(any, store.delete(padded(any), 3, any.length)));
+            });
+    }
+
+    private void checkGetIntoBuffer(final KeyValueTable table, final byte[] key) {
+        final String expected = valueOf(key);
+        final UnsafeBuffer target = new UnsafeBuffer(new byte[32]);
+        final int length = table.get(padded(key), 3, key.length, target, 5, 20);
+        assertEquals(expected, length == -1 ? null : target.getStringWithoutLengthAscii(5, length));
+        assertEquals(length, table.get(padded(key), 3, key.length, target, 32, 0));
+        assertThrows(IndexOutOfBoundsException.class, () -> table.get(padded(key), 3, key.length, target, 5, 28));
+        assertEquals(ApplyStatus.KEY_TOO_LONG, statusOf(() -> table.get(new UnsafeBuffer(new byte[40_000]), 0, 40_000, target, 0, 32)));
     }
 
     private boolean removed(final byte[] key, final boolean existed) {
@@ -211,6 +247,7 @@ final class StoreModel {
             call(store, () -> store.multiGet(keys), () -> store.multiGetAsync(keys)).stream().map(StoreModel::text).toList());
         assertEquals(rows.size(), call(store, store::count, store::countAsync));
         assertEquals(rows.size(), store.estimateSize().rows());
+        checkGetIntoBuffer(store, key);
         checkScans(store, key);
         final byte[] tooLong = new byte[40_000];
         assertEquals(ApplyStatus.KEY_TOO_LONG, statusOf(() -> call(store, () -> store.get(tooLong), () -> store.getAsync(tooLong))));
@@ -241,6 +278,7 @@ final class StoreModel {
         final byte[] value = value();
         final CompletableFuture<Long> put = store.putAsync(key, value);
         set(key, value, false);
+        checkGetIntoBuffer(store, key);
         checkReads(store);
         assertEquals(text(value), text(store.get(key)));
         assertTrue(store.sync() >= store.await(put));

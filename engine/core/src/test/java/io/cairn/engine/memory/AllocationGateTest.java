@@ -1,11 +1,17 @@
 package io.cairn.engine.memory;
 
 import com.sun.management.ThreadMXBean;
+import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.MemoryDirectory;
 import io.cairn.engine.status.FlightEventsTest;
 import jdk.jfr.Recording;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -16,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +31,7 @@ import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * In steady state no agent and no client allocates for puts and gets, not even when the Sequencer moves to the next log segment.
@@ -101,6 +109,58 @@ final class AllocationGateTest {
             }
         }
         assertEquals(0, failures);
+    }
+
+    /** With a cache of 4m the state does not fit, so reads miss, and puts go to the write buffer. */
+    @ParameterizedTest
+    @CsvSource({"callers,os,64m", "callers,os,4m", "callers,group,64m", "shared,os,64m", "invoker,os,64m"})
+    void shouldAllocateNothingForTheCallsOfATableWithBuffers(
+        final String mode, final String durability, final String cacheSize, @TempDir(factory = MemoryDirectory.class) final Path dir) {
+        final EngineContext context = new EngineContext().dataDirectory(dir).profile("small").set("threading.mode", mode)
+            .set("durability", durability).set("state.cache.size", cacheSize);
+        try (Cairn cairn = Cairn.open(context)) {
+            final KeyValueTable table = cairn.createTable("other");
+            for (int i = 0; i < 64; i++) {
+                table.put(new byte[] {(byte)i}, new byte[100_000]);
+            }
+            assertEquals(0, leastOfBufferCalls(cairn));
+            assertEquals(0, leastOfBufferCalls(table));
+        }
+    }
+
+    @Test
+    void shouldAllocateNothingForTheCallsOfAMemberWithBuffers(@TempDir(factory = MemoryDirectory.class) final Path dir) {
+        try (Members members = new Members()) {
+            members.launch(dir, false, 1);
+            try (KeyValueStore store = members.engine(members.leader()).keyValueStore()) {
+                assertEquals(0, leastOfBufferCalls(store));
+            }
+        }
+    }
+
+    /** Returns the fewest bytes that this thread allocated in one round, with keys and values of many lengths. */
+    private long leastOfBufferCalls(final KeyValueTable table) {
+        final UnsafeBuffer message = new UnsafeBuffer(ByteBuffer.allocateDirect(16_000));
+        final Duration day = Duration.ofDays(1);
+        final WriteBatch batch = new WriteBatch();
+        long least = Long.MAX_VALUE;
+        for (int round = 0; round < ROUNDS && least > 0; round++) {
+            final long before = threads.getCurrentThreadAllocatedBytes();
+            for (int i = 0; i < 500; i++) {
+                final int keyLength = 4 + 2 * i;
+                final int valueLength = i % 10 == 0 ? 12_000 : i;
+                message.putInt(1, i);
+                table.put(message, 1, keyLength, message, 2_000, valueLength);
+                assertEquals(valueLength, table.get(message, 1, keyLength, message, 2_000, 14_000));
+                table.put(message, 1, keyLength, message, 2_000, valueLength, day);
+                assertEquals(valueLength, table.get(message, 1, keyLength, message, 2_000, 0));
+                assertTrue(table.delete(message, 1, keyLength));
+                assertEquals(-1, table.get(message, 1, keyLength, message, 2_000, 14_000));
+                batch.clear().put(message, 1, keyLength, message, 2_000, valueLength).delete(message, 1, keyLength);
+            }
+            least = Math.min(least, threads.getCurrentThreadAllocatedBytes() - before);
+        }
+        return least;
     }
 
     @Test

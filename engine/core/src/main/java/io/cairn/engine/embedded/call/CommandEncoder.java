@@ -85,6 +85,11 @@ public final class CommandEncoder {
         length = commands.encodeDelete(buffer, 0, tableId, key, 0, keyArray.length);
     }
 
+    public void delete(final int tableId, final Bytes keyPart) {
+        reserve(keyPart.length());
+        length = commands.encodeDelete(buffer, 0, tableId, keyPart.buffer(), keyPart.offset(), keyPart.length());
+    }
+
     public void deleteRange(final int tableId, final byte[] from, final byte[] to, final int keysMax) {
         wrap(from, to);
         length = commands.encodeDeleteRange(buffer, 0, tableId, key, 0, from.length, value, 0, to.length, keysMax);

@@ -5,14 +5,16 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.StoreWriter;
 import io.cairn.engine.pipeline.local.LocalWrite;
+import io.cairn.engine.pipeline.local.StackGuard;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
 /** Runs the commands of an engine's stores through its {@link StoreWriter}, in place of a {@link StoreConnection}. Thread-safe. */
-final class LocalCommands {
+final class LocalCommands extends KeyWriter {
     final WriteSlots slots;
 
     private final StoreWriter writer;
@@ -47,8 +49,13 @@ final class LocalCommands {
         }
     }
 
-    /** Runs a blocking write of one key without allocating, and throws unless it has succeeded. */
-    void write(final KeyCall call) {
+    @Override
+    void requireStack() {
+        StackGuard.requireForRequest(ThreadLocalRandom.current().nextInt());
+    }
+
+    @Override
+    public long write(final KeyCall call) {
         try (WriteSlots.Slot slot = slots.take()) {
             call.encode(slot.encoder);
             final LocalWrite write = slot.prepare();
@@ -60,6 +67,7 @@ final class LocalCommands {
                 throw failure(write);
             }
             call.decode(write.status(), write.index(), null);
+            return write.index();
         }
     }
 

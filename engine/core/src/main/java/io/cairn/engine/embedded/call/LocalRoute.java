@@ -1,9 +1,6 @@
 package io.cairn.engine.embedded.call;
 
 import io.cairn.engine.embedded.live.LiveReader;
-import io.cairn.engine.pipeline.local.StackGuard;
-
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Runs a store's commands on their callers' threads, without a session. All else takes the ring.
@@ -35,13 +32,8 @@ record LocalRoute(RingRoute ring, LocalCommands commands, LocalQueries queries) 
     }
 
     @Override
-    public void requireStackForWrite() {
-        StackGuard.requireForRequest(ThreadLocalRandom.current().nextInt());
-    }
-
-    @Override
-    public void write(final KeyCall write, final CallDeadline deadline) {
-        commands.write(write);
+    public KeyWriter keyWriter() {
+        return commands;
     }
 
     @Override

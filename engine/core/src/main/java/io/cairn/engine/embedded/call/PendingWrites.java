@@ -62,7 +62,7 @@ public final class PendingWrites {
     }
 
     public long[] marksOfKey(final int tableId, final byte[] key) {
-        return new long[] {keyMark(tableId, key), tableMark(PART, tableId)};
+        return new long[] {keyMark(tableId, key, key.length), tableMark(PART, tableId)};
     }
 
     public long[] marksOfTable(final int tableId) {
@@ -84,7 +84,7 @@ public final class PendingWrites {
         while (changes.next()) {
             final boolean marksKey = changes.kind() != CommandChanges.Kind.DELETE_RANGE && marks.size() < BATCH_MARKS_MAX;
             if (marksKey) {
-                marks.addLong(keyMark(changes.tableId(), changes.key().toArray()));
+                marks.addLong(keyMark(changes.tableId(), changes.key().toArray(), changes.key().length()));
             }
             final long tableMark = tableMark(marksKey ? PART : WHOLE, changes.tableId());
             if (tableMark != lastTableMark) {
@@ -123,16 +123,21 @@ public final class PendingWrites {
     }
 
     public boolean mayChangeKey(final int tableId, final byte[] key) {
-        return mayChangeAnything() && (hasKey(tableId, key) || hasWhole(tableId));
+        return mayChangeKey(tableId, key, key.length);
+    }
+
+    /** @param key holds the key at its start. */
+    public boolean mayChangeKey(final int tableId, final byte[] key, final int keyLength) {
+        return mayChangeAnything() && (hasKey(tableId, key, keyLength) || hasWhole(tableId));
     }
 
     public boolean mayChangeKeys(final int tableId, final List<byte[]> keys) {
-        return mayChangeTable(tableId) && (hasWhole(tableId) || keys.stream().anyMatch(key -> hasKey(tableId, key)));
+        return mayChangeTable(tableId) && (hasWhole(tableId) || keys.stream().anyMatch(key -> hasKey(tableId, key, key.length)));
     }
 
     /** Checks the table too, so that the writes of other tables and stores do not matter even if they have filled the set of keys. */
-    private boolean hasKey(final int tableId, final byte[] key) {
-        return has(keyMark(tableId, key)) && has(tableMark(PART, tableId));
+    private boolean hasKey(final int tableId, final byte[] key, final int keyLength) {
+        return has(keyMark(tableId, key, keyLength)) && has(tableMark(PART, tableId));
     }
 
     private boolean hasWhole(final int tableId) {
@@ -147,13 +152,13 @@ public final class PendingWrites {
         return mark(kind, storeSeed + tableId);
     }
 
-    private long keyMark(final int tableId, final byte[] key) {
-        long hash = mix(storeSeed + ((long)key.length << Integer.SIZE) + tableId);
+    private long keyMark(final int tableId, final byte[] key, final int keyLength) {
+        long hash = mix(storeSeed + ((long)keyLength << Integer.SIZE) + tableId);
         int at = 0;
-        for (; at <= key.length - Long.BYTES; at += Long.BYTES) {
+        for (; at <= keyLength - Long.BYTES; at += Long.BYTES) {
             hash = mix(hash ^ UnsafeApi.getLongUnaligned(key, BufferUtil.ARRAY_BASE_OFFSET + at));
         }
-        for (; at < key.length; at++) {
+        for (; at < keyLength; at++) {
             hash = Long.rotateLeft(hash, Byte.SIZE) ^ key[at] & 0xFF;
         }
         return mark(KEY, hash);

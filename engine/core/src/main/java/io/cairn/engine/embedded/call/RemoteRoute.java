@@ -42,16 +42,6 @@ record RemoteRoute(RingRoute ring, Call.AtLimit atLimit, AtomicInteger openWrite
     }
 
     @Override
-    public void requireStackForWrite() {
-        ring.requireStackForWrite();
-    }
-
-    @Override
-    public void write(final KeyCall write, final CallDeadline deadline) {
-        ring.write(write, deadline);
-    }
-
-    @Override
     public void onOpened(final Call.Kind kind) {
         if (isAwaitedInOutage(kind)) {
             openWrites.incrementAndGet();

@@ -29,16 +29,6 @@ record RingRoute(Connections group, StoreConnection connection, LiveReader liveR
     }
 
     @Override
-    public void requireStackForWrite() {
-        connection.requireStack();
-    }
-
-    @Override
-    public void write(final KeyCall write, final CallDeadline deadline) {
-        write.runThrough(connection, deadline);
-    }
-
-    @Override
     public void onAccepted(final Call.Kind kind) {
         if (kind == Call.Kind.COMMAND && !usesSession.get() && !usesSession.getAndSet(true)) {
             group.useSession();

@@ -32,15 +32,9 @@ sealed interface Route permits LocalRoute, RingRoute, RemoteRoute {
     /** Has the contract of {@link StoreConnection#submit}. The call takes the given connection unless it can run locally. */
     boolean submit(StoreConnection via, Call<?> call);
 
-    /** Probes the stack for {@link #write}. */
-    void requireStackForWrite();
-
-    /**
-     * Runs a blocking write of one key without allocating, and throws unless it has succeeded.
-     *
-     * @param deadline null if the call has no timeout.
-     */
-    void write(KeyCall write, CallDeadline deadline);
+    default KeyWriter keyWriter() {
+        return connection();
+    }
 
     /** Called when a call is counted as open, before it checks whether the store is closed. {@link #onEnded} follows. */
     default void onOpened(final Call.Kind kind) {

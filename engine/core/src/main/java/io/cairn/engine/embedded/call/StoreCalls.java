@@ -35,6 +35,7 @@ public final class StoreCalls {
     private static final long CALLBACKS_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
 
     public final PendingWrites pending;
+    public final KeyWriter writer;
 
     private final Connections group;
     private final Route route;
@@ -52,6 +53,7 @@ public final class StoreCalls {
         this.route = route;
         commands = route.connection();
         localReads = route.localReads();
+        writer = route.keyWriter();
         timeoutNs = 0;
         pending = new PendingWrites(group.writeMarks);
         incompleteFutures = new PaddedCounter();
@@ -65,6 +67,7 @@ public final class StoreCalls {
         this.timeoutNs = timeoutNs;
         commands = route.connection();
         localReads = route.localReads();
+        writer = route.keyWriter();
         group = store.group;
         pending = store.pending;
         incompleteFutures = store.incompleteFutures;
@@ -190,9 +193,9 @@ public final class StoreCalls {
     }
 
     /** Loads a key's pages before a blocking write; see {@link LiveReader#preload}. */
-    public void preload(final int tableId, final byte[] key, final byte[] plainValue) {
+    public void preload(final int tableId, final byte[] key, final int keyLength, final int plainLength) {
         if (localReads != null) {
-            localReads.preload(tableId, key, plainValue);
+            localReads.preload(tableId, key, keyLength, plainLength);
         }
     }
 
@@ -210,25 +213,43 @@ public final class StoreCalls {
         return submitAsync(commands, Call.Kind.COMMAND, marks, command, decoder);
     }
 
-    /** Returns an object for one blocking call on a key, which the caller must close. */
+    /** Begins a blocking write of one key. The caller fills the object, passes it to the {@link #writer}, and closes it. */
+    public KeyCall beginWrite() {
+        group.beforeWrite();
+        writer.requireStack();
+        final KeyCall write = group.keyCalls.take();
+        if (!tryOpen(write, Call.Kind.COMMAND)) {
+            write.close();
+            throw new KeyValueException(ReplyStatus.CLOSED);
+        }
+        return write;
+    }
+
+    /** The caller has probed the stack, which covers the object's close too. */
+    private boolean tryOpen(final KeyCall call, final Call.Kind kind) {
+        final CallDeadline deadline = CallDeadline.after(timeoutNs);
+        if (!tryBeginCall(kind)) {
+            return false;
+        }
+        call.openIn(this, kind, deadline);
+        return true;
+    }
+
+    /** Returns an object for a blocking read of one key, which the caller must close. */
     public KeyCall takeKeyCall() {
-        // The probe covers the close too, without which the object would stay in use.
-        route.requireStackForWrite();
         return group.keyCalls.take();
     }
 
-    /** Runs a blocking write of one key without allocating, and throws unless it has succeeded. */
-    public void write(final KeyCall write) {
-        group.beforeWrite();
-        final CallDeadline deadline = CallDeadline.after(timeoutNs);
-        if (!tryBeginCall(Call.Kind.COMMAND)) {
+    /** Sends a prepared get and waits for its reply, without allocating. Throws unless it has succeeded. */
+    public KeyCall runGet(final KeyCall get, final boolean followsWrites) {
+        RunningBodies.beforeRead();
+        final StoreConnection connection = followsWrites ? commands : group.queries();
+        connection.requireStack();
+        if (!tryOpen(get, Call.Kind.QUERY)) {
             throw new KeyValueException(ReplyStatus.CLOSED);
         }
-        try {
-            route.write(write, deadline);
-        } finally {
-            endCall(Call.Kind.COMMAND);
-        }
+        connection.runPooled(get.beginGet(followsWrites));
+        return get;
     }
 
     /** Runs a query that may read anything. */
@@ -307,7 +328,7 @@ public final class StoreCalls {
         return true;
     }
 
-    private void endCall(final Call.Kind kind) {
+    void endCall(final Call.Kind kind) {
         route.onEnded(kind);
         openCalls.decrement();
     }

@@ -24,7 +24,7 @@ import java.util.function.IntSupplier;
  * one after writing replies. If no round is in progress, the requesting thread runs it for all callers. Otherwise the thread that is already running
  * does another round. While it waits for its result, a caller runs the engine if the threading mode allows, or spins briefly, and then parks.
  */
-final class StoreConnection implements AutoCloseable {
+final class StoreConnection extends KeyWriter implements AutoCloseable {
     private static final int IDLE = 0;
     private static final int RUNNING = 1;
     private static final int RUN_AGAIN = 2;
@@ -115,7 +115,7 @@ final class StoreConnection implements AutoCloseable {
         return backlog != null;
     }
 
-    /** Probes the stack, so that an overflow happens here and not in the middle of a round that other callers depend on. */
+    @Override
     void requireStack() {
         StackGuard.requireForBatch();
     }
@@ -138,6 +138,22 @@ final class StoreConnection implements AutoCloseable {
             if (!call.isDone && (call.isBlocking() || !call.isSent)) {
                 call.abandon();
             }
+        }
+    }
+
+    @Override
+    public long write(final KeyCall write) {
+        runPooled(write.beginCommand());
+        return write.index();
+    }
+
+    /** Runs a call of a {@link KeyCall}, and throws unless it has succeeded. */
+    void runPooled(final Call<Void> call) {
+        if (!submit(call)) {
+            throw call.unfinishedError();
+        }
+        if (!call.hasSucceeded()) {
+            await(call.toFuture());
         }
     }
 

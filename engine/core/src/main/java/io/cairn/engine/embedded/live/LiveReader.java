@@ -10,6 +10,7 @@ import io.cairn.fsm.LiveState;
 import io.cairn.fsm.jit.StackProbe;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticTree;
+import org.agrona.MutableDirectBuffer;
 
 import java.util.List;
 import java.util.NavigableMap;
@@ -29,6 +30,7 @@ import java.util.function.Supplier;
 public class LiveReader {
     /** The sentinel result of a get that must go through the pipeline. Compared by identity. */
     public static final byte[] DECLINED = LiveState.CONFLICT;
+    public static final int NO_PLAIN_PUT = -1;
 
     private static final int GET_ATTEMPTS = 64;
     private static final int ROWS_ATTEMPTS = 32;
@@ -103,7 +105,7 @@ public class LiveReader {
     /** Returns the value, null if the key is absent, or {@link #DECLINED}. Allocates only the value. */
     public byte[] get(final int tableId, final byte[] key) {
         final LiveState state = states.get();
-        if (state == null || !isValid(key)) {
+        if (state == null || !isValid(key.length)) {
             return DECLINED;
         }
         long version = state.version();
@@ -127,6 +129,34 @@ public class LiveReader {
         return DECLINED;
     }
 
+    /**
+     * Like {@link #get}, for a valid key at the start of an array. Copies the value into a part of a buffer if it fits, and allocates nothing.
+     *
+     * @return the value's length, {@link OptimisticTree#ABSENT}, or {@link OptimisticTree#CONFLICT} if the read is declined.
+     */
+    public int copy(
+        final int tableId, final byte[] key, final int keyLength, final MutableDirectBuffer target, final int offset, final int capacity) {
+        final LiveState state = states.get();
+        long version = state == null ? -1 : state.version();
+        requireStack();
+        for (int attempt = 0; attempt < GET_ATTEMPTS && version >= 0; attempt++) {
+            final long timeMs = state.logTimeMs();
+            final OptimisticTree tree = state.tree(tableId);
+            if (tree == null || mustAvoidMisses(tree)) {
+                break;
+            }
+            final int buffered = state.copyBufferedValue(version, tableId, key, keyLength, target, offset, capacity);
+            final int length =
+                buffered != OptimisticTree.ABSENT ? buffered : LiveValues.copy(tree, version, key, keyLength, timeMs, target, offset, capacity);
+            if (length != OptimisticTree.CONFLICT) {
+                readCount.increment();
+                return length;
+            }
+            version = awaitNewer(state, version);
+        }
+        return OptimisticTree.CONFLICT;
+    }
+
     /** Tries once, because a missing page and a conflict look alike. */
     private byte[] getIfCached(final OptimisticTree tree, final long version, final byte[] key, final long timeMs) {
         requireStack();
@@ -141,21 +171,23 @@ public class LiveReader {
      * Loads a key's pages into the cache before the key is written. Callers then wait for the disk in parallel, instead of serially on the Applier.
      * Does nothing if the whole state is in the cache.
      *
-     * @param plainValue the value of a put without a time to live, or null. If such a put goes to the write buffer, its leaf is only prefetched.
+     * @param key holds the key at its start.
+     * @param plainLength the length of the value of a put without a time to live, or {@link #NO_PLAIN_PUT}. If such a put goes to the write buffer,
+     *     its leaf is only prefetched.
      */
-    public void preload(final int tableId, final byte[] key, final byte[] plainValue) {
+    public void preload(final int tableId, final byte[] key, final int keyLength, final int plainLength) {
         final LiveState state = states.get();
         final OptimisticTree tree = state == null ? null : state.tree(tableId);
-        if (tree != null && tree.memory().mayMiss() && !avoidsDisk && isValid(key)) {
+        if (tree != null && tree.memory().mayMiss() && !avoidsDisk && isValid(keyLength)) {
             requireStack();
             tree.memory().awaitFrames();
             final long version = state.version();
             final int guard = tree.memory().enter();
             try {
-                if (version >= 0 && plainValue != null && state.wouldBuffer(key.length, plainValue.length)) {
-                    tree.prefetch(version, key);
+                if (version >= 0 && plainLength != NO_PLAIN_PUT && state.wouldBuffer(keyLength, plainLength)) {
+                    tree.prefetch(version, key, keyLength);
                 } else if (version >= 0) {
-                    tree.find(version, key);
+                    tree.findPart(version, key, keyLength);
                 }
             } catch (final DamagedPageException ignore) {
                 // The damage has been reported to the Applier, and the write will wait until the state is rebuilt.
@@ -168,7 +200,7 @@ public class LiveReader {
     /** Reads all keys from one version. Returns a row for each key, with null for an absent one, or null if the read is declined. */
     public List<Row> rows(final int tableId, final List<byte[]> keys) {
         for (final byte[] key : keys) {
-            if (!isValid(key)) {
+            if (!isValid(key.length)) {
                 return null;
             }
         }
@@ -247,8 +279,8 @@ public class LiveReader {
         StackProbe.require(STACK_FRAMES, ThreadLocalRandom.current().nextInt());
     }
 
-    private static boolean isValid(final byte[] key) {
-        return key.length > 0 && key.length <= Limits.KEY_BYTES_MAX;
+    public static boolean isValid(final int keyLength) {
+        return keyLength > 0 && keyLength <= Limits.KEY_BYTES_MAX;
     }
 
     /** Waits for the writer to finish an entry that changes pages in place. Returns the new version, or a negative number to give up. */

@@ -5,6 +5,7 @@ import io.cairn.fsm.StoredValue;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageMemory;
+import org.agrona.MutableDirectBuffer;
 import org.agrona.collections.IntArrayList;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -45,6 +46,27 @@ public final class LiveValues {
         }
     }
 
+    /**
+     * Like {@link #find}, for a key at the start of an array. Copies the value into a part of a buffer, if it fits. Probe the stack first.
+     *
+     * @return the value's length, {@link OptimisticTree#ABSENT} or {@link OptimisticTree#CONFLICT}.
+     */
+    static int copy(
+        final OptimisticTree tree, final long version, final byte[] key, final int keyLength, final long timeMs, final MutableDirectBuffer target,
+        final int offset, final int capacity) {
+        tree.memory().awaitFrames();
+        final int guard = tree.memory().enter();
+        try {
+            final long entry = tree.findPart(version, key, keyLength);
+            final int header = headerLength(tree, version, entry, timeMs, null, true);
+            return header < 0 ? header : tree.copyValue(version, entry, header, target, offset, capacity);
+        } catch (final DamagedPageException damaged) {
+            return OptimisticTree.CONFLICT;
+        } finally {
+            tree.memory().exit(guard);
+        }
+    }
+
     /** Looks up a key without reading from disk. Declines unless its pages are in memory and its value fits in one of them. */
     public static byte[] findIfCached(final OptimisticTree tree, final long version, final byte[] key, final long timeMs) {
         final UnsafeBuffer stored = new UnsafeBuffer(new byte[tree.arena().pageSize()]);
@@ -72,24 +94,31 @@ public final class LiveValues {
      */
     static byte[] value(
         final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut, final boolean isCopied) {
+        final int header = headerLength(tree, version, entry, timeMs, expiryOut, isCopied);
+        if (header < 0) {
+            return header == OptimisticTree.ABSENT ? null : DECLINED;
+        }
+        final byte[] value = isCopied ? tree.value(version, entry, header) : PageBuilder.NO_VALUE;
+        return value == null ? DECLINED : value;
+    }
+
+    /** Returns the length of a value's header, {@link OptimisticTree#ABSENT} if it is absent or expired, or {@link OptimisticTree#CONFLICT}. */
+    private static int headerLength(
+        final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut, final boolean isCopied) {
         if (entry < 0) {
-            return entry == OptimisticTree.ABSENT ? null : DECLINED;
+            return (int)entry;
         }
         final long form = isCopied ? tree.firstByteOfCopy(version, entry) : tree.valueField(version, entry, 0, false);
         final long expiryMs = form == StoredValue.PLAIN ? Long.MAX_VALUE : form < 0 ? form : tree.valueField(version, entry, EXPIRY_OFFSET, true);
         if (expiryMs < 0) {
-            return DECLINED;
+            return OptimisticTree.CONFLICT;
         }
         if (form != StoredValue.PLAIN && expiryMs <= timeMs) {
-            return null;
+            return OptimisticTree.ABSENT;
         }
         if (expiryOut != null) {
             expiryOut[0] = expiryMs;
         }
-        if (!isCopied) {
-            return PageBuilder.NO_VALUE;
-        }
-        final byte[] value = tree.value(version, entry, form == StoredValue.PLAIN ? StoredValue.PLAIN_HEADER : StoredValue.EXPIRING_HEADER);
-        return value == null ? DECLINED : value;
+        return form == StoredValue.PLAIN ? StoredValue.PLAIN_HEADER : StoredValue.EXPIRING_HEADER;
     }
 }

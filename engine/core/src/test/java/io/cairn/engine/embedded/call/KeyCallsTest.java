@@ -1,8 +1,12 @@
 package io.cairn.engine.embedded.call;
 
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.fsm.KeyValueReplies;
+import io.cairn.fsm.StoredValue;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -26,6 +30,23 @@ final class KeyCallsTest {
         call.complete(status, 1, null);
         call.isReleased = isReleased;
         return put;
+    }
+
+    @Test
+    void shouldKeepALateReplyOutOfTheBufferOfAnAbandonedGet() {
+        final KeyValueReplies reply = new KeyValueReplies().wrap(new UnsafeBuffer(new byte[] {StoredValue.PLAIN, 7}), 0, 2);
+        for (final boolean isAbandoned : new boolean[] {false, true}) {
+            final UnsafeBuffer target = new UnsafeBuffer(new byte[1]);
+            final KeyCall get = pool.take().get(1, BYTES, 1).into(target, 0, 1);
+            call = get.beginGet(false);
+            call.isSent = true;
+            if (isAbandoned) {
+                call.abandon();
+                get.close();
+            }
+            call.complete(ReplyStatus.OK, 1, reply);
+            assertEquals(isAbandoned ? 0 : 7, target.getByte(0));
+        }
     }
 
     @Test

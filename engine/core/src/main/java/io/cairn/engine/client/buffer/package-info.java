@@ -1,0 +1,2 @@
+/** Internal helpers for the calls that take parts of buffers. */
+package io.cairn.engine.client.buffer;
