@@ -70,6 +70,23 @@ final class WriteBufferTest {
     }
 
     @Test
+    void shouldRejectACopyOfAValueWhoseSlotIsReusedMeanwhile() {
+        final byte[] key = {7};
+        apply(put(key, new byte[] {1}, 0));
+        final UnsafeBuffer target = new UnsafeBuffer(new byte[1]) {
+            @Override
+            public void putBytes(final int index, final byte[] source, final int offset, final int length) {
+                state.views().flush();
+                apply(put(new byte[] {8}, new byte[] {2}, 0));
+                super.putBytes(index, source, offset, length);
+            }
+        };
+
+        assertEquals(OptimisticTree.CONFLICT, live.copyBufferedValue(live.version(), DEFAULT_TABLE, key, 1, target, 0, 1));
+        assertEquals(2, target.getByte(0), "the value of the other key");
+    }
+
+    @Test
     void shouldNotBufferWithoutHeadroomForAFlush() {
         try (MachineFixture small = new MachineFixture(PAGE_SIZE, 256)) {
             small.views().share(0, 0, small.machine(), StateAdmission.headroomFor(256));

@@ -129,6 +129,23 @@ final class OptimisticTreeTest {
     }
 
     @Test
+    void shouldConflictWhenAValueChangesWhileItIsCopiedIntoABuffer() {
+        final UnsafeBuffer key = new UnsafeBuffer(new byte[] {7});
+        tree.put(key, 0, 1, new UnsafeBuffer(new byte[] {1}), 0, 1);
+        versions.publish(1);
+        // The reader asks for the array between its first check of the page and the copy.
+        final UnsafeBuffer target = new UnsafeBuffer(new byte[1]) {
+            @Override
+            public byte[] byteArray() {
+                tree.put(key, 0, 1, new UnsafeBuffer(new byte[] {2}), 0, 1);
+                return super.byteArray();
+            }
+        };
+
+        assertEquals(OptimisticTree.CONFLICT, reader.copyValue(1, reader.find(1, key.byteArray()), 0, target, 0, 1));
+    }
+
+    @Test
     void shouldConflictWhateverAChangingPageContains() {
         final byte[] key = change(true);
         versions.publish(1);

@@ -6,14 +6,17 @@ import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.Index;
 import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.MemoryDirectory;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -189,6 +192,31 @@ final class BufferCallsTest {
             assertTrue(table.raw().delete(rows, 0, 1));
             assertEquals(List.of(Map.entry("c", "X")), table.by(byText).findAll("X"));
             assertEquals(List.of(Map.entry("b", "Y")), table.by(byText).findAll("Y"));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldNotAnswerFromTheStateOfAMemberThatGetsNoReadIndex() {
+        final UnsafeBuffer buffer = new UnsafeBuffer(key(0));
+        try (Members members = new Members()) {
+            members.launch(dir, false, 2);
+            final int leader = members.leader();
+            try (KeyValueStore writer = members.engine(leader).keyValueStore()) {
+                writer.put(key(0), key(0));
+            }
+            final KeyValueStore follower = members.engine(1 - leader).keyValueStore();
+            assertEquals(1, follower.get(buffer, 0, 1, buffer, 0, 1));
+            members.stop(leader);
+            Members.await(() -> !members.engine(1 - leader).isLeader());
+
+            // The interrupt ends the wait for a majority.
+            Thread.currentThread().interrupt();
+            try {
+                assertThrows(KeyValueException.class, () -> follower.get(buffer, 0, 1, buffer, 0, 1));
+            } finally {
+                Thread.interrupted();
+            }
         }
     }
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -130,6 +131,25 @@ final class ShutdownTest {
         takeLastSnapshot(NO_TIMEOUT_NS, this::cycle);
 
         assertEquals(lastIndex, rig.await(requested).index());
+    }
+
+    /** Reads the flag, because a simulated disk frees a file at once, and on a real one only the time would tell. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldUnthrottleTheLogOnlyOnASingleNode(final boolean isMember) throws ReflectiveOperationException {
+        rig = newRig();
+        rig.launch().load(KEYS);
+        final Shutdown own = EngineInternals.pipeline(rig.members[0]).shutdown();
+
+        new Shutdown(own.path(), own.log(), own.snapshotter(), own.failure(), isMember, 0, this::cycle).takeLastSnapshot();
+
+        assertEquals(!isMember, field(field(own.log().allocator(), "throttle"), "isUnthrottled"));
+    }
+
+    private static Object field(final Object owner, final String name) throws ReflectiveOperationException {
+        final Field field = owner.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        return field.get(owner);
     }
 
     private VolumeRig newRig() {

@@ -3,13 +3,17 @@ package io.cairn.engine.embedded.call;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.StoredValue;
+import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
+
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A pooled call is reused only when no other thread can reach it. */
 final class KeyCallsTest {
@@ -47,6 +51,32 @@ final class KeyCallsTest {
             call.complete(ReplyStatus.OK, 1, reply);
             assertEquals(isAbandoned ? 0 : 7, target.getByte(0));
         }
+    }
+
+    @Test
+    void shouldHoldUpTheCloseOfAnAbandonedGetWhileItsReplyIsCopied() throws InterruptedException {
+        final KeyCall get = pool.take().get(1, BYTES, 1);
+        final Thread caller = new Thread(get::close);
+        final AtomicBoolean isCallerHeld = new AtomicBoolean();
+        final UnsafeBuffer target = new UnsafeBuffer(new byte[1]) {
+            @Override
+            public void putBytes(final int index, final DirectBuffer source, final int offset, final int length) {
+                call.abandon();
+                caller.start();
+                while (caller.isAlive() && !isCallerHeld.get()) {
+                    isCallerHeld.set(caller.getState() == Thread.State.BLOCKED);
+                    Thread.yield();
+                }
+                super.putBytes(index, source, offset, length);
+            }
+        };
+        call = get.into(target, 0, 1).beginGet(false);
+        call.isSent = true;
+
+        call.complete(ReplyStatus.OK, 1, new KeyValueReplies().wrap(new UnsafeBuffer(new byte[] {StoredValue.PLAIN, 7}), 0, 2));
+        caller.join();
+
+        assertTrue(isCallerHeld.get(), "the buffer was written after its caller had returned");
     }
 
     @Test
