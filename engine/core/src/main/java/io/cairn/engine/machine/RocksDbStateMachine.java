@@ -89,7 +89,8 @@ public final class RocksDbStateMachine implements StateMachine {
                 final Bytes value = reader.value();
                 valueBytes = ensureCapacity(valueBytes, value.length());
                 value.buffer().getBytes(value.offset(), valueBytes, 0, value.length());
-                store.put(keyBytes, copyKey(reader.key()), valueBytes, value.length());
+                final int keyLength = copyKey(reader.key());
+                store.put(keyBytes, keyLength, valueBytes, value.length());
             } else if (templateId == DeleteDecoder.TEMPLATE_ID && isSupported(reader)) {
                 final int keyLength = copyKey(reader.key());
                 if (store.get(keyBytes, keyLength) == null) {
@@ -126,6 +127,7 @@ public final class RocksDbStateMachine implements StateMachine {
         return appliedIndex;
     }
 
+    /** May replace {@link #keyBytes}, so read that field afterwards. */
     private int copyKey(final Bytes source) {
         keyBytes = ensureCapacity(keyBytes, source.length());
         source.buffer().getBytes(source.offset(), keyBytes, 0, source.length());
@@ -151,9 +153,10 @@ public final class RocksDbStateMachine implements StateMachine {
     }
 
     private void get(final Reply reply) {
+        final int keyLength = copyKey(reader.key());
         final byte[] value;
         try {
-            value = store.get(keyBytes, copyKey(reader.key()));
+            value = store.get(keyBytes, keyLength);
         } catch (final RocksDBException ex) {
             throw new RocksDbException("a key cannot be read", store.dir(), ex);
         }
