@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,6 +41,7 @@ final class ApiTest {
     private static final Set<String> IMPLEMENTED_BY_CAIRN = Set.of("KeyValueStore", "KeyValueTable", "RowIterator", "AsyncKeyValue", "MachineClient");
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|[^|]*\\| ([^|]*) \\|");
     private static final Pattern HIDDEN_METHOD = Pattern.compile("(?m)^ +\\* @hidden\\s+\\*/\\s+public [^(={]* (\\w+)\\(");
+    private static final Pattern METHOD = Pattern.compile("(?:static )?(?!new\\()(\\w+)\\(");
     private static final String FACT = "#";
     private static final String ABSTRACT = "abstract ";
     private static final String PROTECTED = "protected ";
@@ -171,6 +173,27 @@ final class ApiTest {
             }
         }
         assertEquals(List.of(), added, "existing implementations lack it: give it a default");
+    }
+
+    /** The compiler infers types from a reference such as {@code table::get} only while the name has one method. */
+    @Test
+    void shouldNotOverloadAMethodThatHadItsNameAlone() throws IOException, ReflectiveOperationException {
+        final Map<String, Set<String>> released = released();
+        final List<String> overloaded = new ArrayList<>();
+        for (final String type : listedTypes()) {
+            final Map<String, Long> now = countByName(facts(load(type), false));
+            countByName(released.getOrDefault(type, Set.of())).forEach((name, count) -> {
+                if (count == 1 && now.getOrDefault(name, 0L) > 1) {
+                    overloaded.add(type + FACT + name);
+                }
+            });
+        }
+        assertEquals(List.of(), overloaded, "programs that refer to it may no longer compile: give the new method another name");
+    }
+
+    private static Map<String, Long> countByName(final Set<String> facts) {
+        return facts.stream().map(METHOD::matcher).filter(Matcher::lookingAt)
+            .collect(Collectors.groupingBy(found -> found.group(1), Collectors.counting()));
     }
 
     @Test

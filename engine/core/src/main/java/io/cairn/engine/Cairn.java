@@ -294,10 +294,10 @@ public final class Cairn implements KeyValueStore {
     }
 
     @Override
-    public int get(
+    public int getInto(
         final DirectBuffer key, final int keyOffset, final int keyLength, final MutableDirectBuffer value, final int valueOffset,
         final int valueCapacity) {
-        return store.get(key, keyOffset, keyLength, value, valueOffset, valueCapacity);
+        return store.getInto(key, keyOffset, keyLength, value, valueOffset, valueCapacity);
     }
 
     @Override
@@ -308,8 +308,8 @@ public final class Cairn implements KeyValueStore {
     }
 
     @Override
-    public boolean delete(final DirectBuffer key, final int keyOffset, final int keyLength) {
-        return store.delete(key, keyOffset, keyLength);
+    public boolean deleteKey(final DirectBuffer key, final int keyOffset, final int keyLength) {
+        return store.deleteKey(key, keyOffset, keyLength);
     }
 
     @Override

@@ -212,7 +212,7 @@ public interface KeyValueTable {
      *     with a longer one.
      * @throws IndexOutOfBoundsException if a part is outside its buffer. An expandable buffer does not grow.
      */
-    default int get(
+    default int getInto(
         final DirectBuffer key, final int keyOffset, final int keyLength, final MutableDirectBuffer value, final int valueOffset,
         final int valueCapacity) {
         final byte[] keyBytes = BufferParts.copy("key", key, keyOffset, keyLength);
@@ -251,7 +251,7 @@ public interface KeyValueTable {
      *
      * @throws IndexOutOfBoundsException if the part is outside its buffer.
      */
-    default boolean delete(final DirectBuffer key, final int keyOffset, final int keyLength) {
+    default boolean deleteKey(final DirectBuffer key, final int keyOffset, final int keyLength) {
         return delete(BufferParts.copy("key", key, keyOffset, keyLength));
     }
 

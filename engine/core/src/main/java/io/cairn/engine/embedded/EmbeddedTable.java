@@ -184,12 +184,12 @@ sealed class EmbeddedTable implements KeyValueTable permits EmbeddedKeyValueStor
     }
 
     @Override
-    public boolean delete(final DirectBuffer key, final int keyOffset, final int keyLength) {
+    public boolean deleteKey(final DirectBuffer key, final int keyOffset, final int keyLength) {
         return BufferCalls.delete(this, key, keyOffset, keyLength);
     }
 
     @Override
-    public int get(
+    public int getInto(
         final DirectBuffer key, final int keyOffset, final int keyLength, final MutableDirectBuffer value, final int valueOffset,
         final int valueCapacity) {
         return BufferCalls.get(this, key, keyOffset, keyLength, value, valueOffset, valueCapacity);

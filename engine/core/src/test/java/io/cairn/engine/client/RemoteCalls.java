@@ -249,7 +249,7 @@ final class RemoteCalls implements AutoCloseable {
             case "InputStream" -> new ByteArrayInputStream(export);
             case "OutputStream" -> OutputStream.nullOutputStream();
             case "AdminRequest" -> AdminRequest.withOperation(AdminRequest.STATUS);
-            case "DirectBuffer" -> new UnsafeBuffer(new byte[2]);
+            case "DirectBuffer", "MutableDirectBuffer" -> new UnsafeBuffer(new byte[2]);
             case "Bytes" -> new Bytes().wrap(new UnsafeBuffer(KEY), 0, 1);
             case "ScanRange" -> new ScanRange();
             default -> throw new AssertionError("add an argument for " + method);

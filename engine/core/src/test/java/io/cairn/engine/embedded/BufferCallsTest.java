@@ -99,7 +99,7 @@ final class BufferCallsTest {
         buffer.putBytes(1 + keyLength, value(version));
         begun.set(key, version);
         if (length == DELETED) {
-            assertTrue(table.delete(buffer, 1, keyLength));
+            assertTrue(table.deleteKey(buffer, 1, keyLength));
         } else {
             table.put(buffer, 1, keyLength, buffer, 1 + keyLength, length, length == EXPIRING ? Duration.ofMillis(1) : Duration.ZERO);
         }
@@ -115,7 +115,7 @@ final class BufferCallsTest {
         buffer.putLong(end, UNTOUCHED);
         buffer.putBytes(keyOffset, key(key));
         final int oldest = acknowledged.get(key);
-        final int length = table.get(buffer, keyOffset, KEY_LENGTHS[key], buffer, MARGIN, room);
+        final int length = table.getInto(buffer, keyOffset, KEY_LENGTHS[key], buffer, MARGIN, room);
         final int newest = begun.get(key);
 
         assertEquals(UNTOUCHED, buffer.getLong(0));
@@ -189,7 +189,7 @@ final class BufferCallsTest {
             cairn.write(new WriteBatch().put(table.raw().id(), rows, 4, 1, rows, 5, 1, 0));
             assertEquals(List.of(Map.entry("a", "X"), Map.entry("c", "X")), table.by(byText).findAll("X"));
 
-            assertTrue(table.raw().delete(rows, 0, 1));
+            assertTrue(table.raw().deleteKey(rows, 0, 1));
             assertEquals(List.of(Map.entry("c", "X")), table.by(byText).findAll("X"));
             assertEquals(List.of(Map.entry("b", "Y")), table.by(byText).findAll("Y"));
         }
@@ -206,14 +206,14 @@ final class BufferCallsTest {
                 writer.put(key(0), key(0));
             }
             final KeyValueStore follower = members.engine(1 - leader).keyValueStore();
-            assertEquals(1, follower.get(buffer, 0, 1, buffer, 0, 1));
+            assertEquals(1, follower.getInto(buffer, 0, 1, buffer, 0, 1));
             members.stop(leader);
             Members.await(() -> !members.engine(1 - leader).isLeader());
 
             // The interrupt ends the wait for a majority.
             Thread.currentThread().interrupt();
             try {
-                assertThrows(KeyValueException.class, () -> follower.get(buffer, 0, 1, buffer, 0, 1));
+                assertThrows(KeyValueException.class, () -> follower.getInto(buffer, 0, 1, buffer, 0, 1));
             } finally {
                 Thread.interrupted();
             }
@@ -227,16 +227,16 @@ final class BufferCallsTest {
             assertEquals("the value's 9 bytes at offset 8 are outside its buffer of 16 bytes",
                 assertThrows(IndexOutOfBoundsException.class, () -> cairn.put(buffer, 0, 8, buffer, 8, 9)).getMessage());
             assertThrows(IndexOutOfBoundsException.class, () -> cairn.put(buffer, -1, 8, buffer, 8, 8));
-            assertThrows(IndexOutOfBoundsException.class, () -> cairn.delete(buffer, 1, Integer.MAX_VALUE));
-            assertThrows(IndexOutOfBoundsException.class, () -> cairn.get(buffer, 0, 8, buffer, 8, -1));
+            assertThrows(IndexOutOfBoundsException.class, () -> cairn.deleteKey(buffer, 1, Integer.MAX_VALUE));
+            assertThrows(IndexOutOfBoundsException.class, () -> cairn.getInto(buffer, 0, 8, buffer, 8, -1));
             final WriteBatch batch = new WriteBatch().put(buffer, 0, 1, buffer, 0, 0);
             assertThrows(IndexOutOfBoundsException.class, () -> batch.put(buffer, 0, 8, buffer, 8, 9));
             assertThrows(IndexOutOfBoundsException.class, () -> batch.delete(buffer, 9, 8));
 
             assertTrue(cairn.write(batch).isApplied());
             assertEquals(1, cairn.count());
-            assertEquals(0, cairn.get(buffer, 0, 1, buffer, 0, 16));
-            assertFalse(cairn.delete(buffer, 0, 8));
+            assertEquals(0, cairn.getInto(buffer, 0, 1, buffer, 0, 16));
+            assertFalse(cairn.deleteKey(buffer, 0, 8));
         }
     }
 }

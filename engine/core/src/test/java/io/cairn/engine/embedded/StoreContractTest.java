@@ -114,8 +114,8 @@ final class StoreContractTest {
         assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(model.writes(store).get(0)));
         assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.put(new byte[1], new byte[1])));
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[1]);
-        assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.get(buffer, 0, 1, buffer, 0, 1)));
-        assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.delete(buffer, 0, 1)));
+        assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.getInto(buffer, 0, 1, buffer, 0, 1)));
+        assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.deleteKey(buffer, 0, 1)));
     }
 
     private static void checkReadOnly(final StoreModel model, final KeyValueStore store) {

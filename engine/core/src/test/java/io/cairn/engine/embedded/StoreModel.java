@@ -155,18 +155,18 @@ final class StoreModel {
             },
             () -> {
                 final byte[] any = key();
-                assertEquals(rows.containsKey(text(any)), removed(any, store.delete(padded(any), 3, any.length)));
+                assertEquals(rows.containsKey(text(any)), removed(any, store.deleteKey(padded(any), 3, any.length)));
             });
     }
 
     private void checkGetIntoBuffer(final KeyValueTable table, final byte[] key) {
         final String expected = valueOf(key);
         final UnsafeBuffer target = new UnsafeBuffer(new byte[32]);
-        final int length = table.get(padded(key), 3, key.length, target, 5, 20);
+        final int length = table.getInto(padded(key), 3, key.length, target, 5, 20);
         assertEquals(expected, length == -1 ? null : target.getStringWithoutLengthAscii(5, length));
-        assertEquals(length, table.get(padded(key), 3, key.length, target, 32, 0));
-        assertThrows(IndexOutOfBoundsException.class, () -> table.get(padded(key), 3, key.length, target, 5, 28));
-        assertEquals(ApplyStatus.KEY_TOO_LONG, statusOf(() -> table.get(new UnsafeBuffer(new byte[40_000]), 0, 40_000, target, 0, 32)));
+        assertEquals(length, table.getInto(padded(key), 3, key.length, target, 32, 0));
+        assertThrows(IndexOutOfBoundsException.class, () -> table.getInto(padded(key), 3, key.length, target, 5, 28));
+        assertEquals(ApplyStatus.KEY_TOO_LONG, statusOf(() -> table.getInto(new UnsafeBuffer(new byte[40_000]), 0, 40_000, target, 0, 32)));
     }
 
     private boolean removed(final byte[] key, final boolean existed) {

@@ -151,11 +151,11 @@ final class AllocationGateTest {
                 final int valueLength = i % 10 == 0 ? 12_000 : i;
                 message.putInt(1, i);
                 table.put(message, 1, keyLength, message, 2_000, valueLength);
-                assertEquals(valueLength, table.get(message, 1, keyLength, message, 2_000, 14_000));
+                assertEquals(valueLength, table.getInto(message, 1, keyLength, message, 2_000, 14_000));
                 table.put(message, 1, keyLength, message, 2_000, valueLength, day);
-                assertEquals(valueLength, table.get(message, 1, keyLength, message, 2_000, 0));
-                assertTrue(table.delete(message, 1, keyLength));
-                assertEquals(-1, table.get(message, 1, keyLength, message, 2_000, 14_000));
+                assertEquals(valueLength, table.getInto(message, 1, keyLength, message, 2_000, 0));
+                assertTrue(table.deleteKey(message, 1, keyLength));
+                assertEquals(-1, table.getInto(message, 1, keyLength, message, 2_000, 14_000));
                 batch.clear().put(message, 1, keyLength, message, 2_000, valueLength).delete(message, 1, keyLength);
             }
             least = Math.min(least, threads.getCurrentThreadAllocatedBytes() - before);
