@@ -70,8 +70,8 @@ final class ThreadedHistoryTest {
 
     @Test
     void shouldCatchAReadThatOvertakesAnAsynchronousWrite() throws Exception {
-        assertCaught(new Defect("overtake-an-asynchronous-write", "engine/core:io/cairn/engine/embedded/PendingWrites.java",
-            "has(keyMark(tableId, key))", "false", 1));
+        assertCaught(new Defect("overtake-an-asynchronous-write", "engine/core:io/cairn/engine/embedded/call/PendingWrites.java",
+            "has(keyMark(tableId, key, keyLength))", "false", 1));
     }
 
     /** Batches that change the shape begin with a range delete, so they are long entries. */
