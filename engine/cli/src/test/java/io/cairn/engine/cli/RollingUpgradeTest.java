@@ -180,6 +180,11 @@ final class RollingUpgradeTest {
         assertNotNull(processes[id].readLine(), processes[id].errors());
         final long commitIndex = status(leader).commitIndex();
         await("member " + id + " catches up", () -> status(id).appliedIndex() >= commitIndex);
+        // The Applier serves the installed state before the Snapshotter counts it, which may first wait for an fsync.
+        await("member " + id + " counts its transfer", () -> {
+            final TransferCounts counts = status(id).transfers();
+            return counts.snapshotsInstalled() + counts.incrementsInstalled() > 0;
+        });
         assertEquals(leader, status(id).leader());
         return status(id).transfers();
     }
