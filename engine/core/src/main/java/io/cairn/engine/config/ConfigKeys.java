@@ -129,9 +129,10 @@ public final class ConfigKeys {
     /** A snapshot starts when the new log reaches this multiple of the size of the last snapshot's chain. */
     public static final ConfigKey SNAPSHOT_TRIGGER_RATIO = register(
         ConfigKey.decimal("snapshot.trigger.ratio", "4").between("0.1", "1000").zeroIsOff()
-            .auto().doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m). 0 "
-                + "also turns off snapshot.trigger.replay, snapshot.trigger.idle and snapshot.close.timeout while they are auto. auto is 4, "
-                + "or 1.5 times the stored state if that is less; 1.35 times while a fallback is kept.")
+            .auto().doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m), but "
+                + "with auto usually earlier, at 1.5 times the stored state. 0 also turns off snapshot.trigger.replay, snapshot.trigger.idle and "
+                + "snapshot.close.timeout while they are auto. auto is 4, or 1.5 times the stored state if that is less; 1.35 times while a "
+                + "fallback is kept. So a number above 1.5 usually takes more disk than auto.")
             .cost("Lower keeps the disk in proportion to the state; higher writes fewer snapshots."));
 
     /** The time after which a new snapshot starts, if anything has changed. */
@@ -188,11 +189,11 @@ public final class ConfigKeys {
 
     /** The rate limit for writing snapshots, in bytes per second. */
     public static final ConfigKey SNAPSHOT_RATE = register(ConfigKey.size("snapshot.rate", "128m").between("64k", "1024g").zeroIsOff()
-        .auto().doc("The most bytes per second a snapshot may write, counted before compression, and less while commits wait for the disk. A "
-            + "snapshot that nobody waits for takes the time that it has, and so usually goes slower; 0 always writes at full speed. A snapshot goes "
-            + "faster if it would not end before the next one is due, when the cache or the disk is nearly full, while a write waits for its pages, "
-            + "and at close. auto is 128m, and is also exceeded to free memory that old page versions hold, unless durability is group or the "
-            + "profile sets a rate.")
+        .auto().doc("Bytes per second that a snapshot writes at most unless it is late, counted before compression. It writes less while commits "
+            + "wait for the disk. A snapshot that nobody waits for takes the time that it has, and so usually goes slower; 0 always writes at full "
+            + "speed. A snapshot goes faster if it would not end before the next one is due, when the cache or the disk is nearly full, while a "
+            + "write waits for its pages, and at close. auto is 128m, and is also exceeded to free memory that old page versions hold, unless "
+            + "durability is group or the profile sets a rate.")
         .cost("Higher lets requested snapshots compete with the log's fsyncs; lower keeps old page versions in memory for longer."));
 
     /** Number of threads that read a snapshot when a node opens. */
@@ -230,7 +231,7 @@ public final class ConfigKeys {
 
     /** The page size of the state's B-trees. */
     public static final ConfigKey STATE_PAGE_SIZE = register(ConfigKey.size("state.page.size", "4k").between("512", "32k").powerOfTwo()
-        .doc("Size of a page of the state; a data directory keeps the size it was created with. Up to a quarter of a page, at most 1,024 bytes, of a "
+        .doc("Size of a page of the state, fixed when the data directory is created. Up to a quarter of a page, at most 1,024 bytes, of a "
             + "key is stored inline; the rest of a longer key goes to overflow pages.")
         .cost("Larger pages suit large values and scans, and make each copy-on-write more expensive."));
 
@@ -366,12 +367,12 @@ public final class ConfigKeys {
 
     /** Whether members use Raft's PreVote before starting an election. */
     public static final ConfigKey CLUSTER_PREVOTE = register(ConfigKey.bool("cluster.prevote", "true")
-        .doc("Use Raft's PreVote: a member checks that it could win before it starts an election. Use the same setting on all members.")
+        .doc("Use Raft's PreVote, on all members or on none: a member checks that it could win before it starts an election.")
         .cost("One more round trip per election; without it, a member that rejoins after a partition forces the leader to step down."));
 
     /** The ids of the members to which leadership is transferred when possible. */
     public static final ConfigKey CLUSTER_PREFERRED_LEADERS = register(ConfigKey.text("cluster.preferred.leaders", "")
-        .doc("Ids of the preferred leaders, such as 0,1; the same on all members. Any other leader transfers leadership to one of them once it has "
+        .doc("Ids of the preferred leaders, such as 0,1, equal on all members. Any other leader transfers leadership to one of them once it has "
             + "caught up. Empty: no preference.")
         .cost("One extra election each time a preferred member comes back."));
 
