@@ -47,6 +47,21 @@ final class GivenValue<V> {
         }
     }
 
+    /** Returns true if encoding has changed the value, as it does if the codec drains a buffer. Call it before a stored value is decoded. */
+    boolean isUsedUp() {
+        return !isUnchanged();
+    }
+
+    /** Returns a copy of the value as it was given. Throws if that has overwritten the stored one, which may be null. */
+    V decodeBeside(final V stored) {
+        final V copy = table.decodeValue(new byte[0], encoded.clone());
+        if (copy == stored) {
+            throw new IllegalArgumentException(
+                "table '" + table.raw().name() + "': merge needs a codec that leaves what it encodes unchanged, or decodes into new objects");
+        }
+        return copy;
+    }
+
     /** The codec has returned this very object, so it is either a constant or reused. Strings, boxed numbers and enums are never overwritten. */
     private boolean isUnchanged() {
         return value instanceof Constable || Arrays.equals(encodeIfPossible(), encoded) || encodingVaries();

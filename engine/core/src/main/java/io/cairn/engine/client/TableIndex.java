@@ -11,6 +11,7 @@ import org.agrona.collections.MutableLong;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -95,7 +96,7 @@ public final class TableIndex<K, V, I> {
     /** A lookup also decodes rows that it does not return. A single match cannot show whether they have overwritten it, so it is decoded again. */
     private List<Map.Entry<K, V>> entries(final List<Match<K, V>> matches) {
         if (matches.size() == 1) {
-            return List.of(decode(matches.get(0)));
+            return Collections.singletonList(decode(matches.get(0)));
         }
         return DecodingList.ifRowsShare(matches.stream().map(Match::entry).toList(), i -> decode(matches.get(i)));
     }

@@ -268,9 +268,11 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
         Objects.requireNonNull(value, "value");
         Objects.requireNonNull(function, "function");
         final GivenValue<V> given = new GivenValue<>(table, value);
+        final boolean isUsedUp = given.isUsedUp();
         return compute(key, (same, old) -> {
             given.requireIntactBeside(old);
-            return old == null ? value : function.apply(old, value);
+            final V argument = isUsedUp ? given.decodeBeside(old) : value;
+            return old == null ? argument : function.apply(old, argument);
         });
     }
 
