@@ -138,6 +138,13 @@ final class MultiGet {
             }
             bounds = finer;
         }
+        // Unlike a brief version, this one waits until the client has room for it.
+        try (PinnedReads pinned = table.tryPin()) {
+            if (pinned != null) {
+                readPinned(pinned);
+                return keys.size();
+            }
+        }
         throw new KeyValueException(ReplyStatus.UNAVAILABLE, "writes came between the replies to a multiGet " + REREADS_MAX +
             " times, and no member could pin a version for it; ask for fewer keys at once");
     }
