@@ -95,7 +95,7 @@ public final class StoreDirectories {
         }
         if (!evidence.isEmpty()) {
             final String otherwise = isMember() ?
-                "or start the member with empty directories for its data, log and snapshots" :
+                "or, if other members have the data, start the member with empty directories for its data, log and snapshots" :
                 "to give up the writes since the copy instead, move aside " + String.join(" and ", evidence);
             throw new EngineException(wal + ": this is an older copy of the log that " + dir + " last used at " + (isOutdated ? original : last) +
                 ": mount its disk, or set wal.dir to where it is; " + otherwise);

@@ -70,7 +70,8 @@ final class OutdatedMemberTest {
         assertEquals(2, addRowAndCount(context()));
         putBack();
 
-        final String refusal = "last used at " + disk + ": mount its disk, or set wal.dir to where it is; or start the member with empty directories";
+        final String refusal = "last used at " + disk + ": mount its disk, or set wal.dir to where it is; " +
+            "or, if other members have the data, start the member with empty directories";
         assertRefused(refusal, () -> addRowAndCount(context()));
         assertRefused(refusal, () -> Cairn.open(context()).close());
         assertRefused(refusal, () -> LogReplay.open(new LogReplayContext().dataDirectory(data)).close());
