@@ -8,14 +8,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.spi.ToolProvider;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -49,6 +52,35 @@ final class CapacityCommandTest {
     void shouldRefuseWhatItCannotMeasure(final String line, final String reason) {
         assertEquals(2, run(line), text::toString);
         assertTrue(text.toString().contains(reason), text::toString);
+    }
+
+    @Tag("soak")
+    @Test
+    void shouldOpenEveryProductWithAClassArchiveOnlyFromJars() throws IOException {
+        final Path json = directory.resolve("capacity.json");
+        final String line = "--rows archived --keys 2k --data-dir " + directory.resolve("data") + " --json " + json;
+        assertEquals(1, run(line + " --only cairn"), text::toString);
+        assertTrue(text.toString().contains("class path of only jars"), text::toString);
+
+        final String classPath = System.getProperty("java.class.path");
+        final List<String> jars = new ArrayList<>();
+        for (final String entry : classPath.split(File.pathSeparator)) {
+            jars.add(Files.isDirectory(Path.of(entry)) ? pack(entry, directory.resolve("classes" + jars.size() + ".jar")) : entry);
+        }
+        System.setProperty("java.class.path", String.join(File.pathSeparator, jars));
+        try {
+            assertEquals(0, run(line), text::toString);
+        } finally {
+            System.setProperty("java.class.path", classPath);
+        }
+        final Map<?, ?> figures = (Map<?, ?>) ((Map<?, ?>) Json.read(Files.readString(json))).get("figures");
+        assertEquals(2, figures.size(), text::toString);
+        figures.values().forEach(values -> assertEquals(Set.of("cairn", "rocksdb", "lmdb"), ((Map<?, ?>) values).keySet()));
+    }
+
+    private static String pack(final String classes, final Path jar) {
+        assertEquals(0, ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, "cf", jar.toString(), "-C", classes, "."));
+        return jar.toString();
     }
 
     @Tag("soak")

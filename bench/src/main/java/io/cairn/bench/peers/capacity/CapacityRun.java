@@ -26,7 +26,8 @@ import java.util.function.Consumer;
 public final class CapacityRun {
     /** The names of the available benchmarks. {@code measureLarge} measures only Cairn. */
     public static final List<String> ROWS =
-        List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "bulk", "after-load", "memory", "large", "calls");
+        List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "bulk", "after-load", "memory", "large", "calls",
+            "archived");
 
     /** Product name for Cairn with {@code snapshot.fallback=false}, whatever the profile and the other settings say. */
     public static final String NO_FALLBACK = "no-fallback";
@@ -139,6 +140,7 @@ public final class CapacityRun {
             switch (row) {
                 case "open" -> open(run);
                 case "start" -> measureStartup();
+                case "archived" -> measureWithClassArchive();
                 case "after-load" -> measureAfterLoad();
                 case "bulk" -> measureBulkLoad();
                 case "restart" -> measureRestart();
@@ -175,6 +177,30 @@ public final class CapacityRun {
         }
         try (StoreProcess store = start()) {
             recordMetric("launch to first get after SIGKILL, ms", sendRequest(store, "open") / NS_PER_MS);
+        }
+    }
+
+    /** Measures opening in a JVM that maps the product's classes from an archive, which a short run of that product has recorded. */
+    private void measureWithClassArchive() throws IOException {
+        final Path archive = workDirectory.resolve("classes.jsa");
+        keys = NEW_STORE_KEYS;
+        try (StoreProcess store = start(List.of("-XX:ArchiveClassesAtExit=" + archive), "create", "load", "close", "open", "close")) {
+            store.exit();
+        }
+        if (!Files.exists(archive)) {
+            throw new IOException("the JVM wrote no class archive; use a JDK with class-data sharing, and a class path of only jars");
+        }
+        FileTrees.delete(workDirectory.resolve(product));
+        keys = plan.keys();
+        // Without -Xshare:on, a JVM that cannot use the archive would silently start without it.
+        final List<String> options = List.of("-XX:SharedArchiveFile=" + archive, "-Xshare:on");
+        try (StoreProcess store = start(options)) {
+            recordMetric("class archive, open an empty directory, ms", sendRequest(store, "create") / NS_PER_MS);
+            sendRequest(store, "load");
+            sendRequest(store, "close");
+        }
+        try (StoreProcess store = start(options)) {
+            recordMetric("class archive, first get after a clean close, ms", sendRequest(store, "open") / NS_PER_MS);
         }
     }
 
@@ -460,12 +486,17 @@ public final class CapacityRun {
     }
 
     private StoreProcess start(final String... firstCommands) throws IOException {
+        return start(List.of(), firstCommands);
+    }
+
+    private StoreProcess start(final List<String> jvmOptions, final String... firstCommands) throws IOException {
         final Path directory = Files.createDirectories(workDirectory.resolve(product));
         final MemoryLimit limit = memoryLimits.get(product);
         final long memoryBytes = limit != null ? plan.memoryBytes() :
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
         final List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         command.addAll(JVM_FLAGS);
+        command.addAll(jvmOptions);
         // Cairn keeps its page tables on the heap, so the heap grows with the data. Every product gets the same heap.
         command.add("-Xmx" + heapMib() + "m");
         final String classPath = switch (product) {

@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 final class StoreProcess implements AutoCloseable {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long SAMPLE_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long EXIT_NS = TimeUnit.MINUTES.toNanos(5);
     private static final long TIMEOUT_HOURS = 2;
     private static final int KILLED = 137;
 
@@ -211,6 +212,23 @@ final class StoreProcess implements AutoCloseable {
             .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10).sum();
         peakMemoryBytes = Math.max(peakMemoryBytes, bytes);
         return bytes;
+    }
+
+    /** Lets the worker end by itself, so that its JVM does what it does at exit. */
+    void exit() throws IOException {
+        commands.close();
+        // What the JVM prints meanwhile could fill the pipe.
+        final long startNs = System.nanoTime();
+        while (process.isAlive()) {
+            if (System.nanoTime() - startNs > EXIT_NS) {
+                throw new IOException("it did not exit within " + TimeUnit.NANOSECONDS.toMinutes(EXIT_NS) + " minutes");
+            }
+            if (replies.ready()) {
+                lastOutput = replies.readLine();
+            } else {
+                LockSupport.parkNanos(POLL_NS);
+            }
+        }
     }
 
     /** Sends SIGKILL and waits for the process to exit. */

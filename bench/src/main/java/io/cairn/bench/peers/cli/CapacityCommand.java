@@ -40,6 +40,7 @@ import java.util.stream.Stream;
             + "in a new JVM with a heap of 128 MiB (more from 2 GiB of data on), without fsync, on the data of the service workload (360 bytes a "
             + "row), loaded in batches of 200.",
         "Rows: open (launch to first get, after a clean close and after SIGKILL), restart (the same after SIGKILL at the end of a load), "
+            + "archived (opening with a class archive, which every product gets), "
             + "start (latency of the first seconds after a clean start with a cold page cache, at 4,000 calls/s, half of them fsynced puts), "
             + "after-load (gets of one thread in twelve parts of the two minutes after a load under a memory limit), "
             + "compacted (disk of a new store, and after a load and a compaction), space (peak disk and memory during overwrites, and after "
@@ -56,8 +57,8 @@ final class CapacityCommand extends BenchCommand {
     private static final List<String> VALUES = List.of("random", "json");
 
     @Option(names = "--rows", paramLabel = "NAME", split = ",", defaultValue = "open,space,memory",
-        description = "Some of open, start, restart, compacted, space, steady, speed, load, bulk, after-load, memory, large and calls "
-            + "(default: ${DEFAULT-VALUE}).")
+        description = "Some of open, start, restart, compacted, space, steady, speed, load, bulk, after-load, memory, large, calls and "
+            + "archived (default: ${DEFAULT-VALUE}).")
     private List<String> rows;
 
     @Option(names = "--only", paramLabel = "NAME", split = ",", defaultValue = "cairn,rocksdb,lmdb",
