@@ -63,7 +63,7 @@ spec:
                   app.kubernetes.io/name: cairn
       containers:
         - name: cairn
-          image: cairn:0.6.0-SNAPSHOT
+          image: cairn:0.6.0
           command:
             - bash
             - -euc
