@@ -85,7 +85,7 @@ final class ReleasedDataTest {
         "1416d4e0, chain", "1416d4e0, compacted", "b3c22e5c, killed", "b3c22e5c, chain", "b3c22e5c, compacted", "81781d08, killed",
         "81781d08, chain", "81781d08, compacted", "8997e29c, killed", "8997e29c, chain", "8997e29c, compacted", "791052f0, killed",
         "791052f0, chain", "c6c475d9, killed", "c6c475d9, chain", "0.2.0, killed", "0.2.0, chain", "0.2.1, killed", "0.2.1, chain",
-        "0.3.0, killed", "0.3.0, chain", "0.4.0, killed", "0.4.0, chain", "0.5.0, killed", "0.5.0, chain"})
+        "0.3.0, killed", "0.3.0, chain", "0.4.0, killed", "0.4.0, chain", "0.5.0, killed", "0.5.0, chain", "0.6.0, killed", "0.6.0, chain"})
     void shouldOpenASingleNode(final String release, final String name) throws IOException {
         unpack(release);
         checkAndContinue(dir.resolve(name), digest(name), 42, "Rome");
@@ -104,7 +104,7 @@ final class ReleasedDataTest {
     @ParameterizedTest
     @ValueSource(strings = {
         "199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c", "81781d08", "8997e29c",
-        "791052f0", "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0"})
+        "791052f0", "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
     @Tag("full")
     void shouldContinueACluster(final String release) throws IOException {
         unpack(release);
@@ -138,7 +138,8 @@ final class ReleasedDataTest {
         "7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome", "c1a055e0, node, 42, Rome", "ac0424c9, node, 42, Rome",
         "a68ef3c3, node, 42, Rome", "8968940e, node, 42, Rome", "1416d4e0, node, 42, Rome", "b3c22e5c, node, 42, Rome",
         "81781d08, node, 42, Rome", "8997e29c, node, 42, Rome", "791052f0, node, 42, Rome", "c6c475d9, node, 42, Rome",
-        "0.2.0, node, 42, Rome", "0.2.1, node, 42, Rome", "0.3.0, node, 42, Rome", "0.4.0, node, 42, Rome", "0.5.0, node, 42, Rome"})
+        "0.2.0, node, 42, Rome", "0.2.1, node, 42, Rome", "0.3.0, node, 42, Rome", "0.4.0, node, 42, Rome", "0.5.0, node, 42, Rome",
+        "0.6.0, node, 42, Rome"})
     @Tag("full")
     void shouldRestoreTheBackupOfASingleNode(final String release, final String state, final long visits, final String city) throws IOException {
         unpack(release);
@@ -224,7 +225,7 @@ final class ReleasedDataTest {
     @ParameterizedTest
     @ValueSource(strings = {
         "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c", "81781d08", "8997e29c", "791052f0",
-        "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0"})
+        "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
     @Tag("full")
     void shouldAddToABackupAndPruneItAfterTheUpgrade(final String release) throws IOException {
         unpack(release);
@@ -250,7 +251,7 @@ final class ReleasedDataTest {
     @CsvSource({
         "7fa6afe, cluster-backup", "cbeed25c, cluster", "c1a055e0, cluster", "ac0424c9, cluster", "a68ef3c3, cluster", "8968940e, cluster",
         "1416d4e0, cluster", "b3c22e5c, cluster", "81781d08, cluster", "8997e29c, cluster", "791052f0, cluster", "c6c475d9, cluster",
-        "0.2.0, cluster", "0.2.1, cluster", "0.3.0, cluster", "0.4.0, cluster", "0.5.0, cluster"})
+        "0.2.0, cluster", "0.2.1, cluster", "0.3.0, cluster", "0.4.0, cluster", "0.5.0, cluster", "0.6.0, cluster"})
     @Tag("full")
     void shouldRecoverAClusterFromTheBackupOfAMember(final String release, final String state) throws IOException {
         unpack(release);

@@ -49,14 +49,15 @@ final class ReleasedFeaturesTest {
         "81781d08, features", "81781d08, features-checkpoint", "8997e29c, features", "8997e29c, features-checkpoint", "791052f0, features",
         "791052f0, features-checkpoint", "c6c475d9, features", "c6c475d9, features-checkpoint", "0.2.0, features", "0.2.0, features-checkpoint",
         "0.2.1, features", "0.2.1, features-checkpoint", "0.3.0, features", "0.3.0, features-checkpoint",
-        "0.4.0, features", "0.4.0, features-checkpoint", "0.5.0, features", "0.5.0, features-checkpoint"})
+        "0.4.0, features", "0.4.0, features-checkpoint", "0.5.0, features", "0.5.0, features-checkpoint",
+        "0.6.0, features", "0.6.0, features-checkpoint"})
     void shouldOpenASingleNode(final String release, final String name) throws IOException, InterruptedException {
         ReleasedDataTest.unpack(release, dir);
         checkAndContinue(dir.resolve(name));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"81781d08", "8997e29c", "791052f0", "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0"})
+    @ValueSource(strings = {"81781d08", "8997e29c", "791052f0", "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
     @Tag("full")
     void shouldRestoreAndContinueABackupThatFollowedTheLog(final String release) throws IOException, InterruptedException {
         ReleasedDataTest.unpack(release, dir);
