@@ -1,12 +1,15 @@
 package io.cairn.engine.client;
 
 import java.lang.constant.Constable;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /** A value that a caller has passed to a {@link TableMap}, with its encoding at that time. It may be the object that the codec decodes into. */
 final class GivenValue<V> {
     private final TypedTable<?, V> table;
     private final Object value;
+    /** The value for {@code equals}. A buffer is duplicated, because the codec may drain it. */
+    private final Object comparable;
     /** Null if the codec does not take the value. */
     private final byte[] encoded;
     private boolean wasDecodedInto;
@@ -14,6 +17,7 @@ final class GivenValue<V> {
     GivenValue(final TypedTable<?, V> table, final Object value) {
         this.table = table;
         this.value = value;
+        comparable = value instanceof ByteBuffer buffer ? buffer.duplicate() : value;
         encoded = value == null ? null : encodeIfPossible();
     }
 
@@ -35,7 +39,7 @@ final class GivenValue<V> {
         if (stored == value) {
             return isUnchanged();
         }
-        return stored.equals(value) || stored.getClass() == value.getClass() && Arrays.equals(table.encode(stored), encoded);
+        return stored.equals(comparable) || stored.getClass() == value.getClass() && Arrays.equals(table.encode(stored), encoded);
     }
 
     /** Throws if this value was lost by decoding the stored one, which may be null. */
@@ -49,7 +53,18 @@ final class GivenValue<V> {
 
     /** Returns true if encoding has changed the value, as it does if the codec drains a buffer. Call it before a stored value is decoded. */
     boolean isUsedUp() {
-        return !isUnchanged();
+        if (value instanceof Constable || Arrays.equals(encodeIfPossible(), encoded)) {
+            return false;
+        }
+        return !encodingVaries() || encodingChangesCopy();
+    }
+
+    /** If the encodings vary anyway, only the value itself can show a change. */
+    private boolean encodingChangesCopy() {
+        final V copy = table.decodeValue(new byte[0], encoded.clone());
+        final int hashBefore = copy.hashCode();
+        table.encode(copy);
+        return copy.hashCode() != hashBefore;
     }
 
     /** Returns a copy of the value as it was given. Throws if that has overwritten the stored one, which may be null. */

@@ -8,8 +8,11 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A codec may use up the value that it encodes. */
 final class DrainingCodecTest {
@@ -32,6 +35,35 @@ final class DrainingCodecTest {
                 sums.merge(1L, number(5), (old, added) -> number(old.getInt() + added.getInt()));
                 assertEquals(number(5 * i), sums.get(1L));
             }
+        }
+    }
+
+    @Test
+    void shouldMergeTheValueAsItWasGivenIfItsEncodingVaries(@TempDir final Path dir) {
+        final AtomicInteger salt = new AtomicInteger();
+        final Codec<ByteBuffer> codec = Codec.of("salted",
+            value -> ByteBuffer.allocate(Integer.BYTES + value.remaining()).putInt(salt.incrementAndGet()).put(value).array(),
+            bytes -> ByteBuffer.wrap(bytes).position(Integer.BYTES).slice());
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small"))) {
+            final Map<Long, ByteBuffer> sums = cairn.table("sums", KeyCodec.LONG, codec).asMap();
+            for (int i = 1; i <= 3; i++) {
+                sums.merge(1L, number(5), (old, added) -> number(old.getInt() + added.getInt()));
+                assertEquals(number(5 * i), sums.get(1L));
+            }
+        }
+    }
+
+    @Test
+    void shouldCompareABufferAsItWasGiven(@TempDir final Path dir) {
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small"))) {
+            final Codec<ByteBuffer> codec = Codec.of("buffer", DrainingCodecTest::drain, ByteBuffer::wrap);
+            final Map<Long, ByteBuffer> map = cairn.table("buffers", KeyCodec.LONG, codec).asMap();
+            map.put(1L, number(5));
+            assertTrue(map.remove(1L, number(5).asReadOnlyBuffer()));
+
+            map.put(2L, ByteBuffer.allocate(0));
+            assertFalse(map.remove(2L, number(5)));
+            assertTrue(map.containsKey(2L));
         }
     }
 }
