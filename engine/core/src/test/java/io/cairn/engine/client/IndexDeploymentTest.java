@@ -31,6 +31,7 @@ import static io.cairn.engine.client.IndexModel.EMAIL;
 import static io.cairn.engine.client.IndexModel.USERS;
 import static io.cairn.engine.client.KeyCodec.LONG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -220,6 +221,17 @@ final class IndexDeploymentTest {
             raw.in(tx).put(1L, model.get(1L));
         });
         IndexModel.assertMatches(model, users);
+    }
+
+    @Test
+    void shouldLetTheMatchesOfALookupBeAskedForNull() {
+        final TypedTable<Long, User> users = start(List.of(AGE)).users();
+        for (long count = 0; count < 3; count++) {
+            final List<Map.Entry<Long, User>> found = users.by(AGE).findAll(1);
+            assertEquals(count, found.size());
+            assertFalse(found.contains(null));
+            users.put(count, new User("user-" + count, 1));
+        }
     }
 
     @Test
