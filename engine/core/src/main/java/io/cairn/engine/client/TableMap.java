@@ -268,10 +268,9 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
         Objects.requireNonNull(value, "value");
         Objects.requireNonNull(function, "function");
         final GivenValue<V> given = new GivenValue<>(table, value);
-        final boolean isUsedUp = given.isUsedUp();
         return compute(key, (same, old) -> {
             given.requireIntactBeside(old);
-            final V argument = isUsedUp ? given.decodeBeside(old) : value;
+            final V argument = given.isUsedUp() ? given.decodeBeside(old) : value;
             return old == null ? argument : function.apply(old, argument);
         });
     }

@@ -66,4 +66,19 @@ final class DrainingCodecTest {
             assertTrue(map.containsKey(2L));
         }
     }
+
+    @Test
+    void shouldCompareAValueThatHoldsABufferAsItWasGiven(@TempDir final Path dir) {
+        record Blob(ByteBuffer content) {
+        }
+
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small"))) {
+            final Codec<Blob> codec = Codec.of("blob", blob -> drain(blob.content()), bytes -> new Blob(ByteBuffer.wrap(bytes)));
+            final Map<Long, Blob> map = cairn.table("blobs", KeyCodec.LONG, codec).asMap();
+            map.put(1L, new Blob(ByteBuffer.allocate(0)));
+            assertFalse(map.containsValue(new Blob(number(5))));
+            assertFalse(map.remove(1L, new Blob(number(5))));
+            assertTrue(map.remove(1L, new Blob(ByteBuffer.allocate(0))));
+        }
+    }
 }
