@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -178,5 +179,28 @@ final class RefusedRenameTest {
             fixture.checkAll(1, 4, 1);
             assertEquals(List.of(), reopened.recovery().warnings());
         }
+    }
+
+    @Test
+    void shouldReportTheLossOfAnUnnamedSegmentAfterTheOneBeforeItWasNamed() {
+        final WriteAheadLog log = open(fixture, true);
+        log.allocator().doWork();
+        log.allocator().doWork();
+        disk.faults(FULL);
+        long last = 0;
+        while (log.sizeBytes() < 3L * LogFixture.SEGMENT_BYTES) {
+            fixture.appendAll(++last, last, 1);
+        }
+        log.force();
+        final AtomicInteger renames = new AtomicInteger();
+        disk.faults((number, operation, path) ->
+            operation == SimulatedOperation.RENAME && renames.incrementAndGet() > 1 ? StorageException.Kind.IO : null);
+        fixture.appendAll(last + 1, last + 1, 1);
+        assertThrows(WalException.class, log::force);
+
+        disk.powerLoss(1);
+        disk.faults(FaultPlan.NONE);
+        disk.damageByLoss(segments().get(2));
+        assertEquals(WalException.Kind.CORRUPT, assertThrows(WalException.class, () -> open(fixture, true)).kind());
     }
 }

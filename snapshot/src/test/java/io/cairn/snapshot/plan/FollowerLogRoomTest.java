@@ -23,10 +23,11 @@ final class FollowerLogRoomTest {
         use.awaitsCommit = awaitsCommit;
 
         // The first plan finds the volume short, and waits for what that frees.
-        planner.plan();
-        planner.plan();
-
         final SpaceTerms terms = planner.budget.terms;
+        planner.plan();
+        assertEquals(terms.takenBytes + terms.margin / 2, planner.plan.logMustLeaveBytes);
+
+        planner.plan();
         assertEquals(terms.takenBytes + (awaitsCommit ? 0 : terms.margin / 2), planner.plan.logMustLeaveBytes);
     }
 }

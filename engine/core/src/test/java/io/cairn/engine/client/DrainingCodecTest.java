@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A codec may use up the value that it encodes. */
@@ -79,6 +80,18 @@ final class DrainingCodecTest {
             assertFalse(map.containsValue(new Blob(number(5))));
             assertFalse(map.remove(1L, new Blob(number(5))));
             assertTrue(map.remove(1L, new Blob(ByteBuffer.allocate(0))));
+        }
+    }
+
+    @Test
+    void shouldRefuseToMergeIfTheCopyWouldOverwriteTheStoredValue(@TempDir final Path dir) {
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small"))) {
+            final ByteBuffer reused = number(0);
+            final Codec<ByteBuffer> codec = Codec.of("buffer", DrainingCodecTest::drain, bytes -> reused.clear().put(bytes).flip());
+            final Map<Long, ByteBuffer> sums = cairn.table("sums", KeyCodec.LONG, codec).asMap();
+            sums.put(1L, number(7));
+            assertThrows(IllegalArgumentException.class, () -> sums.merge(1L, number(5), (old, added) -> number(old.getInt(0) + added.getInt(0))));
+            assertEquals(number(7), sums.get(1L));
         }
     }
 }
