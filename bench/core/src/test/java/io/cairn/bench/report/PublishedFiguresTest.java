@@ -10,10 +10,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,28 +22,35 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Checks that the tables and the chart of the manual show the results in {@code bench/figures}. With {@code -Dfigures.from=DIR} it first loads new
+ * Checks that the tables and charts of the manual show the results in {@code bench/figures}. With {@code -Dfigures.from=DIR} it first loads new
  * results from that directory and rewrites the pages, which is the last step of {@code bench/figures/measure}.
  */
 class PublishedFiguresTest {
     private static final Path ROOT = Path.of(System.getProperty("basedir", "."), "..", "..").toAbsolutePath().normalize();
     private static final Path RUNS = ROOT.resolve("bench/figures/runs.tsv");
-    private static final Path CURVES = ROOT.resolve("bench/figures/latency.json");
-    private static final Path CHART = ROOT.resolve("docs/latency.svg");
+    private static final List<Picture> CHARTS = List.of(
+        new Picture("latency", FigureCharts::curvesOf, FigureCharts::percentiles), new Picture("rates", FigureCharts::totalsOf, FigureCharts::rates));
     private static final String README = "README.md";
     private static final String BENCHMARKS = "docs/benchmarks.md";
     private static final Pattern TABLE = Pattern.compile("(<!--table:([a-z-]+)-->\n).*?(<!--end-->)", Pattern.DOTALL);
-    private static final String STYLE = """
-        <style>text{font-family:system-ui,Helvetica,Arial,sans-serif}.grid{stroke:#dfe4ea}.grid.minor{stroke:#eef1f4}
-        .tick,.axis{fill:#5b6877;font-size:12px}.curve{fill:none;stroke:currentColor;stroke-width:2.4;stroke-linejoin:round}
-        .curve.floor{stroke-width:1.6;stroke-dasharray:6 5}.end{fill:currentColor}.name{fill:currentColor;font-size:12.5px}.off{display:none}
-        .leader{fill:none;stroke:currentColor;opacity:.55;stroke-dasharray:1 3}
-        .c0{color:#1f6feb}.c1{color:#0b8f6a}.c2{color:#d0501b}.c3{color:#8a3ffc}.floor{color:#6b7682}</style>
-        <rect width="100%" height="100%" fill="#fff"/>
-        """;
 
     private static List<FigureTable> tables;
     private static MeasuredRuns runs;
+
+    /** The chart of a benchmark, and the part of its results from which the chart is drawn. */
+    private record Picture(String benchmark, UnaryOperator<Document> keptPart, BiFunction<Document, String, String> drawing) {
+        Path data() {
+            return ROOT.resolve("bench/figures/" + benchmark + ".json");
+        }
+
+        Path image() {
+            return ROOT.resolve("docs/" + benchmark + ".svg");
+        }
+
+        String draw() throws IOException {
+            return drawing.apply(document(data()), runs.sources.get(benchmark).commit());
+        }
+    }
 
     @BeforeAll
     static void readResults() throws IOException {
@@ -56,21 +64,16 @@ class PublishedFiguresTest {
     private static void update(final Path directory) throws IOException {
         runs.load(directory);
         runs.write(RUNS, figure -> tables.stream().flatMap(table -> table.rows().stream()).anyMatch(row -> row.figure().match(figure).isPresent()));
-        if (Files.exists(directory.resolve("latency.json"))) {
-            writeCurves(document(directory.resolve("latency.json")));
+        for (final Picture chart : CHARTS) {
+            final Path results = directory.resolve(chart.benchmark + ".json");
+            if (Files.exists(results)) {
+                Files.writeString(chart.data(), Json.writeCompact(chart.keptPart.apply(document(results)).toJson()) + '\n');
+            }
+            Files.writeString(chart.image(), chart.draw());
         }
-        Files.writeString(CHART, chart());
         for (final String page : List.of(README, BENCHMARKS)) {
             Files.writeString(ROOT.resolve(page), withTables(page));
         }
-    }
-
-    /** The chart has only puts at a fixed rate, and so only the baseline at that rate. */
-    private static void writeCurves(final Document all) throws IOException {
-        final List<Baseline> baselines = all.baselines().stream().filter(floor -> Baseline.GROUP_COMMIT.equals(floor.name())).toList();
-        final Document curves =
-            new Document(all.command(), all.profile(), all.durability(), Map.of(), all.machine(), all.results(), baselines, all.runs(), Map.of());
-        Files.writeString(CURVES, Json.writeCompact(curves.toJson()) + '\n');
     }
 
     @ParameterizedTest
@@ -130,8 +133,10 @@ class PublishedFiguresTest {
     }
 
     @Test
-    void shouldDrawTheChartFromTheMeasuredRun() throws IOException {
-        assertEquals(chart(), Files.readString(CHART), "the chart is generated: run bench/figures/measure --pages");
+    void shouldDrawTheChartsFromTheMeasuredRuns() throws IOException {
+        for (final Picture chart : CHARTS) {
+            assertEquals(chart.draw(), Files.readString(chart.image()), "the charts are generated: run bench/figures/measure --pages");
+        }
     }
 
     @Test
@@ -177,21 +182,5 @@ class PublishedFiguresTest {
 
     private static Document document(final Path file) throws IOException {
         return Document.fromJson(Json.read(Files.readString(file)));
-    }
-
-    /** Every curve is the median of its runs, as in the reports. */
-    private static String chart() throws IOException {
-        final Document document = document(CURVES);
-        final List<PercentileChart.Series> curves = new ArrayList<>();
-        for (final Result result : document.results()) {
-            final long calls = MetricComparison.fewestCalls(document.runsOf(result).stream());
-            curves.add(new PercentileChart.Series(result.label(), "c" + curves.size(), document.medianLatency(result), calls));
-        }
-        for (final Baseline floor : document.baselines()) {
-            curves.add(new PercentileChart.Series(floor.label(), "floor", floor.medianLatency(), floor.fewestSamples()));
-        }
-        return new PercentileChart(curves).draw().replaceFirst("<svg ", "<svg xmlns=\"http://www.w3.org/2000/svg\" ")
-            .replaceFirst("\\R", '\n' + STYLE).replace("</svg>", "<text class=\"tick\" text-anchor=\"end\" x=\"990\" y=\"494\">measured on "
-            + runs.sources.get("latency").commit() + "</text>\n</svg>");
     }
 }
