@@ -1,98 +1,131 @@
 package io.cairn.engine.client;
 
 import java.lang.constant.Constable;
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import java.util.Arrays;
+import java.util.Objects;
 
-/** A value that a caller has passed to a {@link TableMap}, with its encoding at that time. It may be the object that the codec decodes into. */
+/**
+ * A value that a caller has passed to a {@link TableMap}, to be set beside stored ones. Decoding those overwrites it if it is the object that the
+ * codec reuses. Encoding it first would keep its content, but empties it if the codec drains a buffer.
+ *
+ * <p>So it is encoded first only if it is known as the codec's object, or if a comparison needs its encoding anyway. Otherwise its hash code shows
+ * whether it was overwritten.
+ */
 final class GivenValue<V> {
+    /** The given value that a codec last returned on this thread. */
+    private static final ThreadLocal<Reference<Object>> RETURNED = ThreadLocal.withInitial(() -> new WeakReference<>(null));
+
     private final TypedTable<?, V> table;
     private final Object value;
-    /** Null if the codec does not take the value. */
-    private final byte[] encoded;
-    /** True if encoding has changed the value, as it does if the codec drains a buffer. */
-    private final boolean isUsedUp;
-    /** The value, or a decoded copy if it is used up. */
-    private final Object comparable;
-    private boolean wasDecodedInto;
+    private final int hash;
+    /** The encoding of the value as it was given. Null until it is needed, or if the codec does not take the value. */
+    private byte[] encoded;
+    private boolean wasReturned;
 
     GivenValue(final TypedTable<?, V> table, final Object value) {
         this.table = table;
         this.value = value;
-        encoded = value == null ? null : encodeIfPossible(value);
-        isUsedUp = encoded != null && encodingHasChangedValue();
-        comparable = isUsedUp ? decodeCopy() : value;
+        hash = hashOfValue();
+    }
+
+    static <V> GivenValue<V> ofRow(final TypedTable<?, V> table, final KeyValueTable.Row row) {
+        final GivenValue<V> given = new GivenValue<>(table, table.decodeValue(row.key(), row.value().clone()));
+        given.encoded = row.value();
+        return given;
+    }
+
+    /** Also compares the encodings, because arrays and many other values have no {@code equals} that holds for a decoded copy. */
+    boolean matches(final byte[] key, final byte[] bytes) {
+        if (bytes == null || value == null) {
+            return false;
+        }
+        final boolean lacksEquals = hash == System.identityHashCode(value);
+        if (lacksEquals) {
+            keepEncoding();
+        }
+        final V stored = decode(key, bytes);
+        if (stored == value) {
+            return Arrays.equals(bytes, encoded) || isUnchanged();
+        }
+        if (stored == null) {
+            return false;
+        }
+        // An earlier comparison may have drained the value.
+        if (stored.equals(value) && hashOfValue() == hash) {
+            return true;
+        }
+        if (stored.getClass() != value.getClass()) {
+            return false;
+        }
+        keepEncoding();
+        return Arrays.equals(bytes, encoded) || Arrays.equals(table.encode(stored), encoded);
+    }
+
+    /** Decodes a stored value, which may be null. Throws if this one is lost by that, or was by an earlier attempt. */
+    V decodeBeside(final byte[] key, final byte[] bytes) {
+        final V stored = bytes == null ? null : decode(key, bytes);
+        final boolean isStoredAsGiven = bytes != null && Arrays.equals(bytes, encoded);
+        if (wasReturned && !isStoredAsGiven && !isUnchanged()) {
+            throw new IllegalArgumentException(
+                "table '" + table.raw().name() + "': the codec has decoded the stored value into the object that merge was given; pass a copy");
+        }
+        return stored;
+    }
+
+    private V decode(final byte[] key, final byte[] bytes) {
+        // Strings, boxed numbers and enums are never overwritten.
+        if (value instanceof Constable) {
+            return table.decodeValue(key, bytes);
+        }
+        final boolean isKnown = RETURNED.get().get() == value;
+        if (isKnown) {
+            keepEncoding();
+        }
+        final V stored = table.decodeValue(key, bytes);
+        wasReturned |= stored == value;
+        if (wasReturned && !isKnown) {
+            RETURNED.set(new WeakReference<>(value));
+        }
+        return stored;
+    }
+
+    /** A value needs no working hash code. That of a cyclic object may never end. */
+    private int hashOfValue() {
+        try {
+            return Objects.hashCode(value);
+        } catch (final RuntimeException | StackOverflowError unsupported) {
+            return System.identityHashCode(value);
+        }
+    }
+
+    private void keepEncoding() {
+        if (encoded == null && !wasReturned) {
+            encoded = encodeIfPossible();
+        }
     }
 
     /** A map may be asked for an object of any type. */
     @SuppressWarnings("unchecked")
-    private byte[] encodeIfPossible(final Object object) {
+    private byte[] encodeIfPossible() {
         try {
-            return table.encodeToKeep((V)object);
+            return table.encodeToKeep((V)value);
         } catch (final RuntimeException notAValue) {
             return null;
         }
     }
 
-    /** Also compares the encodings, because arrays and many other values have no {@code equals} that holds for a decoded copy. */
-    boolean matches(final V stored) {
-        if (stored == null || value == null) {
-            return false;
+    /** The codec has returned this very object, so it is either a constant or reused. */
+    private boolean isUnchanged() {
+        if (encoded == null || value instanceof Constable) {
+            return hashOfValue() == hash;
         }
-        if (stored == comparable) {
-            return isUnchanged(stored);
-        }
-        return stored.equals(comparable) || stored.getClass() == value.getClass() && Arrays.equals(table.encode(stored), encoded);
-    }
-
-    /** Throws if this value was lost by decoding the stored one, which may be null. */
-    void requireIntactBeside(final V stored) {
-        wasDecodedInto |= stored == value;
-        if (wasDecodedInto && !isUnchanged(value)) {
-            throw new IllegalArgumentException(
-                "table '" + table.raw().name() + "': the codec has decoded the stored value into the object that merge was given; pass a copy");
-        }
-    }
-
-    boolean isUsedUp() {
-        return isUsedUp;
-    }
-
-    private boolean encodingHasChangedValue() {
-        if (value instanceof Constable || Arrays.equals(encodeIfPossible(value), encoded)) {
-            return false;
-        }
-        return !encodingVaries() || encodingChangesCopy();
-    }
-
-    /** If the encodings vary anyway, only the value itself can show a change. */
-    private boolean encodingChangesCopy() {
-        final V copy = decodeCopy();
-        final int hashBefore = copy.hashCode();
-        table.encode(copy);
-        return copy.hashCode() != hashBefore;
-    }
-
-    /** Returns a copy of the value as it was given. Throws if that has overwritten the stored one, which may be null. */
-    V decodeBeside(final V stored) {
-        final V copy = decodeCopy();
-        if (copy == stored) {
-            throw new IllegalArgumentException(
-                "table '" + table.raw().name() + "': merge needs a codec that leaves what it encodes unchanged, or decodes into new objects");
-        }
-        return copy;
-    }
-
-    /** The codec has returned this very object, so it is either a constant or reused. Strings, boxed numbers and enums are never overwritten. */
-    private boolean isUnchanged(final Object object) {
-        return object instanceof Constable || Arrays.equals(encodeIfPossible(object), encoded) || encodingVaries();
+        return Arrays.equals(encodeIfPossible(), encoded) || encodingVaries();
     }
 
     /** Another encoding proves no change if the given value does not get its first one again either, as with a random IV or a timestamp. */
     private boolean encodingVaries() {
-        return encoded != null && !Arrays.equals(table.encode(decodeCopy()), encoded);
-    }
-
-    private V decodeCopy() {
-        return table.decodeValue(new byte[0], encoded.clone());
+        return !Arrays.equals(table.encode(table.decodeValue(new byte[0], encoded.clone())), encoded);
     }
 }

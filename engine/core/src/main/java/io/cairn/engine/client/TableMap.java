@@ -149,13 +149,15 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     }
 
     boolean contains(final Object key, final Object value) {
-        return new GivenValue<>(table, value).matches(get(key));
+        final GivenValue<V> given = new GivenValue<>(table, value);
+        final byte[] bytes = encodeKey(key);
+        return given.matches(bytes, read(bytes));
     }
 
     @Override
     public boolean containsValue(final Object value) {
         final GivenValue<V> wanted = new GivenValue<>(table, Objects.requireNonNull(value, "value"));
-        return table.stream(range()).anyMatch(entry -> wanted.matches(entry.getValue()));
+        return PagedIterator.ofRows(range(), table.raw()::page).stream().anyMatch(row -> wanted.matches(row.key(), row.value()));
     }
 
     @Override
@@ -231,23 +233,30 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
 
     /** Removes a row unless its value has changed since it was read. */
     boolean removeIfUnchanged(final Row row) {
-        return swapIfSame(row.key(), table.decodeValue(row.key(), row.value()), null);
+        return swapIfMatched(row.key(), GivenValue.ofRow(table, row), null);
     }
 
     private boolean swapIfSame(final byte[] key, final Object expected, final byte[] wanted) {
-        final GivenValue<V> given = new GivenValue<>(table, expected);
-        final Predicate<byte[]> isExpected = stored -> given.matches(table.decodeValue(key, stored));
+        return swapIfMatched(key, new GivenValue<>(table, expected), wanted);
+    }
+
+    private boolean swapIfMatched(final byte[] key, final GivenValue<V> given, final byte[] wanted) {
+        final Predicate<byte[]> isExpected = stored -> given.matches(key, stored);
         return isExpected.test(update(key, stored -> isExpected.test(stored) ? wanted : stored));
     }
 
     @Override
     public V compute(final K key, final BiFunction<? super K, ? super V, ? extends V> function) {
-        Objects.requireNonNull(function, "function");
+        return computeDecoding(key, table::decodeValue, Objects.requireNonNull(function, "function"));
+    }
+
+    private V computeDecoding(
+        final K key, final BiFunction<byte[], byte[], V> decoder, final BiFunction<? super K, ? super V, ? extends V> function) {
         final byte[] bytes = encodeKey(key);
         final Map.Entry<K, V> result = new SimpleEntry<>(key, null);
         update(bytes, stored -> {
             // Decode a copy: Codec.BYTES hands out its argument, which the function may change, and the write must still expect the old bytes.
-            result.setValue(function.apply(key, table.decodeValue(bytes, stored == null ? null : stored.clone())));
+            result.setValue(function.apply(key, decoder.apply(bytes, stored == null ? null : stored.clone())));
             if (result.getValue() == null) {
                 return null;
             }
@@ -268,11 +277,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
         Objects.requireNonNull(value, "value");
         Objects.requireNonNull(function, "function");
         final GivenValue<V> given = new GivenValue<>(table, value);
-        return compute(key, (same, old) -> {
-            given.requireIntactBeside(old);
-            final V argument = given.isUsedUp() ? given.decodeBeside(old) : value;
-            return old == null ? argument : function.apply(old, argument);
-        });
+        return computeDecoding(key, given::decodeBeside, (same, old) -> old == null ? value : function.apply(old, value));
     }
 
     @Override

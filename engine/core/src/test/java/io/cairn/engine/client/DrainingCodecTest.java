@@ -12,7 +12,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A codec may use up the value that it encodes. */
@@ -84,14 +83,35 @@ final class DrainingCodecTest {
     }
 
     @Test
-    void shouldRefuseToMergeIfTheCopyWouldOverwriteTheStoredValue(@TempDir final Path dir) {
+    void shouldMergeIfTheCodecAlsoReusesItsBuffer(@TempDir final Path dir) {
         try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small"))) {
             final ByteBuffer reused = number(0);
             final Codec<ByteBuffer> codec = Codec.of("buffer", DrainingCodecTest::drain, bytes -> reused.clear().put(bytes).flip());
             final Map<Long, ByteBuffer> sums = cairn.table("sums", KeyCodec.LONG, codec).asMap();
             sums.put(1L, number(7));
-            assertThrows(IllegalArgumentException.class, () -> sums.merge(1L, number(5), (old, added) -> number(old.getInt(0) + added.getInt(0))));
-            assertEquals(number(7), sums.get(1L));
+            sums.merge(1L, number(5), (old, added) -> number(old.getInt(0) + added.getInt(0)));
+            for (long key = 2; key <= 3; key++) {
+                final ByteBuffer own = sums.get(1L);
+                assertTrue(sums.entrySet().contains(Map.entry(1L, own)));
+                sums.put(key, own);
+                assertEquals(number(12), sums.get(key));
+            }
+        }
+    }
+
+    @Test
+    void shouldNotDrainAValueThatMatchesOrIsOnlyMerged(@TempDir final Path dir) {
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small"))) {
+            final Codec<ByteBuffer> codec = Codec.of("buffer", DrainingCodecTest::drain, ByteBuffer::wrap);
+            final Map<Long, ByteBuffer> map = cairn.table("buffers", KeyCodec.LONG, codec).asMap();
+            final ByteBuffer five = number(5);
+            map.put(1L, number(5));
+
+            assertTrue(map.containsValue(five));
+            assertFalse(map.remove(2L, five));
+            assertTrue(map.replace(1L, five, number(1)));
+            map.merge(1L, five, (old, added) -> number(old.getInt(0) + added.getInt(0)));
+            assertEquals(number(5), five);
         }
     }
 }

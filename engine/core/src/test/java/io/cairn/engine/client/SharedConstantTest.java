@@ -10,6 +10,7 @@ import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -57,6 +58,43 @@ final class SharedConstantTest {
         assertTrue(map.remove(1, one));
         assertTrue(map.entrySet().removeIf(row -> true));
         assertEquals(0, map.size());
+    }
+
+    @Test
+    void shouldNotMatchAForeignValueThatTheCodecEncodesButCannotDecode() {
+        final AtomicInteger calls = new AtomicInteger();
+        final Codec<Object> codec = Codec.STRING.map(value -> calls.incrementAndGet() + ":" + value, text -> new BigDecimal(text.split(":")[1]));
+        final Map<Integer, Object> map = cairn.table("numbers", KeyCodec.INT, codec.named("numbers")).asMap();
+        map.put(1, BigDecimal.TEN);
+
+        assertFalse(map.containsValue(List.of("ten")));
+        assertFalse(map.remove(1, List.of("ten")));
+    }
+
+    @Test
+    void shouldTellCollidingValuesApartInAnObjectKnownAsReused() {
+        final List<String> reused = Arrays.asList("");
+        final Codec<List<String>> codec = Codec.STRING.map(list -> list.get(0), text -> {
+            reused.set(0, text);
+            return reused;
+        });
+        final Map<Integer, List<String>> map = cairn.table("words", KeyCodec.INT, codec.named("word")).asMap();
+        map.put(1, List.of("Aa"));
+        assertTrue(map.containsValue(map.get(1)));
+
+        reused.set(0, "BB");
+        assertFalse(map.remove(1, reused));
+    }
+
+    @Test
+    void shouldMergeAValueWhoseHashCodeNeverEnds() {
+        final List<Object> cyclic = new ArrayList<>();
+        cyclic.add(cyclic);
+        final Codec<List<Object>> codec = Codec.STRING.map(list -> "cyclic", text -> List.of());
+        final Map<Integer, List<Object>> map = cairn.table("cycles", KeyCodec.INT, codec.named("cycle")).asMap();
+
+        map.merge(1, cyclic, (old, given) -> given);
+        assertTrue(map.containsKey(1));
     }
 
     private TypedTable<Integer, List<String>> tags() {
