@@ -41,13 +41,12 @@ final class GivenValue<V> {
         if (bytes == null || value == null) {
             return false;
         }
-        final boolean lacksEquals = hash == System.identityHashCode(value);
-        if (lacksEquals) {
+        if (isComparedByEncoding()) {
             keepEncoding();
         }
         final V stored = decode(key, bytes);
         if (stored == value) {
-            return Arrays.equals(bytes, encoded) || isUnchanged();
+            return Arrays.equals(bytes, encoded) || isUnchanged(key, bytes);
         }
         if (stored == null) {
             return false;
@@ -67,7 +66,7 @@ final class GivenValue<V> {
     V decodeBeside(final byte[] key, final byte[] bytes) {
         final V stored = bytes == null ? null : decode(key, bytes);
         final boolean isStoredAsGiven = bytes != null && Arrays.equals(bytes, encoded);
-        if (wasReturned && !isStoredAsGiven && !isUnchanged()) {
+        if (wasReturned && !isStoredAsGiven && !isUnchanged(key, bytes)) {
             throw new IllegalArgumentException(
                 "table '" + table.raw().name() + "': the codec has decoded the stored value into the object that merge was given; pass a copy");
         }
@@ -77,18 +76,30 @@ final class GivenValue<V> {
     private V decode(final byte[] key, final byte[] bytes) {
         // Strings, boxed numbers and enums are never overwritten.
         if (value instanceof Constable) {
-            return table.decodeValue(key, bytes);
+            return table.decodeValue(key, bytes.clone());
         }
         final boolean isKnown = RETURNED.get().get() == value;
         if (isKnown) {
             keepEncoding();
         }
-        final V stored = table.decodeValue(key, bytes);
+        final V stored = table.decodeValue(key, bytes.clone());
         wasReturned |= stored == value;
         if (wasReturned && !isKnown) {
             RETURNED.set(new WeakReference<>(value));
         }
         return stored;
+    }
+
+    /** A subclass, such as a stream, may be decoded as another class, and is then never encoded for a comparison. */
+    private boolean isComparedByEncoding() {
+        if (hash != System.identityHashCode(value) || value.getClass().getSuperclass() != Object.class) {
+            return false;
+        }
+        try {
+            return value.getClass().getMethod("equals", Object.class).getDeclaringClass() == Object.class;
+        } catch (final NoSuchMethodException ex) {
+            throw new AssertionError(ex);
+        }
     }
 
     /** A value needs no working hash code. That of a cyclic object may never end. */
@@ -117,11 +128,18 @@ final class GivenValue<V> {
     }
 
     /** The codec has returned this very object, so it is either a constant or reused. */
-    private boolean isUnchanged() {
+    private boolean isUnchanged(final byte[] key, final byte[] bytes) {
         if (encoded == null || value instanceof Constable) {
-            return hashOfValue() == hash;
+            return hashOfValue() == hash || hashVaries(key, bytes);
         }
         return Arrays.equals(encodeIfPossible(), encoded) || encodingVaries();
+    }
+
+    /** Another hash code proves no change if the same bytes do not give the same one again, as with a list of arrays. */
+    private boolean hashVaries(final byte[] key, final byte[] bytes) {
+        final int before = hashOfValue();
+        table.decodeValue(key, bytes == null ? null : bytes.clone());
+        return hashOfValue() != before;
     }
 
     /** Another encoding proves no change if the given value does not get its first one again either, as with a random IV or a timestamp. */

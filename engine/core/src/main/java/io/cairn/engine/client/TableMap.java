@@ -300,8 +300,9 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
         return PagedIterator.ofRows(range(), table.raw()::page);
     }
 
+    /** Decodes a copy, because the codec may change its input, and a conditional write needs the row as it was read. */
     Map.Entry<K, V> decode(final Row row) {
-        return table.entry(row.key(), row.value());
+        return table.entry(row.key(), row.value().clone());
     }
 
     @Override

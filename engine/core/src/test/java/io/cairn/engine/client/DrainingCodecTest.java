@@ -5,6 +5,9 @@ import io.cairn.engine.EngineContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
@@ -50,6 +53,32 @@ final class DrainingCodecTest {
                 sums.merge(1L, number(5), (old, added) -> number(old.getInt() + added.getInt()));
                 assertEquals(number(5 * i), sums.get(1L));
             }
+        }
+    }
+
+    @Test
+    void shouldNotDrainAStreamOfAnotherClass() {
+        try (Cairn cairn = Cairn.temporary()) {
+            final Codec<InputStream> codec = Codec.of("stream", InputStream::readAllBytes, ByteArrayInputStream::new);
+            final TypedTable<Long, InputStream> table = cairn.table("streams", KeyCodec.LONG, codec);
+            table.put(1L, new ByteArrayInputStream(new byte[1]));
+            final InputStream given = new BufferedInputStream(new ByteArrayInputStream(new byte[2]));
+
+            assertFalse(table.asMap().containsValue(given));
+            assertEquals(2, codec.encode(given).length);
+        }
+    }
+
+    @Test
+    void shouldCompareRowsAsStoredIfDecodingChangesItsInput() {
+        try (Cairn cairn = Cairn.temporary()) {
+            final Codec<Integer> codec = Codec.of("masked", value -> new byte[] {(byte)(value ^ 1)}, bytes -> (int)(bytes[0] ^= 1));
+            final Map<Long, Integer> map = cairn.table("masked", KeyCodec.LONG, codec).asMap();
+            map.putAll(Map.of(1L, 1, 2L, 2));
+
+            assertFalse(map.containsValue(0));
+            assertTrue(map.entrySet().removeIf(row -> row.getValue() == 1));
+            assertEquals(Map.of(2L, 2), map);
         }
     }
 

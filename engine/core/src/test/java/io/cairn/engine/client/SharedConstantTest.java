@@ -87,6 +87,19 @@ final class SharedConstantTest {
     }
 
     @Test
+    void shouldMatchAReusedObjectWhoseHashCodeVaries() {
+        final List<byte[]> reused = Arrays.asList(new byte[][] {null});
+        final Codec<List<byte[]>> codec = Codec.BYTES.map(list -> list.get(0), bytes -> {
+            reused.set(0, bytes);
+            return reused;
+        });
+        final Map<Integer, List<byte[]>> map = cairn.table("parts", KeyCodec.INT, codec.named("parts")).asMap();
+        map.put(1, List.of(new byte[] {7}));
+
+        assertTrue(map.remove(1, map.get(1)));
+    }
+
+    @Test
     void shouldMergeAValueWhoseHashCodeNeverEnds() {
         final List<Object> cyclic = new ArrayList<>();
         cyclic.add(cyclic);
