@@ -137,6 +137,8 @@ final class TimeToLiveTest {
     private void passUnnoticed(final long ms) {
         passedMs.addAndGet(ms);
         wallMs.addAndGet(ms);
+        // The engine's thread may be in a cycle that has read the clocks already, and would give the next put that time.
+        put("other", HOUR_MS);
     }
 
     @Test
