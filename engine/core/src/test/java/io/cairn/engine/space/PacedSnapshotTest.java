@@ -318,7 +318,12 @@ final class PacedSnapshotTest {
             store.put(VolumeRig.key(0), new byte[900_000]);
 
             assertTrue(EngineAccess.snapshots(engine).newestIndex() > 0, "the write needed the snapshot's pages");
-            IntStream.range(0, 1_000).forEach(cycle -> engine.doWork());
+            // The Snapshotter's own thread releases the captured state, some time after it has published the snapshot.
+            final long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+            while (EngineInternals.positions(engine).isFreeingPages && System.nanoTime() < deadlineNs) {
+                engine.doWork();
+                LockSupport.parkNanos(100_000);
+            }
             assertFalse(EngineInternals.positions(engine).isFreeingPages, "a full state refuses at once again");
         }
     }
