@@ -1,10 +1,11 @@
 package io.cairn.engine.client;
 
+import java.io.Serializable;
 import java.lang.constant.Constable;
-import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * A value that a caller has passed to a {@link TableMap}, to be set beside stored ones. Decoding those overwrites it if it is the object that the
@@ -14,24 +15,31 @@ import java.util.Objects;
  * whether it was overwritten.
  */
 final class GivenValue<V> {
-    /** The given value that a codec last returned on this thread. */
-    private static final ThreadLocal<Reference<Object>> RETURNED = ThreadLocal.withInitial(() -> new WeakReference<>(null));
+    private static final Set<Class<?>> MARKERS = Set.of(Serializable.class, Cloneable.class);
+    /** The given value that a codec last returned on this thread, and that codec. */
+    private static final ThreadLocal<WeakReference<Object>> RETURNED = ThreadLocal.withInitial(() -> new WeakReference<>(null));
+    private static final ThreadLocal<WeakReference<Object>> RETURNED_BY = ThreadLocal.withInitial(() -> new WeakReference<>(null));
 
     private final TypedTable<?, V> table;
     private final Object value;
+    /** A class that the codec has returned, or null. */
+    private final Class<?> decodedClass;
     private final int hash;
+    /** Null until it is needed. */
+    private Boolean isComparedByEncoding;
     /** The encoding of the value as it was given. Null until it is needed, or if the codec does not take the value. */
     private byte[] encoded;
     private boolean wasReturned;
 
-    GivenValue(final TypedTable<?, V> table, final Object value) {
+    GivenValue(final TypedTable<?, V> table, final Object value, final Class<?> decodedClass) {
         this.table = table;
         this.value = value;
+        this.decodedClass = decodedClass;
         hash = hashOfValue();
     }
 
     static <V> GivenValue<V> ofRow(final TypedTable<?, V> table, final KeyValueTable.Row row) {
-        final GivenValue<V> given = new GivenValue<>(table, table.decodeValue(row.key(), row.value().clone()));
+        final GivenValue<V> given = new GivenValue<>(table, table.decodeValue(row.key(), row.value().clone()), null);
         given.encoded = row.value();
         return given;
     }
@@ -41,7 +49,10 @@ final class GivenValue<V> {
         if (bytes == null || value == null) {
             return false;
         }
-        if (isComparedByEncoding()) {
+        if (isComparedByEncoding == null) {
+            isComparedByEncoding = hasDecodedClass() && lacksEquals();
+        }
+        if (isComparedByEncoding) {
             keepEncoding();
         }
         final V stored = decode(key, bytes);
@@ -52,7 +63,7 @@ final class GivenValue<V> {
             return false;
         }
         // An earlier comparison may have drained the value.
-        if (stored.equals(value) && hashOfValue() == hash) {
+        if (stored.equals(value) && !hasOtherHash()) {
             return true;
         }
         if (stored.getClass() != value.getClass()) {
@@ -78,7 +89,7 @@ final class GivenValue<V> {
         if (value instanceof Constable) {
             return table.decodeValue(key, bytes.clone());
         }
-        final boolean isKnown = RETURNED.get().get() == value;
+        final boolean isKnown = RETURNED.get().get() == value && RETURNED_BY.get().get() == table.values();
         if (isKnown) {
             keepEncoding();
         }
@@ -86,27 +97,38 @@ final class GivenValue<V> {
         wasReturned |= stored == value;
         if (wasReturned && !isKnown) {
             RETURNED.set(new WeakReference<>(value));
+            RETURNED_BY.set(new WeakReference<>(table.values()));
         }
         return stored;
     }
 
-    /** A subclass, such as a stream, may be decoded as another class, and is then never encoded for a comparison. */
-    private boolean isComparedByEncoding() {
-        if (hash != System.identityHashCode(value) || value.getClass().getSuperclass() != Object.class) {
+    /** A value with a supertype, such as a stream or an iterator, may be decoded as another class, and is then never encoded for a comparison. */
+    private boolean hasDecodedClass() {
+        final Class<?> type = value.getClass();
+        final boolean hasNoSupertype = type.getSuperclass() == Object.class && MARKERS.containsAll(Arrays.asList(type.getInterfaces()));
+        return hasNoSupertype || type == decodedClass;
+    }
+
+    private boolean lacksEquals() {
+        try {
+            return hash == System.identityHashCode(value) && value.getClass().getMethod("equals", Object.class).getDeclaringClass() == Object.class;
+        } catch (final NoSuchMethodException | LinkageError unknown) {
+            // Another method of the class names a library that is absent.
             return false;
         }
-        try {
-            return value.getClass().getMethod("equals", Object.class).getDeclaringClass() == Object.class;
-        } catch (final NoSuchMethodException ex) {
-            throw new AssertionError(ex);
-        }
+    }
+
+    /** A hash code that differs from call to call shows nothing. */
+    private boolean hasOtherHash() {
+        final int now = hashOfValue();
+        return now != hash && now == hashOfValue();
     }
 
     /** A value needs no working hash code. That of a cyclic object may never end. */
     private int hashOfValue() {
         try {
             return Objects.hashCode(value);
-        } catch (final RuntimeException | StackOverflowError unsupported) {
+        } catch (final RuntimeException | AssertionError | LinkageError | StackOverflowError unsupported) {
             return System.identityHashCode(value);
         }
     }

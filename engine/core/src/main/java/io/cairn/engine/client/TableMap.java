@@ -32,6 +32,8 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     private final Bound low;
     private final Bound high;
     private final boolean isDescending;
+    /** The class of a value that {@link #get} has returned, or null. Any thread may write it, because any such class will do. */
+    private Class<?> decodedClass;
 
     private record Bound(byte[] key, boolean isInclusive) {
     }
@@ -140,7 +142,15 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     @Override
     public V get(final Object key) {
         final byte[] bytes = encodeKey(key);
-        return table.decodeValue(bytes, read(bytes));
+        final V value = table.decodeValue(bytes, read(bytes));
+        if (value != null && decodedClass == null) {
+            decodedClass = value.getClass();
+        }
+        return value;
+    }
+
+    private GivenValue<V> given(final Object value) {
+        return new GivenValue<>(table, value, decodedClass);
     }
 
     @Override
@@ -149,14 +159,14 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     }
 
     boolean contains(final Object key, final Object value) {
-        final GivenValue<V> given = new GivenValue<>(table, value);
+        final GivenValue<V> given = given(value);
         final byte[] bytes = encodeKey(key);
         return given.matches(bytes, read(bytes));
     }
 
     @Override
     public boolean containsValue(final Object value) {
-        final GivenValue<V> wanted = new GivenValue<>(table, Objects.requireNonNull(value, "value"));
+        final GivenValue<V> wanted = given(Objects.requireNonNull(value, "value"));
         return PagedIterator.ofRows(range(), table.raw()::page).stream().anyMatch(row -> wanted.matches(row.key(), row.value()));
     }
 
@@ -237,7 +247,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     }
 
     private boolean swapIfSame(final byte[] key, final Object expected, final byte[] wanted) {
-        return swapIfMatched(key, new GivenValue<>(table, expected), wanted);
+        return swapIfMatched(key, given(expected), wanted);
     }
 
     private boolean swapIfMatched(final byte[] key, final GivenValue<V> given, final byte[] wanted) {
@@ -276,7 +286,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     public V merge(final K key, final V value, final BiFunction<? super V, ? super V, ? extends V> function) {
         Objects.requireNonNull(value, "value");
         Objects.requireNonNull(function, "function");
-        final GivenValue<V> given = new GivenValue<>(table, value);
+        final GivenValue<V> given = given(value);
         return computeDecoding(key, given::decodeBeside, (same, old) -> old == null ? value : function.apply(old, value));
     }
 
@@ -300,8 +310,12 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
         return PagedIterator.ofRows(range(), table.raw()::page);
     }
 
-    /** Decodes a copy, because the codec may change its input, and a conditional write needs the row as it was read. */
     Map.Entry<K, V> decode(final Row row) {
+        return table.entry(row.key(), row.value());
+    }
+
+    /** The codec may change its input, and a conditional write needs the row as it was read. */
+    Map.Entry<K, V> decodeCopy(final Row row) {
         return table.entry(row.key(), row.value().clone());
     }
 
@@ -413,7 +427,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
                 return null;
             }
             // Decode first, so that a row that cannot be returned is not lost, and again, because an indexed delete may decode other rows.
-            decode(row);
+            decodeCopy(row);
             if (table.writes().compareAndDelete(row.key(), row.value())) {
                 return decode(row);
             }

@@ -63,8 +63,8 @@ final class TableMapViews {
         /** The row as it was read or last set. The decoded key and value may be objects that their codecs reuse. */
         private transient Row row;
 
-        WritingEntry(final TableMap<K, V> map, final Row row) {
-            super(map.decode(row));
+        WritingEntry(final TableMap<K, V> map, final Row row, final Map.Entry<K, V> decoded) {
+            super(decoded);
             this.row = row;
             this.map = map;
         }
@@ -112,7 +112,7 @@ final class TableMapViews {
 
         @Override
         public Iterator<Map.Entry<K, V>> iterator() {
-            return new ViewIterator<>(map.rowIterator(), row -> new WritingEntry<>(map, row), map::deleteRow);
+            return new ViewIterator<>(map.rowIterator(), row -> new WritingEntry<>(map, row, map.decode(row)), map::deleteRow);
         }
 
         @Override
@@ -132,7 +132,8 @@ final class TableMapViews {
             boolean isChanged = false;
             final Iterator<Row> rows = map.rowIterator();
             while (rows.hasNext()) {
-                final WritingEntry<K, V> entry = new WritingEntry<>(map, rows.next());
+                final Row row = rows.next();
+                final WritingEntry<K, V> entry = new WritingEntry<>(map, row, map.decodeCopy(row));
                 isChanged |= filter.test(entry) && map.removeIfUnchanged(entry.row);
             }
             return isChanged;
