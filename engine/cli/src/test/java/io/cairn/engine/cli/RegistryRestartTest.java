@@ -92,6 +92,7 @@ final class RegistryRestartTest {
             start(id);
             awaitReady(id);
             holdLeases(MIN_READY);
+            awaitClients(id);
         }
         holdLeases(TIME_TO_LIVE);
         IntStream.range(0, CLIENTS).forEach(service -> leases.get(service).put(tables.get(service), new byte[] {(byte)service, 1}, new byte[1]));
@@ -126,6 +127,11 @@ final class RegistryRestartTest {
             TimeUnit.SECONDS.sleep(1);
             assertEquals(0, leases.stream().filter(lease -> lease.state() == Lease.State.LOST).count(), "lost leases");
         }
+    }
+
+    /** A client that is still reconnecting to a member when that becomes the leader keeps a second connection to it. */
+    private void awaitClients(final int id) {
+        Members.await(() -> connections(id) >= CLIENTS);
     }
 
     private void printCost(final String when, final long idleBytes) throws IOException {
