@@ -104,6 +104,8 @@ final class ReadWorkTest {
 
     private void expire() {
         skippedMs.addAndGet(2 * HOUR_MS);
+        // A cycle that has read the clocks already may give the first put the earlier time.
+        store.put(key(0), new byte[1]);
         store.put(key(0), new byte[1]);
     }
 

@@ -60,6 +60,8 @@ final class RemoteCountTest {
 
     private void expire() {
         skippedMs.addAndGet(2 * TIME_TO_LIVE_MS);
+        // A cycle that has read the clocks already may give the first put the earlier time.
+        store.put(new byte[] {1}, new byte[1]);
         store.put(new byte[] {1}, new byte[1]);
     }
 
