@@ -66,6 +66,11 @@ final class PartialMachine implements StateMachine, PartialState {
     }
 
     @Override
+    public boolean hasSessions() {
+        return hasSessions;
+    }
+
+    @Override
     public void apply(final LogEntry entry, final Reply reply) {
         timeMs = entry.timestampMs();
         replay.apply(entry, !isNextCommandInDoubt, reply);

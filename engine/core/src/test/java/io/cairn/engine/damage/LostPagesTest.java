@@ -14,9 +14,11 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.lease.Lease;
 import io.cairn.engine.lease.Leases;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.MachineSnapshot;
@@ -227,6 +229,47 @@ final class LostPagesTest {
                 assertFalse(isAnswered(() -> store.table("new").get(key(2))));
                 assertArrayEquals(value(2), store.transaction(tx -> tx.get(key(2))));
             }
+        }
+    }
+
+    /** A client that resumed at too low a number would have its next commands taken for retries, and acknowledged without effect. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldResumeASessionAtItsNumberOrNotAtAll(final boolean areSessionsLost) throws IOException {
+        try (Cairn store = Cairn.open(smallCache())) {
+            incrementInSession(store, "in the snapshot");
+        }
+        fill(smallCache());
+        try (Cairn store = Cairn.open(smallCache())) {
+            incrementInSession(store, "in the log");
+        }
+        final List<String> names = List.of("in the snapshot", "in the log");
+        try (ChainDamage damage = new ChainDamage(dir, 0)) {
+            damage.hitRoot(dir, areSessionsLost ? "$sessions" : KeyValueStateMachine.DEFAULT_TABLE_NAME);
+            try (Cairn store = Cairn.open(ModelledStore.context(dir))) {
+                assertRefusesWrites(store);
+                names.forEach(name -> assertEquals(!areSessionsLost, isAnswered(() -> assertEquals(2, nextSerial(store, name))), name));
+                assertEquals(1, nextSerial(store, ""));
+            }
+        }
+        try (Cairn store = Cairn.open(smallCache())) {
+            names.forEach(name -> assertEquals(2, nextSerial(store, name), name));
+        }
+    }
+
+    private static void incrementInSession(final Cairn store, final String name) {
+        final WriteBatch batch = new WriteBatch().increment(KeyValueCommands.DEFAULT_TABLE, name.getBytes(US_ASCII), 1);
+        try (EmbeddedClient client = store.engine().newSessionClient(name)) {
+            assertTrue(client.sessionCommand(1, batch.buffer(), 0, batch.lengthBytes()) >= 0);
+            while (client.inFlight() > 0) {
+                client.poll((id, status, index, body, offset, length) -> assertEquals(ApplyStatus.OK, status), 1);
+            }
+        }
+    }
+
+    private static long nextSerial(final Cairn store, final String name) {
+        try (EmbeddedClient client = store.engine().newSessionClient(name)) {
+            return client.session().nextSerial();
         }
     }
 

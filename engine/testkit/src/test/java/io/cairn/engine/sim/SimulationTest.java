@@ -164,6 +164,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 12115295);
     }
 
+    /** A single node starts while it cannot read its sessions. A client resumes one, and goes on with it when the node has recovered. */
+    @Tag("full")
+    @Test
+    void shouldNotResumeASessionWhoseCommandsAreUnknown() {
+        runAll(Reduction.NONE, 13011187);
+    }
+
     /** A backup asks a follower for the log time just after an entry has moved that follower's clock forward. */
     @Tag("full")
     @Test

@@ -202,6 +202,9 @@ public final class EntryApplication {
             if (sessionId != SessionTable.UNKNOWN && sessionName.isEmpty()) {
                 // For compatibility: clients of older releases use the reply's index as their session id.
                 replyIndex = sessionId;
+            } else if (sessionId != SessionTable.UNKNOWN && partial != null && !partial.hasSessions()) {
+                // With too low a number, the client's next commands would count as retries once the sessions are back.
+                reply.only(ReplyStatus.DAMAGED);
             }
         } else if (flags == EntryDescriptor.FLAG_KEEP_ALIVE) {
             reply.only(sessions.keepAlive(EntryDescriptor.sessionId(payload, offset), 0, timestampMs));
