@@ -78,7 +78,7 @@ final class FeatureScenario {
         }
     }
 
-    /** Adds {@link RemoteSubscribers} if the variant of the run has them. Their mirrors read the whole state, which must have no damaged pages. */
+    /** Adds {@link RemoteSubscribers} if the variant of the run has them. Their mirrors read the whole state, so damaged pages must be rare. */
     void addRemoteSubscribers(final MachineUnderTest machine, final SplittableRandom own) {
         final boolean mayMirror = features.isWatch() || machine.isKeyValue() && mix.variant().hasVolume() && !mix.hasPageDamage();
         if (mix.variant().isRemoteWatch() && (mayMirror || machine.events() != null)) {

@@ -13,6 +13,7 @@ import io.cairn.engine.rpc.client.Watches;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 import io.cairn.fsm.CommandChanges;
 import io.cairn.fsm.Event;
+import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.wal.WalException;
 import io.cairn.wal.io.SimulatedCrash;
 import io.cairn.wal.io.StorageException;
@@ -162,7 +163,7 @@ final class RemoteSubscribers {
             try {
                 reading.run();
                 return true;
-            } catch (final SimulatedCrash | WalException | EngineException | StorageException ex) {
+            } catch (final SimulatedCrash | WalException | EngineException | StorageException | DamagedPageException ex) {
                 if (!member.explains(ex)) {
                     throw ex;
                 }

@@ -171,6 +171,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 13011187);
     }
 
+    /** A bit flips in a page on a full volume, and a remote mirror is the first to read it. */
+    @Tag("soak")
+    @Test
+    void shouldLetARemoteMirrorMeetADamagedPage() {
+        runAll(Reduction.NONE, 13014535);
+    }
+
     /** A backup asks a follower for the log time just after an entry has moved that follower's clock forward. */
     @Tag("full")
     @Test
