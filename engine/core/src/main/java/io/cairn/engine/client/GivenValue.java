@@ -44,9 +44,17 @@ final class GivenValue<V> {
         return given;
     }
 
-    /** Also compares the encodings, because arrays and many other values have no {@code equals} that holds for a decoded copy. */
     boolean matches(final byte[] key, final byte[] bytes) {
-        if (bytes == null || value == null) {
+        return bytes != null && matchesConsuming(key, bytes.clone());
+    }
+
+    /**
+     * Also compares the encodings, because arrays and many other values have no {@code equals} that holds for a decoded copy.
+     *
+     * @param row a stored value, which the codec may change.
+     */
+    boolean matchesConsuming(final byte[] key, final byte[] row) {
+        if (value == null) {
             return false;
         }
         if (isComparedByEncoding == null) {
@@ -55,7 +63,8 @@ final class GivenValue<V> {
         if (isComparedByEncoding) {
             keepEncoding();
         }
-        final V stored = decode(key, bytes);
+        final byte[] bytes = keepForComparison(row);
+        final V stored = decode(key, row);
         if (stored == value) {
             return Arrays.equals(bytes, encoded) || isUnchanged(key, bytes);
         }
@@ -73,9 +82,17 @@ final class GivenValue<V> {
         return Arrays.equals(bytes, encoded) || Arrays.equals(table.encode(stored), encoded);
     }
 
+    /** Returns the row's bytes in an array that decoding it leaves alone, or null if they are known to differ from this value's encoding. */
+    private byte[] keepForComparison(final byte[] row) {
+        if (encoded == null) {
+            return row.clone();
+        }
+        return Arrays.equals(row, encoded) ? encoded : null;
+    }
+
     /** Decodes a stored value, which may be null. Throws if this one is lost by that, or was by an earlier attempt. */
     V decodeBeside(final byte[] key, final byte[] bytes) {
-        final V stored = bytes == null ? null : decode(key, bytes);
+        final V stored = bytes == null ? null : decode(key, bytes.clone());
         final boolean isStoredAsGiven = bytes != null && Arrays.equals(bytes, encoded);
         if (wasReturned && !isStoredAsGiven && !isUnchanged(key, bytes)) {
             throw new IllegalArgumentException(
@@ -87,13 +104,13 @@ final class GivenValue<V> {
     private V decode(final byte[] key, final byte[] bytes) {
         // Strings, boxed numbers and enums are never overwritten.
         if (value instanceof Constable) {
-            return table.decodeValue(key, bytes.clone());
+            return table.decodeValue(key, bytes);
         }
         final boolean isKnown = RETURNED.get().get() == value && RETURNED_BY.get().get() == table.values();
         if (isKnown) {
             keepEncoding();
         }
-        final V stored = table.decodeValue(key, bytes.clone());
+        final V stored = table.decodeValue(key, bytes);
         wasReturned |= stored == value;
         if (wasReturned && !isKnown) {
             RETURNED.set(new WeakReference<>(value));

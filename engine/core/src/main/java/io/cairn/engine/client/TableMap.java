@@ -167,7 +167,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     @Override
     public boolean containsValue(final Object value) {
         final GivenValue<V> wanted = given(Objects.requireNonNull(value, "value"));
-        return PagedIterator.ofRows(range(), table.raw()::page).stream().anyMatch(row -> wanted.matches(row.key(), row.value()));
+        return PagedIterator.ofRows(range(), table.raw()::page).stream().anyMatch(row -> wanted.matchesConsuming(row.key(), row.value()));
     }
 
     @Override
