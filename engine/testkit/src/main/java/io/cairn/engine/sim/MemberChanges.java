@@ -8,6 +8,7 @@ import io.cairn.engine.pipeline.replication.PendingChange;
 import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Proposal;
+import io.cairn.engine.raft.Role;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +64,8 @@ final class MemberChanges {
 
     private SimulatedMember moveRemovedMember(final MemberStatus leader) {
         highestTerm = Math.max(highestTerm, leader.term());
-        if (leader.term() < highestTerm || leader.commitIndex() < leader.lastIndex()) {
+        // A member that has just learnt of a later term reports that term, while isLeader() holds until its next poll.
+        if (leader.role() != Role.LEADER || leader.term() < highestTerm || leader.commitIndex() < leader.lastIndex()) {
             return null;
         }
         for (final SimulatedMember member : members) {

@@ -171,6 +171,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 13011187);
     }
 
+    /** A leader wakes from a long pause and steps down. Its configuration lacks a member that was added meanwhile. */
+    @Tag("soak")
+    @Test
+    void shouldNotMoveAMemberThatOnlyADeposedLeaderLacks() {
+        runAll(Reduction.NONE, 13021279);
+    }
+
     /** A bit flips in a page on a full volume, and a remote mirror is the first to read it. */
     @Tag("soak")
     @Test
