@@ -8,7 +8,10 @@ public interface PartialState {
      */
     boolean doubtsSessionCommand();
 
-    /** Returns false if a page of the sessions is lost. The session table then knows only the sessions of the log, and none of their commands. */
+    /**
+     * Returns false if a page of the sessions is lost. The session table then knows only the sessions of the log, and none of their commands. Any
+     * thread may call this.
+     */
     boolean hasSessions();
 
     /** Reads all rows, and returns what is unknown after the last applied entry. */

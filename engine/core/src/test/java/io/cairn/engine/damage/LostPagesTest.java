@@ -249,11 +249,28 @@ final class LostPagesTest {
             try (Cairn store = Cairn.open(ModelledStore.context(dir))) {
                 assertRefusesWrites(store);
                 names.forEach(name -> assertEquals(!areSessionsLost, isAnswered(() -> assertEquals(2, nextSerial(store, name))), name));
+                assertEquals(!areSessionsLost, isAnswered(() -> assertEquals(1, nextSerial(store, "new"))));
                 assertEquals(1, nextSerial(store, ""));
             }
         }
-        try (Cairn store = Cairn.open(smallCache())) {
+        try (Cairn store = Cairn.open(smallCache()); EmbeddedClient late = store.engine().newSessionClient("new")) {
             names.forEach(name -> assertEquals(2, nextSerial(store, name), name));
+            assertEquals(!areSessionsLost, late.session().isResumed());
+        }
+    }
+
+    @Test
+    void shouldNotResumeTheSessionWhoseOpeningMeetsTheDamage() throws IOException {
+        try (Cairn store = Cairn.open(smallCache())) {
+            incrementInSession(store, "billing");
+        }
+        fill(smallCache());
+        try (ChainDamage damage = new ChainDamage(dir, 0); Cairn store = Cairn.open(smallCache().set("state.cache.size", "128k"))) {
+            // Evict the sessions, which the start has read.
+            IntStream.range(0, 2 * ROWS).forEach(i -> store.get(key(i / 2)));
+            damage.hitRoot(dir, "$sessions");
+            assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> nextSerial(store, "billing")).status());
+            assertFalse(isAnswered(() -> nextSerial(store, "billing")));
         }
     }
 

@@ -203,8 +203,8 @@ public final class EntryApplication {
                 // For compatibility: clients of older releases use the reply's index as their session id.
                 replyIndex = sessionId;
             } else if (sessionId != SessionTable.UNKNOWN && partial != null && !partial.hasSessions()) {
-                // With too low a number, the client's next commands would count as retries once the sessions are back.
-                reply.only(ReplyStatus.DAMAGED);
+                // Logged before the loss was known. With too low a number, the client's next commands would count as retries after a recovery.
+                reply.only(ReplyStatus.UNKNOWN);
             }
         } else if (flags == EntryDescriptor.FLAG_KEEP_ALIVE) {
             reply.only(sessions.keepAlive(EntryDescriptor.sessionId(payload, offset), 0, timestampMs));
