@@ -24,7 +24,8 @@ final class GivenValue<V> {
     private final Object value;
     /** A class that the codec has returned, or null. */
     private final Class<?> decodedClass;
-    private final int hash;
+    private int hash;
+    private boolean wasCompared;
     /** Null until it is needed. */
     private Boolean isComparedByEncoding;
     /** The encoding of the value as it was given. Null until it is needed, or if the codec does not take the value. */
@@ -71,8 +72,7 @@ final class GivenValue<V> {
         if (stored == null) {
             return false;
         }
-        // An earlier comparison may have drained the value.
-        if (stored.equals(value) && !hasOtherHash()) {
+        if (isEqualTo(stored)) {
             return true;
         }
         if (stored.getClass() != value.getClass()) {
@@ -80,6 +80,17 @@ final class GivenValue<V> {
         }
         keepEncoding();
         return Arrays.equals(bytes, encoded) || Arrays.equals(table.encode(stored), encoded);
+    }
+
+    /** Encoding or decoding may have changed the value. So may the first {@code equals}, harmlessly, if the value parses itself on demand. */
+    private boolean isEqualTo(final V stored) {
+        if (wasCompared || stored.getClass() != value.getClass() || hasOtherHash()) {
+            return stored.equals(value) && !hasOtherHash();
+        }
+        wasCompared = true;
+        final boolean isEqual = stored.equals(value);
+        hash = hashOfValue();
+        return isEqual;
     }
 
     /** Returns the row's bytes in an array that decoding it leaves alone, or null if they are known to differ from this value's encoding. */

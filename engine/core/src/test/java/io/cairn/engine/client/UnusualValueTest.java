@@ -54,6 +54,32 @@ final class UnusualValueTest {
         }
     }
 
+    /** Its hash code is 0 until something has read its value. */
+    private static final class Lazy implements IntSupplier {
+        private final byte[] bytes;
+        private int parsed;
+
+        Lazy(final byte... bytes) {
+            this.bytes = bytes;
+        }
+
+        @Override
+        public int getAsInt() {
+            parsed = bytes[0];
+            return parsed;
+        }
+
+        @Override
+        public boolean equals(final Object other) {
+            return other instanceof Lazy lazy && lazy.getAsInt() == getAsInt();
+        }
+
+        @Override
+        public int hashCode() {
+            return parsed;
+        }
+    }
+
     /** Names a class that its loader lacks. */
     public static final class Convertible {
         public Cairn convert() {
@@ -104,6 +130,37 @@ final class UnusualValueTest {
     @Test
     void shouldCompareValuesWhoseHashCodeNeverRepeats() {
         checkAmounts(calls::incrementAndGet);
+    }
+
+    @Test
+    void shouldCompareValuesThatParseThemselvesOnDemand() {
+        final Map<Integer, Lazy> map =
+            map("lazy", Codec.BYTES.map(lazy -> new byte[] {(byte)lazy.getAsInt(), (byte)calls.incrementAndGet()}, Lazy::new));
+        map.putAll(Map.of(1, new Lazy((byte)1), 2, new Lazy((byte)2)));
+
+        assertTrue(map.containsValue(new Lazy((byte)2)));
+        assertFalse(map.containsValue(new Lazy((byte)3)));
+        assertTrue(map.remove(1, new Lazy((byte)1)));
+    }
+
+    @Test
+    void shouldCompareARowAsItWasBeforeTheCodecChangedIt() {
+        final Map<Integer, byte[]> map = map("inverted", Codec.BYTES.map(value -> new byte[] {(byte)~value[0]}, bytes -> {
+            bytes[0] = (byte)~bytes[0];
+            return bytes;
+        }));
+        map.put(1, new byte[] {1});
+
+        assertFalse(map.containsValue(new byte[] {~1}));
+        assertTrue(map.containsValue(new byte[] {1}));
+    }
+
+    @Test
+    void shouldFindARowOfWhichTheCodecDecodesOnlyAPart() {
+        final Map<Integer, byte[]> map = map("first", Codec.BYTES.map(value -> value, bytes -> new byte[] {bytes[0]}));
+        map.put(1, new byte[] {1, 2});
+
+        assertTrue(map.containsValue(new byte[] {1, 2}));
     }
 
     @Test
