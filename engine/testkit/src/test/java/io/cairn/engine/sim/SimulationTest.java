@@ -178,6 +178,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 13021279);
     }
 
+    /** On the narrowest path, the first entry of a load is so late that the leader takes the path for a long one. */
+    @Tag("soak")
+    @Test
+    void shouldBoundTheDelayOfAPutIfALeaderMistakesANarrowPathForALongOne() {
+        runAll(Reduction.NONE, 13030417);
+    }
+
     /** A bit flips in a page on a full volume, and a remote mirror is the first to read it. */
     @Tag("soak")
     @Test
