@@ -226,12 +226,18 @@ public final class WalVerifier {
         for (int i = 0; i < SegmentDescriptor.MARK_COUNT; i++) {
             final int offset = SegmentDescriptor.MARKS_OFFSET + i * SegmentDescriptor.SECTOR_LENGTH;
             final long mark = reader.bytes().addressOf(offset, SegmentDescriptor.SECTOR_LENGTH);
-            if (SegmentDescriptor.isMarkValid(mark, reader.id(), reader.limit())) {
+            if (SegmentDescriptor.isMarkValid(mark, reader.id(), reader.limit()) || isFromBeforeRecycling(mark, reader.id())) {
                 verifyZero(reader, offset + SegmentDescriptor.MARK_USED_LENGTH, offset + SegmentDescriptor.SECTOR_CRC_OFFSET);
             } else if (SegmentDescriptor.firstNonZero(mark, SegmentDescriptor.SECTOR_LENGTH) < SegmentDescriptor.SECTOR_LENGTH) {
                 addFinding(reader, offset, -1, "the mark's checksum does not match, or it ends the records outside of their room");
             }
         }
+    }
+
+    /** A power loss can undo the zeroing of a recycled file. Recovery ignores an intact mark with the file's earlier id, and may leave it there. */
+    private static boolean isFromBeforeRecycling(final long mark, final long segmentId) {
+        final long markedId = UnsafeApi.getLong(mark + SegmentDescriptor.MARK_SEGMENT_ID_OFFSET);
+        return markedId < segmentId && SegmentDescriptor.isMarkValid(mark, markedId, Integer.MAX_VALUE);
     }
 
     private void verifyRecords(final SegmentReader reader) {

@@ -185,6 +185,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 13030417);
     }
 
+    /** A power loss brings back a mark from before a segment was recycled, and the node verifies its log at the next start. */
+    @Tag("full")
+    @Test
+    void shouldOpenALogWhoseRecycledSegmentHasAnOldMark() {
+        runAll(Reduction.NONE, 13042012);
+    }
+
     /** A bit flips in a page on a full volume, and a remote mirror is the first to read it. */
     @Tag("soak")
     @Test
