@@ -24,8 +24,7 @@ final class GivenValue<V> {
     private final Object value;
     /** A class that the codec has returned, or null. */
     private final Class<?> decodedClass;
-    private int hash;
-    private boolean wasCompared;
+    private final int hash;
     /** Null until it is needed. */
     private Boolean isComparedByEncoding;
     /** The encoding of the value as it was given. Null until it is needed, or if the codec does not take the value. */
@@ -72,8 +71,8 @@ final class GivenValue<V> {
         if (stored == null) {
             return false;
         }
-        if (isEqualTo(stored)) {
-            return true;
+        if (stored.equals(value)) {
+            return Arrays.equals(bytes, encoded) || !isDrained(key);
         }
         if (stored.getClass() != value.getClass()) {
             return false;
@@ -82,15 +81,9 @@ final class GivenValue<V> {
         return Arrays.equals(bytes, encoded) || Arrays.equals(table.encode(stored), encoded);
     }
 
-    /** Encoding or decoding may have changed the value. So may the first {@code equals}, harmlessly, if the value parses itself on demand. */
-    private boolean isEqualTo(final V stored) {
-        if (wasCompared || stored.getClass() != value.getClass() || hasOtherHash()) {
-            return stored.equals(value) && !hasOtherHash();
-        }
-        wasCompared = true;
-        final boolean isEqual = stored.equals(value);
-        hash = hashOfValue();
-        return isEqual;
+    /** Encoding may have drained the value. One that parses itself on demand can get another hash code too, but still equals its encoding. */
+    private boolean isDrained(final byte[] key) {
+        return encoded != null && hasOtherHash() && !value.equals(table.decodeValue(key, encoded.clone()));
     }
 
     /** Returns the row's bytes in an array that decoding it leaves alone, or null if they are known to differ from this value's encoding. */

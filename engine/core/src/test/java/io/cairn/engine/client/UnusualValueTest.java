@@ -71,7 +71,7 @@ final class UnusualValueTest {
 
         @Override
         public boolean equals(final Object other) {
-            return other instanceof Lazy lazy && lazy.getAsInt() == getAsInt();
+            return other instanceof Lazy lazy && lazy.bytes[0] == bytes[0] && lazy.getAsInt() == getAsInt();
         }
 
         @Override
