@@ -142,6 +142,17 @@ class WalVerifierTest {
         assertEquals(List.of(earlier, later), WalVerifier.verify(new MappedStorageIo(), dir).findings().stream().map(WalFinding::file).toList());
     }
 
+    @Test
+    void shouldReportAPageThatHasOnlyMarksOfAnEarlierSegment() throws IOException {
+        write(200);
+        final List<SegmentSummary> segments = new WalInspector(new MappedStorageIo(), dir).segments();
+        final byte[] earlierBytes = Files.readAllBytes(segments.get(0).file());
+        for (int at = SegmentDescriptor.MARKS_OFFSET; at < SegmentDescriptor.RECORDS_OFFSET; at += SegmentDescriptor.SECTOR_LENGTH) {
+            copySector(earlierBytes, segments.get(1).file(), at);
+        }
+        assertFalse(WalVerifier.verify(new MappedStorageIo(), dir).isGood());
+    }
+
     private static void copySector(final byte[] source, final Path file, final int at) throws IOException {
         try (RandomAccessFile raf = new RandomAccessFile(file.toFile(), "rw")) {
             raf.seek(at);
