@@ -252,6 +252,10 @@ final class LogJudgement {
             log.steps.add(new RecoveryStep(Kind.ZERO, null, before, EndMark.skip(bytes, before.crcState(), log.end.offset(), before.limit())));
             log.last().onZeroedAfter(log.end);
         }
+        if (spare.marks().hasForeign() && spare.marks().sequence() == 0) {
+            // A power loss has undone the recycling in part. No fsync had begun, so no evidence is erased.
+            log.steps.add(new RecoveryStep(Kind.ERASE_MARKS, null, spare.segment(), 0));
+        }
         append(spare);
         return true;
     }

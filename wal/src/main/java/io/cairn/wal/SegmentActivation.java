@@ -42,7 +42,8 @@ final class SegmentActivation {
         if (begun.isActivated() || isUnnamed(begun)) {
             return;
         }
-        begun.region().force(0, SegmentDescriptor.PAGE_LENGTH);
+        // With the mark page, whose zeros may not be durable yet if the file was recycled. Old marks in a named segment are therefore damage.
+        begun.region().force(0, SegmentDescriptor.RECORDS_OFFSET);
         if (!retry() || !tryName(begun)) {
             storageIo.forceDirectory(dir);
             metadata.raiseDurableIndex(begun.baseIndex() - 1);

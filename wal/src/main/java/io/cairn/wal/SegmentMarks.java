@@ -10,8 +10,9 @@ import org.agrona.UnsafeApi;
  * @param sequence the highest sequence number of a valid mark of any generation, or 0.
  * @param announcedIndex the highest index in a mark that announces end marks, or -1. Never above {@link #index()}.
  * @param isUnreadable true if the mark page is unreadable, so that it is unknown which fsyncs had started.
+ * @param hasForeign true if a mark is intact but has another segment's id, as from before the file was recycled.
  */
-record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isUnreadable) {
+record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isUnreadable, boolean hasForeign) {
     /**
      * Reads the mark page and selects the valid mark with the highest index.
      *
@@ -21,11 +22,14 @@ record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isU
         LogEnd last = new LogEnd(-1, 0, 0, 0);
         long announcedIndex = -1;
         long sequence = 0;
+        boolean hasForeign = false;
         final long marks = bytes.addressOf(SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.PAGE_LENGTH);
         final boolean isUnreadable = bytes.describeUnreadable(SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.PAGE_LENGTH) != null;
         for (int i = 0; i < SegmentDescriptor.MARK_COUNT; i++) {
             final long mark = marks + (long)i * SegmentDescriptor.SECTOR_LENGTH;
             if (!SegmentDescriptor.isMarkValid(mark, segment.id(), segment.limit())) {
+                final long markedId = UnsafeApi.getLong(mark + SegmentDescriptor.MARK_SEGMENT_ID_OFFSET);
+                hasForeign |= markedId != segment.id() && SegmentDescriptor.isMarkValid(mark, markedId, Integer.MAX_VALUE);
                 continue;
             }
             sequence = Math.max(sequence, UnsafeApi.getLong(mark + SegmentDescriptor.MARK_SEQUENCE_OFFSET));
@@ -44,7 +48,7 @@ record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isU
                     UnsafeApi.getInt(mark + SegmentDescriptor.MARK_END_OFFSET));
             }
         }
-        return new SegmentMarks(last, sequence, announcedIndex, isUnreadable);
+        return new SegmentMarks(last, sequence, announcedIndex, isUnreadable, hasForeign);
     }
 
     /** Returns the highest index for which an fsync had started, or -1 if there is no valid mark. */

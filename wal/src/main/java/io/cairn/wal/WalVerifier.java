@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
-import java.util.stream.IntStream;
 
 /**
  * Reads every byte of a stopped log and reports any problem: wrong checksums, breaks in the chain, wrong names or counts, and unused or padding bytes
@@ -224,28 +223,15 @@ public final class WalVerifier {
             addFinding(reader, SegmentDescriptor.MARKS_OFFSET, -1, null);
             return;
         }
-        // If only old marks are left, the page may as well have lost all its writes, and with them the evidence of acknowledged entries.
-        final boolean hasOwnMark = IntStream.range(0, SegmentDescriptor.MARK_COUNT).anyMatch(i -> SegmentDescriptor.isMarkValid(
-            reader.bytes().addressOf(markOffset(i), SegmentDescriptor.SECTOR_LENGTH), reader.id(), reader.limit()));
         for (int i = 0; i < SegmentDescriptor.MARK_COUNT; i++) {
-            final int offset = markOffset(i);
+            final int offset = SegmentDescriptor.MARKS_OFFSET + i * SegmentDescriptor.SECTOR_LENGTH;
             final long mark = reader.bytes().addressOf(offset, SegmentDescriptor.SECTOR_LENGTH);
-            if (SegmentDescriptor.isMarkValid(mark, reader.id(), reader.limit()) || hasOwnMark && isFromBeforeRecycling(mark, reader.id())) {
+            if (SegmentDescriptor.isMarkValid(mark, reader.id(), reader.limit())) {
                 verifyZero(reader, offset + SegmentDescriptor.MARK_USED_LENGTH, offset + SegmentDescriptor.SECTOR_CRC_OFFSET);
             } else if (SegmentDescriptor.firstNonZero(mark, SegmentDescriptor.SECTOR_LENGTH) < SegmentDescriptor.SECTOR_LENGTH) {
                 addFinding(reader, offset, -1, "the mark's checksum does not match, or it ends the records outside of their room");
             }
         }
-    }
-
-    private static int markOffset(final int slot) {
-        return SegmentDescriptor.MARKS_OFFSET + slot * SegmentDescriptor.SECTOR_LENGTH;
-    }
-
-    /** A power loss can undo the zeroing of a recycled file. Recovery ignores an intact mark with the file's earlier id, and may leave it there. */
-    private static boolean isFromBeforeRecycling(final long mark, final long segmentId) {
-        final long markedId = UnsafeApi.getLong(mark + SegmentDescriptor.MARK_SEGMENT_ID_OFFSET);
-        return markedId < segmentId && SegmentDescriptor.isMarkValid(mark, markedId, Integer.MAX_VALUE);
     }
 
     private void verifyRecords(final SegmentReader reader) {

@@ -124,42 +124,6 @@ class WalVerifierTest {
         }
     }
 
-    @Test
-    void shouldAcceptOnlyAnIntactMarkOfAnEarlierSegment() throws IOException {
-        write(200);
-        final List<SegmentSummary> segments = new WalInspector(new MappedStorageIo(), dir).segments();
-        final Path earlier = segments.get(0).file();
-        final Path later = segments.get(1).file();
-        final int at = SegmentDescriptor.MARKS_OFFSET + SegmentDescriptor.SECTOR_LENGTH;
-        final byte[] earlierBytes = Files.readAllBytes(earlier);
-        final byte[] laterBytes = Files.readAllBytes(later);
-
-        copySector(earlierBytes, later, at);
-        assertEquals(List.of(), WalVerifier.verify(new MappedStorageIo(), dir).findings());
-
-        flip(later, at + SegmentDescriptor.MARK_LAST_INDEX_OFFSET);
-        copySector(laterBytes, earlier, at);
-        assertEquals(List.of(earlier, later), WalVerifier.verify(new MappedStorageIo(), dir).findings().stream().map(WalFinding::file).toList());
-    }
-
-    @Test
-    void shouldReportAPageThatHasOnlyMarksOfAnEarlierSegment() throws IOException {
-        write(200);
-        final List<SegmentSummary> segments = new WalInspector(new MappedStorageIo(), dir).segments();
-        final byte[] earlierBytes = Files.readAllBytes(segments.get(0).file());
-        for (int at = SegmentDescriptor.MARKS_OFFSET; at < SegmentDescriptor.RECORDS_OFFSET; at += SegmentDescriptor.SECTOR_LENGTH) {
-            copySector(earlierBytes, segments.get(1).file(), at);
-        }
-        assertFalse(WalVerifier.verify(new MappedStorageIo(), dir).isGood());
-    }
-
-    private static void copySector(final byte[] source, final Path file, final int at) throws IOException {
-        try (RandomAccessFile raf = new RandomAccessFile(file.toFile(), "rw")) {
-            raf.seek(at);
-            raf.write(source, at, SegmentDescriptor.SECTOR_LENGTH);
-        }
-    }
-
     private static void flip(final Path file, final long at) throws IOException {
         try (RandomAccessFile raf = new RandomAccessFile(file.toFile(), "rw")) {
             raf.seek(at);
