@@ -252,8 +252,9 @@ final class LogJudgement {
             log.steps.add(new RecoveryStep(Kind.ZERO, null, before, EndMark.skip(bytes, before.crcState(), log.end.offset(), before.limit())));
             log.last().onZeroedAfter(log.end);
         }
-        if (spare.marks().hasForeign() && spare.marks().sequence() == 0) {
-            // A power loss has undone the recycling in part. No fsync had begun, so no evidence is erased.
+        final boolean wasSynced = spare.marks().sequence() > 0 || log.evidence.durableIndex() >= spare.segment().baseIndex();
+        if (spare.marks().hasForeign() && !wasSynced) {
+            // A power loss has undone the recycling in part. After an fsync, as on a full disk that refuses the name, such marks are damage.
             log.steps.add(new RecoveryStep(Kind.ERASE_MARKS, null, spare.segment(), 0));
         }
         append(spare);

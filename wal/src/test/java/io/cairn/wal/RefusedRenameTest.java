@@ -1,9 +1,11 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.FaultPlan;
+import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.junit.jupiter.api.AfterEach;
@@ -12,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -82,6 +85,21 @@ final class RefusedRenameTest {
         try (SegmentReader reader = new SegmentReader(disk, segment)) {
             return reader.summary().state();
         }
+    }
+
+    @Test
+    void shouldLeaveAnotherSegmentsMarksInAnUnnamedOneForVerification() {
+        fill(true);
+        disk.powerLoss(1);
+        final List<Path> files = segments();
+        final ByteBuffer mark = ByteBuffer.allocate(SegmentDescriptor.SECTOR_LENGTH);
+        // One fsync has covered all three, and left a mark only in the last.
+        try (StorageFile last = disk.open(files.get(2), OpenMode.READ); StorageFile middle = disk.open(files.get(1), OpenMode.READ_WRITE)) {
+            last.read(SegmentDescriptor.MARKS_OFFSET + mark.capacity(), mark);
+            middle.write(SegmentDescriptor.RECORDS_OFFSET - mark.capacity(), mark.flip());
+        }
+        open(fixture, true).close();
+        assertTrue(WalVerifier.verify(disk, DIR).findings().stream().anyMatch(found -> found.reason().startsWith("the mark's checksum")));
     }
 
     @Test
