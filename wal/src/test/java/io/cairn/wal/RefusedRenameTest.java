@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -92,14 +93,64 @@ final class RefusedRenameTest {
         fill(true);
         disk.powerLoss(1);
         final List<Path> files = segments();
-        final ByteBuffer mark = ByteBuffer.allocate(SegmentDescriptor.SECTOR_LENGTH);
         // One fsync has covered all three, and left a mark only in the last.
-        try (StorageFile last = disk.open(files.get(2), OpenMode.READ); StorageFile middle = disk.open(files.get(1), OpenMode.READ_WRITE)) {
-            last.read(SegmentDescriptor.MARKS_OFFSET + mark.capacity(), mark);
-            middle.write(SegmentDescriptor.RECORDS_OFFSET - mark.capacity(), mark.flip());
+        copyFirstMark(disk, files.get(2), files.get(1));
+        assertForeignMarkIsReported(disk);
+    }
+
+    @Test
+    void shouldLeaveAnotherSegmentsMarksInAnUnnamedOneWithOneFsyncedEntry() {
+        beginUnnamed().force();
+        disk.powerLoss(1);
+        try (StorageFile unnamed = disk.open(segments().get(1), OpenMode.READ_WRITE)) {
+            unnamed.write(SegmentDescriptor.MARKS_OFFSET, ByteBuffer.allocate(SegmentDescriptor.PAGE_LENGTH));
         }
-        open(fixture, true).close();
-        assertTrue(WalVerifier.verify(disk, DIR).findings().stream().anyMatch(found -> found.reason().startsWith("the mark's checksum")));
+        copyFirstMark(disk, segments().get(0), segments().get(1));
+        assertForeignMarkIsReported(disk);
+    }
+
+    @Test
+    void shouldLeaveAnotherSegmentsMarksInAnUnnamedOneWhoseFirstFsyncHadBegun() {
+        final WriteAheadLog log = beginUnnamed();
+        final List<SimulatedStorageIo> images = new ArrayList<>();
+        disk.faults((number, operation, path) -> {
+            if (operation == SimulatedOperation.FORCE_RANGE && path.getFileName().toString().startsWith(SegmentNames.SPARE_PREFIX)) {
+                images.add(disk.afterProcessCrash());
+            }
+            return operation == SimulatedOperation.RENAME ? StorageException.Kind.NO_SPACE : null;
+        });
+        log.force();
+        // The last fsync was that of the entry, which follows its mark and precedes the stored durable index.
+        final SimulatedStorageIo image = images.get(images.size() - 1);
+        copyFirstMark(image, segments().get(0), segments().get(1));
+        assertForeignMarkIsReported(image);
+        images.forEach(SimulatedStorageIo::close);
+    }
+
+    /** Leaves a mark in the named segment, and appends until an unnamed one has one entry. */
+    private WriteAheadLog beginUnnamed() {
+        final WriteAheadLog log = open(fixture, true);
+        fixture.appendAll(1, 1, 1);
+        log.force();
+        log.allocator().doWork();
+        disk.faults(FULL);
+        for (long index = 2; log.sizeBytes() < 2L * LogFixture.SEGMENT_BYTES; index++) {
+            fixture.appendAll(index, index, 1);
+        }
+        return log;
+    }
+
+    private static void copyFirstMark(final SimulatedStorageIo on, final Path from, final Path to) {
+        final ByteBuffer mark = ByteBuffer.allocate(SegmentDescriptor.SECTOR_LENGTH);
+        try (StorageFile source = on.open(from, OpenMode.READ); StorageFile target = on.open(to, OpenMode.READ_WRITE)) {
+            source.read(SegmentDescriptor.MARKS_OFFSET + mark.capacity(), mark);
+            target.write(SegmentDescriptor.RECORDS_OFFSET - mark.capacity(), mark.flip());
+        }
+    }
+
+    private static void assertForeignMarkIsReported(final SimulatedStorageIo on) {
+        open(new LogFixture(DIR, on), true).close();
+        assertTrue(WalVerifier.verify(on, DIR).findings().stream().anyMatch(found -> found.reason().startsWith("the mark's checksum")));
     }
 
     @Test
