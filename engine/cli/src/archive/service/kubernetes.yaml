@@ -63,7 +63,7 @@ spec:
                   app.kubernetes.io/name: cairn
       containers:
         - name: cairn
-          image: cairn:0.6.0
+          image: cairn:0.7.0-SNAPSHOT
           command:
             - bash
             - -euc
