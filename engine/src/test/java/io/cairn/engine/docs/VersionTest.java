@@ -40,7 +40,7 @@ final class VersionTest {
 
     @Test
     void shouldListAReleaseInTheUpgradeTable() throws IOException {
-        final String row = "| " + VERSION + " | " + FeatureLevel.KNOWN + " |";
+        final String row = "| " + VERSION + " | " + FeatureLevel.CURRENT + " |";
         assertTrue(VERSION.endsWith("-SNAPSHOT") || Page.of("docs/upgrading.md").text().contains(row), "the upgrade table lacks " + row);
     }
 

@@ -39,6 +39,6 @@ public record Build(String version, String commit) {
     /** Returns, for example, {@code 0.1.0 (commit a68ef3c3, feature level 3)}. The level is the highest that this program supports. */
     @Override
     public String toString() {
-        return version + " (commit " + commit + ", feature level " + FeatureLevel.KNOWN + ")";
+        return version + " (commit " + commit + ", feature level " + FeatureLevel.CURRENT + ")";
     }
 }

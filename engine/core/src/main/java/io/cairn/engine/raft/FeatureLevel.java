@@ -1,7 +1,7 @@
 package io.cairn.engine.raft;
 
 /**
- * Which commands and apply rules a log may contain. A release that adds one raises {@link #KNOWN}; a leader uses it only after a configuration
+ * Which commands and apply rules a log may contain. A release that adds one raises {@link #CURRENT}; a leader uses it only after a configuration
  * entry has raised the cluster to that level. A program that does not know the level cannot decode that entry, or a later snapshot, so it stops
  * before it could apply anything differently.
  */
@@ -21,13 +21,13 @@ public final class FeatureLevel {
     public static final int INDEX_NOTES = 5;
     /** From this feature level on, a batch may have more than 4,096 operations or conditions. */
     public static final int LARGE_BATCHES = 6;
-
     /** From this feature level on, {@code Timers} fire only in ticks without flags, which the leader can withhold for lack of room. */
     public static final int ADMITTED_TIMERS = 7;
-    /** The feature level to which this program raises every store. */
-    public static final int CURRENT = LARGE_BATCHES;
-    /** The highest feature level that this program supports. */
-    public static final int KNOWN = ADMITTED_TIMERS;
+    /** From this feature level on, the key-value machine refuses a write that it cannot check against its table or a unique index. */
+    public static final int CHECKED_WRITES = 8;
+
+    /** The highest feature level that this program supports. It raises every store to this level. */
+    public static final int CURRENT = CHECKED_WRITES;
 
     private FeatureLevel() {
     }

@@ -45,7 +45,7 @@ public final class LogLocation {
         this.dataDirectory = dataDirectory;
         this.logDirectory = logDirectory;
         line = new CheckedLine(storageIo, dataDirectory, FILE_NAME, TITLE);
-        final String text = line.read(FeatureLevel.KNOWN + 1);
+        final String text = line.read(FeatureLevel.CURRENT + 1);
         recordedLocation = DEFAULT_LOCATION.equals(text) ? null : text;
     }
 

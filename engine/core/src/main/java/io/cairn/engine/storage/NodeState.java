@@ -1,12 +1,10 @@
 package io.cairn.engine.storage;
 
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.ReadViews;
 import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.fsm.StateMachine;
-import io.cairn.fsm.TimedStateMachine;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.salvage.PartialState;
 import io.cairn.snapshot.LoadedSnapshot;
@@ -69,11 +67,6 @@ public final class NodeState implements AutoCloseable {
     /** Returns true for the key-value machine, also while another stands in for it because pages are lost. */
     public boolean isKeyValue() {
         return machine instanceof KeyValueStateMachine || machine instanceof PartialState;
-    }
-
-    /** Returns the feature level to raise the store to. A level shuts out older programs, so one that only timers need is left to their machines. */
-    public int wantedFeatureLevel() {
-        return Math.max(FeatureLevel.CURRENT, machine instanceof TimedStateMachine ? FeatureLevel.ADMITTED_TIMERS : FeatureLevel.BASE);
     }
 
     /** Returns the damage and the remedy, if pages are lost. */

@@ -158,7 +158,7 @@ public final class NodeStorage implements AutoCloseable {
         MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
         StoreDirectories.of(settings).bind();
         snapshotLocation = new SnapshotLocation(settings);
-        singleFeatureLevel = logLocation.recordLocation(log.clusterId(), settings.member() ? FeatureLevel.BASE : state().wantedFeatureLevel());
+        singleFeatureLevel = logLocation.recordLocation(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
         afterLogClosed = LogSerial.recordStart(storageIo, dir, walDirectory(settings), log);
         if (singleHistoryId == 0) {
             singleHistoryId = state().manifest() == null ? log.clusterId() : History.of(state().manifest());

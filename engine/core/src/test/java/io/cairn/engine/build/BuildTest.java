@@ -19,7 +19,7 @@ final class BuildTest {
         final Properties properties = new Properties();
         properties.setProperty("version", "1.2.3");
         properties.setProperty("commit", commit);
-        assertEquals("1.2.3 (commit " + shown + ", feature level " + FeatureLevel.KNOWN + ")", Build.of(properties).toString());
+        assertEquals("1.2.3 (commit " + shown + ", feature level " + FeatureLevel.CURRENT + ")", Build.of(properties).toString());
     }
 
     @Test

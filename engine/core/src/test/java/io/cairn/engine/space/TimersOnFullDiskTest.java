@@ -120,7 +120,7 @@ final class TimersOnFullDiskTest {
     @ParameterizedTest
     @ValueSource(longs = {SMALL_BYTES, LARGE_BYTES})
     void shouldHoldJobsThroughSessionsAndARestartUntilThereIsRoom(final long volumeBytes) {
-        start(FeatureLevel.KNOWN, volumeBytes);
+        start(FeatureLevel.CURRENT, volumeBytes);
         fillByJobs();
         final long rows = leading().rows.size();
         for (int i = 0; i < 50; i++) {
@@ -141,7 +141,7 @@ final class TimersOnFullDiskTest {
     @ValueSource(longs = {SMALL_BYTES, LARGE_BYTES})
     void shouldKeepTheRoomForDeletesThroughManyRestarts(final long volumeBytes) {
         jobCount = 4;
-        start(FeatureLevel.KNOWN, volumeBytes);
+        start(FeatureLevel.CURRENT, volumeBytes);
         fillByJobs();
         for (int life = 0; life < 8; life++) {
             cluster.stop(0);
@@ -168,7 +168,7 @@ final class TimersOnFullDiskTest {
     @Test
     void shouldNotTryJobsThatWouldTakeTheRoomForDeletes() {
         rowBytes = 8_000;
-        start(FeatureLevel.KNOWN, LARGE_BYTES);
+        start(FeatureLevel.CURRENT, LARGE_BYTES);
         fillByJobs();
         final long runs = leading().runs;
         cluster.driveFor(8_000);
@@ -179,7 +179,7 @@ final class TimersOnFullDiskTest {
     @ParameterizedTest
     @ValueSource(longs = {SMALL_BYTES, LARGE_BYTES})
     void shouldFireOnTimeWhatNeedsNoRoom(final long volumeBytes) {
-        start(FeatureLevel.KNOWN, volumeBytes);
+        start(FeatureLevel.CURRENT, volumeBytes);
         send(START_HEARTBEAT);
         fillByCommands();
         final long runs = leading().runs;
@@ -195,7 +195,7 @@ final class TimersOnFullDiskTest {
     @Test
     void shouldReachExpiryBehindJobsThatWait() {
         jobCount = 16;
-        start(FeatureLevel.KNOWN, SMALL_BYTES);
+        start(FeatureLevel.CURRENT, SMALL_BYTES);
         fillByJobs();
         final long rows = leading().rows.size();
         send(EXPIRE_LATER);
@@ -208,7 +208,7 @@ final class TimersOnFullDiskTest {
     @ValueSource(ints = {0, 60_000})
     void shouldFreeAFullDiskByExpiryThatLeavesNotes(final int unrelatedRowBytes) {
         firstRowBytes = unrelatedRowBytes;
-        start(FeatureLevel.KNOWN, SMALL_BYTES);
+        start(FeatureLevel.CURRENT, SMALL_BYTES);
         send(RUN_ONCE);
         cluster.driveUntil("the unrelated timers have run", () -> leading().runs == jobCount);
         final long rows = fillByCommands();
@@ -222,7 +222,7 @@ final class TimersOnFullDiskTest {
 
     @Test
     void shouldReserveNothingForTimersThatAreDueTomorrow() {
-        start(FeatureLevel.KNOWN, LARGE_BYTES);
+        start(FeatureLevel.CURRENT, LARGE_BYTES);
         send(SET_FOR_TOMORROW);
         fillByCommands();
         final int pages = EngineAccess.tables(cluster.member(0)).arena().livePages();

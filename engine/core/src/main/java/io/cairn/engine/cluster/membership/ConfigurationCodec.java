@@ -156,7 +156,7 @@ public final class ConfigurationCodec {
 
     private static ClusterConfiguration withLevelAndHistory(final ClusterConfiguration configuration, final DirectBuffer buffer, final int start) {
         final int level = buffer.getInt(start + LEVEL_OFFSET, LITTLE_ENDIAN);
-        if (level < FeatureLevel.BASE || level > FeatureLevel.KNOWN) {
+        if (level < FeatureLevel.BASE || level > FeatureLevel.CURRENT) {
             throw new UnknownLevelException(level);
         }
         final long singleHistoryId = configuration.clusterId() == 0 ? buffer.getLong(start + HISTORY_ID_OFFSET, LITTLE_ENDIAN) : 0;
@@ -177,7 +177,7 @@ public final class ConfigurationCodec {
         private static final long serialVersionUID = 1L;
 
         UnknownLevelException(final int level) {
-            super("the data has feature level " + level + ", this program knows " + FeatureLevel.KNOWN + "; use a newer program");
+            super("the data has feature level " + level + ", this program knows " + FeatureLevel.CURRENT + "; use a newer program");
         }
     }
 }

@@ -65,7 +65,7 @@ public final class PeerTable {
      * @param forNs how recently each peer must have sent a Hello. A silent peer may come back with an older release, so it counts as the base level.
      */
     public int commonLevel(final long members, final long nowNs, final long forNs) {
-        int level = FeatureLevel.KNOWN;
+        int level = FeatureLevel.CURRENT;
         for (long rest = members; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             level = Math.min(level, hasRecentHello(id, nowNs, forNs) ? featureLevels[id] : FeatureLevel.BASE);

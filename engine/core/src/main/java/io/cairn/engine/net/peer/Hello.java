@@ -25,7 +25,7 @@ public final class Hello {
     /** The hash of the sender's initial member list; see {@code Bootstrap.hashOf}. */
     public long listHash;
     /** The highest {@link FeatureLevel} that the sender supports. */
-    public int featureLevel = FeatureLevel.KNOWN;
+    public int featureLevel = FeatureLevel.CURRENT;
     /** True if the sender has not received a Hello from the receiver recently. Set by the transport. */
     public boolean isReceiverSilent;
     /** The term of the sender's last entry. */

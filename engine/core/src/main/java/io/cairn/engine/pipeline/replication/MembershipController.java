@@ -51,7 +51,6 @@ final class MembershipController {
     private final SyncerRequests syncerRequests;
     private final PipelinePositions positions;
     private final int selfId;
-    private final int wantedLevel;
     private final long incarnation;
     private final Consumer<ClusterConfiguration> onBootstrapped;
     private final PeerTable peerTable = new PeerTable();
@@ -95,7 +94,6 @@ final class MembershipController {
         routes = member.routes;
         core = member.core;
         storage = member.storage;
-        wantedLevel = storage.state().wantedFeatureLevel();
         configurations = member.configurations;
         transport = member.settings.transport();
         syncerRequests = syncer;
@@ -265,7 +263,7 @@ final class MembershipController {
         firstConfiguration = bootstrapped;
         foundersLevel = peerTable.commonLevel(bootstrapped.membership().members() & ~(1L << selfId), nowNs, Long.MAX_VALUE);
         // A release below level 4 would take a stored level for that of the first entry. It refuses a level that it does not know.
-        final int storedLevel = Math.min(foundersLevel, wantedLevel);
+        final int storedLevel = Math.min(foundersLevel, FeatureLevel.CURRENT);
         final ClusterConfiguration stored = storedLevel >= FeatureLevel.LEASES ? bootstrapped.withFeatureLevel(storedLevel) : bootstrapped;
         syncerRequests.requestBootstrap(ConfigurationCodec.encode(bootstrapped), ConfigurationCodec.encode(stored));
         return 1;
@@ -433,7 +431,8 @@ final class MembershipController {
         // A founder that is lost before the first election must not keep a new cluster at the base level, so what it said at bootstrap still counts.
         final long unheardFounders = core.configurationIndex() > 1 ? 0 : peerTable.silentMembers(configurations.current().membership().members());
         final int founded = Math.min(foundersLevel, peerTable.commonLevel(peers & ~unheardFounders, nowNs, Long.MAX_VALUE));
-        return incarnation == 0 ? wantedLevel : Math.min(wantedLevel, Math.max(founded, peerTable.commonLevel(peers, nowNs, SETTLED_NS)));
+        return incarnation == 0 ? FeatureLevel.CURRENT :
+            Math.min(FeatureLevel.CURRENT, Math.max(founded, peerTable.commonLevel(peers, nowNs, SETTLED_NS)));
     }
 
     /**
@@ -442,7 +441,7 @@ final class MembershipController {
      */
     boolean isUpgradeDue() {
         final ClusterConfiguration current = configurations.current();
-        if (current.featureLevel() >= wantedLevel || commonLevel(current.membership().members()) <= current.featureLevel()) {
+        if (current.featureLevel() >= FeatureLevel.CURRENT || commonLevel(current.membership().members()) <= current.featureLevel()) {
             return false;
         }
         return core.acceptsCommands() && core.configurationIndex() <= core.commitIndex() && core.configurationDue() == null;

@@ -149,7 +149,7 @@ public final class DirectorySource implements AutoCloseable {
     private int featureLevelOfLog(final ReadPace pace) {
         final EntryCursor entries = new EntryCursor(LogPoint.ORIGIN);
         int level = FeatureLevel.BASE;
-        while (level < FeatureLevel.KNOWN) {
+        while (level < FeatureLevel.CURRENT) {
             final DirectBuffer batch = log.read(entries.index() + 1, Long.MAX_VALUE);
             entries.wrap(batch);
             final long indexBefore = entries.index();
