@@ -15,6 +15,7 @@ import io.cairn.fsm.codec.PutIfAbsentEncoder;
 import io.cairn.fsm.codec.ScanDirection;
 import io.cairn.fsm.codec.ScanEncoder;
 import io.cairn.fsm.codec.TableByNameEncoder;
+import io.cairn.fsm.key.RangeBounds;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
@@ -82,15 +83,17 @@ public final class KeyValueCommands {
      * Encodes a command that deletes the keys from {@code from} (inclusive) to {@code to} (exclusive). A bound of length 0 leaves that end of the
      * range open.
      *
-     * @param keysMax the maximum number of keys to delete, in ascending order; 0 deletes the entire range in one log entry.
+     * @param keysMax the maximum number of keys to delete, in ascending order; {@link Integer#MAX_VALUE} for no limit.
+     * @throws IllegalArgumentException if {@code keysMax} is less than 1.
      */
     public int encodeDeleteRange(
         final MutableDirectBuffer target, final int offset, final int tableId,
         final DirectBuffer from, final int fromOffset, final int fromLength,
         final DirectBuffer to, final int toOffset, final int toLength, final int keysMax) {
+        RangeBounds.requireDeleteLimit(keysMax);
         deleteRange.wrapAndApplyHeader(target, offset, header)
             .tableId(tableId)
-            .keysMax(keysMax)
+            .keysMax(keysMax == Integer.MAX_VALUE ? 0 : keysMax)
             .putFromKey(from, fromOffset, fromLength)
             .putToKey(to, toOffset, toLength);
         return MessageHeaderEncoder.ENCODED_LENGTH + deleteRange.encodedLength();

@@ -202,7 +202,12 @@ final class CommandGenerator {
         final int fromLength = random.nextInt(8) == 0 ? 0 : from.length();
         final int toLength = random.nextInt(8) == 0 ? 0 : key.length();
         return commands.encodeDeleteRange(
-            target, 0, tableId(), from.buffer(), from.offset(), fromLength, key.buffer(), key.offset(), toLength, random.nextInt(8));
+            target, 0, tableId(), from.buffer(), from.offset(), fromLength, key.buffer(), key.offset(), toLength, keysMax());
+    }
+
+    private int keysMax() {
+        final int keys = random.nextInt(8);
+        return keys == 0 ? Integer.MAX_VALUE : keys;
     }
 
     private int nextTable() {

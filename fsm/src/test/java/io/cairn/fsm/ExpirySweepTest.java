@@ -140,7 +140,7 @@ final class ExpirySweepTest {
 
     private void deleteRange(final MachineFixture machine, final int from, final int to) {
         final int length = key(from).capacity();
-        machine.apply(command, 0, commands.encodeDeleteRange(command, 0, 0, key(from), 0, length, key(to), 0, length, 0), reply);
+        machine.apply(command, 0, commands.encodeDeleteRange(command, 0, 0, key(from), 0, length, key(to), 0, length, Integer.MAX_VALUE), reply);
     }
 
     private static UnsafeBuffer key(final int number) {

@@ -246,7 +246,8 @@ final class LeaseTableTest {
     }
 
     private int deleteRange(final String name) {
-        return apply(bytes, commands.encodeDeleteRange(bytes, 0, 0, key(name), 0, name.length(), key(name + "!"), 0, name.length() + 1, 0));
+        return apply(
+            bytes, commands.encodeDeleteRange(bytes, 0, 0, key(name), 0, name.length(), key(name + "!"), 0, name.length() + 1, Integer.MAX_VALUE));
     }
 
     private boolean exists(final String name) {

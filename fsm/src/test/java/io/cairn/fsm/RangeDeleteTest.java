@@ -57,7 +57,8 @@ final class RangeDeleteTest {
 
                 keys.putInt(0, from, BIG_ENDIAN);
                 keys.putInt(4, to, BIG_ENDIAN);
-                fixture.apply(command, 0, commands.encodeDeleteRange(command, 0, 0, keys, 0, 4, keys, 4, 4, keysMax), reply);
+                final int limit = keysMax == 0 ? Integer.MAX_VALUE : keysMax;
+                fixture.apply(command, 0, commands.encodeDeleteRange(command, 0, 0, keys, 0, 4, keys, 4, 4, limit), reply);
 
                 assertEquals(expected, reply.buffer().getLong(0, LITTLE_ENDIAN), "round " + round);
                 assertEquals(hasMore ? 1 : 0, reply.buffer().getByte(Long.BYTES), "round " + round);

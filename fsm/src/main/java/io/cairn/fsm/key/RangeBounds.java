@@ -27,6 +27,14 @@ public final class RangeBounds {
         return end;
     }
 
+    /** Checks the limit of a range delete. In a command 0 means no limit, so a computed limit that has reached 0 must not get there. */
+    public static void requireDeleteLimit(final int keysMax) {
+        if (keysMax < 1) {
+            throw new IllegalArgumentException(
+                "the limit of a range delete is " + keysMax + "; skip the call to delete nothing, or pass Integer.MAX_VALUE for no limit");
+        }
+    }
+
     /** Returns a bound that divides the valid keys in the same place, and that a request can carry; empty if all keys are below it. */
     public static byte[] shortened(final byte[] bound) {
         return bound.length <= Limits.KEY_BYTES_MAX ? bound : prefixEnd(Arrays.copyOf(bound, Limits.KEY_BYTES_MAX));

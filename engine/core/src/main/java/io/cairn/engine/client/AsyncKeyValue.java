@@ -58,7 +58,8 @@ public interface AsyncKeyValue extends AutoCloseable {
      *
      * @param from the inclusive lower bound; empty for none.
      * @param to the exclusive upper bound; empty for none.
-     * @param keysMax the maximum number of keys to delete, in ascending order; 0 for no limit.
+     * @param keysMax the maximum number of keys to delete, in ascending order; {@link Integer#MAX_VALUE} for no limit.
+     * @throws IllegalArgumentException if {@code keysMax} is less than 1.
      */
     long deleteRange(int tableId, Bytes from, Bytes to, int keysMax);
 

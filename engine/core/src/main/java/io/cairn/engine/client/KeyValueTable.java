@@ -263,7 +263,7 @@ public interface KeyValueTable {
      * @return the number of keys deleted.
      */
     default long deleteRange(final byte[] from, final byte[] to) {
-        return call(table -> table.deleteRangeAsync(from, to, 0)).removed();
+        return call(table -> table.deleteRangeAsync(from, to, Integer.MAX_VALUE)).removed();
     }
 
     /**
@@ -280,8 +280,9 @@ public interface KeyValueTable {
      *
      * @param from the inclusive lower bound; empty for none.
      * @param to the exclusive upper bound; empty for none.
-     * @param keysMax the maximum number of keys to delete; 0 for no limit.
+     * @param keysMax the maximum number of keys to delete; {@link Integer#MAX_VALUE} for no limit.
      * @return the number of keys deleted, and whether any remain.
+     * @throws IllegalArgumentException if {@code keysMax} is less than 1.
      */
     default RangeRemoval deleteRange(final byte[] from, final byte[] to, final int keysMax) {
         return call(table -> table.deleteRangeAsync(from, to, keysMax));

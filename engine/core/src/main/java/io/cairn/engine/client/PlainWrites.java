@@ -38,7 +38,7 @@ record PlainWrites(KeyValueTable table) implements RowWrites {
 
     @Override
     public long deleteRange(final KeyRange range) {
-        return table.deleteRange(range.lowerBound(), range.end(), range.limit()).removed();
+        return table.deleteRange(range.lowerBound(), range.end(), range.rowsMax()).removed();
     }
 
     @Override

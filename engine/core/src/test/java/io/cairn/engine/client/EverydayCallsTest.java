@@ -6,6 +6,7 @@ import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.client.KeyCodec.Pair;
 import io.cairn.engine.fixture.Members;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Bytes;
 import io.cairn.fsm.Limits;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -106,6 +107,27 @@ final class EverydayCallsTest {
         assertThrows(IllegalArgumentException.class, () -> KeyCodec.BOOLEAN.decode(new byte[] {2}));
         final var byText = cairn.table("by-text", KeyCodec.pair(KeyCodec.STRING, KeyCodec.LONG), Codec.STRING);
         assertThrows(IllegalArgumentException.class, () -> byText.scan(KeyCodec.STRING.through("a")));
+    }
+
+    @Test
+    @SuppressWarnings("deprecation") // A limit of 0 is the reason for the deprecation.
+    void shouldDeleteNothingWhenTheLimitIsZero() {
+        final TypedTable<String, String> typed = cairn.table("typed", KeyCodec.STRING, Codec.STRING);
+        typed.put("a", "1");
+        final KeyValueTable raw = typed.raw();
+        final byte[] open = new byte[0];
+        final KeyRange zero = KeyRange.all().limit(0).from(bytes("a"));
+
+        assertThrows(IllegalArgumentException.class, () -> raw.deleteRange(open, open, 0));
+        assertThrows(IllegalArgumentException.class, () -> raw.deleteRangeAsync(open, open, 0));
+        assertThrows(IllegalArgumentException.class, () -> raw.deleteRange(zero));
+        assertThrows(IllegalArgumentException.class, () -> typed.deleteRange(zero));
+        try (AsyncKeyValue client = cairn.engine().newClient()) {
+            assertThrows(IllegalArgumentException.class, () -> client.deleteRange(raw.id(), new Bytes(), new Bytes(), 0));
+        }
+
+        assertEquals(1, raw.scan(zero).size());
+        assertEquals(new KeyValueTable.RangeRemoval(1, false), raw.deleteRange(open, open, Integer.MAX_VALUE));
     }
 
     @Test

@@ -222,7 +222,8 @@ final class FullVolumeTest {
 
     private void deleteFrom(final int first) {
         final Bytes from = new Bytes().wrap(new UnsafeBuffer(VolumeRig.key(first)), 0, Integer.BYTES);
-        assertEquals(ReplyStatus.OK, rig.call(client -> client.deleteRange(AsyncKeyValue.DEFAULT_TABLE, from, new Bytes(), 0)), rig::describe);
+        assertEquals(
+            ReplyStatus.OK, rig.call(client -> client.deleteRange(AsyncKeyValue.DEFAULT_TABLE, from, new Bytes(), Integer.MAX_VALUE)), rig::describe);
         rig.versions.tailMap(first).clear();
     }
 

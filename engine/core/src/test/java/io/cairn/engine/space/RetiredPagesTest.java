@@ -39,7 +39,7 @@ final class RetiredPagesTest {
             rig.await(rig.members[0].takeSnapshot());
             final Bytes from = new Bytes().wrap(new UnsafeBuffer(VolumeRig.key(keys / 10)), 0, Integer.BYTES);
             try (AsyncKeyValue client = rig.members[0].newClient()) {
-                assertTrue(client.deleteRange(AsyncKeyValue.DEFAULT_TABLE, from, new Bytes(), 0) >= 0);
+                assertTrue(client.deleteRange(AsyncKeyValue.DEFAULT_TABLE, from, new Bytes(), Integer.MAX_VALUE) >= 0);
                 rig.driveUntil("a reply", () -> client.poll((id, status, index, body, offset, length) -> assertTrue(status >= 0), 1) > 0);
                 rig.versions.tailMap(keys / 10).clear();
                 rig.await(rig.members[0].compact());

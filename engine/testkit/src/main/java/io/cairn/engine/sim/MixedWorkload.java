@@ -77,7 +77,7 @@ final class MixedWorkload implements Workload {
             case UNIQUE_PUT -> commands.encodePut(buffer, 0, 0, key, 0, length, value, 0, value.capacity(), 0);
             case PUT_IF_ABSENT -> commands.encodePutIfAbsent(buffer, 0, table(), key, 0, length, value, 0, value.capacity(), ttlMs());
             case INCREMENT -> commands.encodeIncrement(buffer, 0, table(), key, 0, length, 1);
-            case DELETE_RANGE -> commands.encodeDeleteRange(buffer, 0, table(), key, 0, length, value, 0, value.capacity(), random.nextInt(3));
+            case DELETE_RANGE -> commands.encodeDeleteRange(buffer, 0, table(), key, 0, length, value, 0, value.capacity(), keysMax());
             case BATCH -> Payloads.copy(batch(), buffer);
             case EXPIRING_BATCH -> Payloads.copy(ExpiryChecker.batch("m" + random.nextInt(KEYS), 1 + random.nextInt(TTL_MAX_MS)), buffer);
             case CREATE_TABLE -> commands.encodeCreateTable(buffer, 0, key, 0, length);
@@ -117,6 +117,11 @@ final class MixedWorkload implements Workload {
 
     private byte[] key() {
         return Rows.bytes("m" + random.nextInt(KEYS));
+    }
+
+    private int keysMax() {
+        final int keys = random.nextInt(3);
+        return keys == 0 ? Integer.MAX_VALUE : keys;
     }
 
     /** Returns a random end key for a range. It sometimes precedes the start key, which tests empty ranges. */
