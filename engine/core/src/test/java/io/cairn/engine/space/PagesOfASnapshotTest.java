@@ -94,6 +94,23 @@ final class PagesOfASnapshotTest {
         rig.verify();
     }
 
+    @Test
+    void shouldLetACustomMachineOverwriteEveryRowOnceTheSnapshotHasEnded() {
+        create(1);
+        rig.machine(() -> new RowsMachine(() -> { }));
+        beginSnapshot();
+        rig.check = () -> rig.nowNs += 100_000_000;
+        rig.driveUntil("the snapshot is published", () -> rig.snapshots(0).newestIndex() > 0);
+        rig.check = () -> { };
+        final long writtenIndex = rig.snapshots(0).newestIndex();
+
+        assertEquals(ReplyStatus.OK, writeAll(false));
+
+        assertEquals(writtenIndex, rig.snapshots(0).newestIndex());
+        assertEquals(0, EngineInternals.positions(rig.members[0]).space.demands.pageShortages);
+        rig.verify();
+    }
+
     /** Each cycle takes 10 ms, and the Snapshotter runs once in two seconds. */
     @Test
     void shouldWaitForAsLongAsASlowSnapshotAdvances() {
