@@ -65,7 +65,8 @@ final class PagesOfASnapshotTest {
     }
 
     private void deleteAll() {
-        assertEquals(ReplyStatus.OK, rig.call(client -> client.deleteRange(AsyncKeyValue.DEFAULT_TABLE, new Bytes(), new Bytes(), 0)));
+        assertEquals(ReplyStatus.OK,
+            rig.call(client -> client.deleteRange(AsyncKeyValue.DEFAULT_TABLE, new Bytes(), new Bytes(), Integer.MAX_VALUE)));
         rig.versions.clear();
     }
 
