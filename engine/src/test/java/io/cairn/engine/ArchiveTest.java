@@ -143,6 +143,7 @@ final class ArchiveTest {
     void shouldRunTheServiceUnprivilegedWithATemporaryDirectory() throws IOException {
         final List<String> unit = Files.readAllLines(SERVICE.resolve("cairn.service"));
         assertTrue(unit.containsAll(List.of("User=cairn", "PrivateTmp=true", "After=network-online.target time-sync.target")), unit::toString);
+        assertTrue(unit.containsAll(List.of("StateDirectoryMode=0700", "UMask=0077")), unit::toString);
         assertTrue(Files.readAllLines(SERVICE.resolve("Containerfile")).stream().anyMatch(line -> line.matches("USER [1-9][0-9:]*")));
     }
 

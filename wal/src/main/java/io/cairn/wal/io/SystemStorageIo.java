@@ -16,13 +16,14 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * The operating system calls that underlie {@link MappedStorageIo}. Files and mappings use {@link FileChannel}. {@code fallocate} and {@code madvise}
- * use {@link PosixMemory}, and are skipped without native code.
+ * use {@link PosixMemory}, and are skipped without native code. New files and directories are {@linkplain PrivateFiles private}.
  *
  * <p>Thread-safe. The only state is the process's directory locks.
  */
@@ -30,6 +31,7 @@ final class SystemStorageIo implements StorageIo {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final String UNKNOWN_BOOT = "unknown-" + System.currentTimeMillis() + "-" + Long.toHexString(System.nanoTime());
     private static final int ATTRIBUTE_SECONDS = 5;
+    private static final Set<StandardOpenOption> CREATION = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
 
     @Override
     public boolean isSystem() {
@@ -50,7 +52,7 @@ final class SystemStorageIo implements StorageIo {
         while (!missing.isEmpty()) {
             final Path next = missing.pop();
             try {
-                Files.createDirectory(next);
+                Files.createDirectory(next, PrivateFiles.directoryAttributes(next));
             } catch (final FileAlreadyExistsException raced) {
                 if (!Files.isDirectory(next)) {
                     throw FileRefusal.of(next, "a file is in the place of the directory", raced);
@@ -143,8 +145,7 @@ final class SystemStorageIo implements StorageIo {
             final FileChannel channel = switch (mode) {
                 case READ -> FileChannel.open(path, StandardOpenOption.READ);
                 case READ_WRITE -> FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
-                case CREATE_NEW -> FileChannel.open(
-                    path, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
+                case CREATE_NEW -> FileChannel.open(path, CREATION, PrivateFiles.fileAttributes(path));
             };
             return new ChannelStorageFile(path, channel, mode != OpenMode.READ);
         } catch (final IOException failure) {

@@ -11,6 +11,9 @@ import java.nio.file.Path;
 
 /** Adds the files of a RocksDB checkpoint to a snapshot, unchanged. Used by one thread at a time. */
 record RocksDbSnapshot(Path checkpoint) implements MachineSnapshot {
+    /** The subdirectory that RocksDB creates for the files. */
+    static final String FILES = "files";
+
     @Override
     public boolean inTables() {
         return false;
@@ -19,7 +22,7 @@ record RocksDbSnapshot(Path checkpoint) implements MachineSnapshot {
     @Override
     public void writeTo(final SnapshotSink sink) {
         final Path scratch = Path.of(sink.scratchDirectory());
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(checkpoint)) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(checkpoint.resolve(FILES))) {
             for (final Path file : files) {
                 if (sink.isCancelled()) {
                     return;

@@ -3,6 +3,7 @@ package io.cairn.engine.machine;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.io.PrivateFiles;
 import io.cairn.wal.lock.LockFile;
 import org.agrona.CloseHelper;
 import org.rocksdb.Checkpoint;
@@ -27,7 +28,8 @@ import java.util.stream.Stream;
 
 /**
  * Manages the directories of a {@link RocksDbStateMachine}: {@code live-<n>} holds the database, and {@code checkpoint-<index>} holds a checkpoint
- * until it is part of a snapshot. The Applier owns this object; the Snapshotter owns a checkpoint once it is taken.
+ * until it is part of a snapshot. Both are private, because RocksDB creates files and directories with the default modes. The Applier owns this
+ * object; the Snapshotter owns a checkpoint once it is taken.
  */
 final class RocksDbStore implements AutoCloseable {
     /** The size of a memtable, which bounds the data that a checkpoint must flush. */
@@ -38,7 +40,7 @@ final class RocksDbStore implements AutoCloseable {
     private static final Set<Path> IN_USE = ConcurrentHashMap.newKeySet();
     private static final String CHECKPOINT = "checkpoint-";
     private static final Pattern LIVE_NAME = Pattern.compile(LIVE + "\\d+");
-    /** RocksDB builds a checkpoint in a directory with the suffix {@code .tmp}. */
+    /** Earlier releases may have left an unfinished checkpoint with the suffix {@code .tmp}. */
     private static final Pattern CHECKPOINT_NAME = Pattern.compile(CHECKPOINT + "\\d+(\\.tmp)?");
     private static final String TABLE_SUFFIX = ".sst";
     /** The file in a checkpoint that records its log index. */
@@ -123,7 +125,7 @@ final class RocksDbStore implements AutoCloseable {
 
     /** Deletes the directories left by an earlier process or a closed machine, and creates one for the new database. */
     private Path newLive() throws IOException {
-        Files.createDirectories(dir);
+        Files.createDirectories(dir, PrivateFiles.directoryAttributes(dir));
         // Checkpoints sort first and are deleted first. A crash therefore leaves either a database, which identifies the directory as ours, or
         // nothing.
         for (final Path child : children()) {
@@ -135,7 +137,7 @@ final class RocksDbStore implements AutoCloseable {
         while (!IN_USE.add(dir.resolve(LIVE + number).toAbsolutePath())) {
             number++;
         }
-        return Files.createDirectories(dir.resolve(LIVE + number));
+        return Files.createDirectories(dir.resolve(LIVE + number), PrivateFiles.directoryAttributes(dir));
     }
 
     /** Hard-links an immutable SST file if the file system allows. Copies all other files, because RocksDB modifies them. */
@@ -172,8 +174,9 @@ final class RocksDbStore implements AutoCloseable {
         final Path target = dir.resolve(CHECKPOINT + index);
         try (Checkpoint checkpoint = Checkpoint.create(database)) {
             FileTrees.delete(target);
-            checkpoint.createCheckpoint(target.toString());
-            Files.writeString(target.resolve(INDEX_FILE), Long.toString(index));
+            final Path files = Files.createDirectory(target, PrivateFiles.directoryAttributes(target)).resolve(RocksDbSnapshot.FILES);
+            checkpoint.createCheckpoint(files.toString());
+            Files.writeString(files.resolve(INDEX_FILE), Long.toString(index));
         } catch (final IOException | RocksDBException ex) {
             throw new RocksDbException("a checkpoint cannot be taken", dir, ex);
         }

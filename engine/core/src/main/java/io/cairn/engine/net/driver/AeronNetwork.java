@@ -448,6 +448,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         sockets = new DriverSockets(context, admission, socketSelector, pathFaults, SocketBuffers.granted());
         sockets.onMember(basePort, mtuLength);
         preallocates = AllocatedLogs.install(context, () -> defersAllocation);
+        PrivateDirectory.install(context);
         return MediaDriver.launch(context);
     }
 
