@@ -17,11 +17,12 @@ import java.util.function.Predicate;
  * Decodes the commands of a {@link ChangeStream} into key-value changes:
  *
  * <pre>{@code
- * stream.poll(new KeyValueChanges(change -> cache.put(change.key(), change.value())), 1_000);
+ * stream.poll(new KeyValueChanges(change -> System.out.println(change.kind() + " " + new String(change.key(), UTF_8))), 1_000);
+ * stream.poll(KeyValueChanges.of(users, cache::put, cache::remove, cache.keySet()::removeIf), 1_000);
  * }</pre>
  *
  * <p>A batch produces one change per operation, all with the same index. Commands that changed nothing, such as a put whose condition failed, produce
- * none. Expired keys are reported only {@link #withAllEvents on request}. Not thread-safe.
+ * none. A key whose time to live or lease has ended is reported as {@link KeyValueChange.Kind#EXPIRE}. Not thread-safe.
  */
 public final class KeyValueChanges implements ChangeStream.Handler {
     /** A table id that matches every table. */
@@ -35,7 +36,6 @@ public final class KeyValueChanges implements ChangeStream.Handler {
     private final Bytes detailBytes = new Bytes();
     private final List<KeyValueChange> decoded = new ArrayList<>();
     private long detailsIndex;
-    private boolean hasAllEvents;
 
     /** Creates a handler that passes every change to the consumer. */
     public KeyValueChanges(final Consumer<KeyValueChange> consumer) {
@@ -56,7 +56,7 @@ public final class KeyValueChanges implements ChangeStream.Handler {
 
     /** Returns a handler that passes all changes of a typed table to a listener, including the keys that expire. */
     public static <K, V> KeyValueChanges of(final TypedTable<K, V> table, final TypedTable.Listener<K, V> listener) {
-        return new KeyValueChanges(table.raw().id(), new byte[0], table.watch(listener)).withAllEvents();
+        return new KeyValueChanges(table.raw().id(), new byte[0], table.watch(listener));
     }
 
     /**
@@ -91,17 +91,18 @@ public final class KeyValueChanges implements ChangeStream.Handler {
     }
 
     /**
-     * Also reports {@link KeyValueChange.Kind#EXPIRE} events, and the ids of created and dropped tables. Both are needed to maintain a replica of the
-     * store.
+     * Returns this handler.
+     *
+     * @deprecated every handler reports expired keys and the ids of tables. Remove the call.
      */
+    @Deprecated
     public KeyValueChanges withAllEvents() {
-        hasAllEvents = true;
         return this;
     }
 
     @Override
     public boolean wantsDetails() {
-        return hasAllEvents;
+        return true;
     }
 
     @Override

@@ -9,7 +9,7 @@ import java.util.Objects;
  * @param index the log index of the command; all operations of a batch have the same index.
  * @param timestampMs the log time of the command.
  * @param kind the type of change.
- * @param tableId the affected table; −1 for a created or dropped table, unless all events were requested.
+ * @param tableId the id of the affected table.
  * @param key the changed key, the lower bound of a range, or the name of a table.
  * @param value the value of a put, or the exclusive upper bound of a range (empty for none); otherwise empty.
  * @param number the time to live of a put in milliseconds (0 for none), or the delta of an increment; otherwise 0.
@@ -29,7 +29,7 @@ public record KeyValueChange(long index, long timestampMs, Kind kind, int tableI
         CREATE_TABLE,
         /** A table and all its keys were dropped. */
         DROP_TABLE,
-        /** The key was removed because its time to live had passed. Reported only if all events were requested. */
+        /** The key was removed because its time to live had passed, or its lease had ended. */
         EXPIRE
     }
 

@@ -54,7 +54,7 @@ final class ExpiryPaceTest {
         final MutableLong expired = new MutableLong();
         try (ChangeStream stream = engine.subscribe(1)) {
             final KeyValueChanges changes = new KeyValueChanges(change -> expired.addAndGet(change.kind() == KeyValueChange.Kind.EXPIRE ? 1 : 0));
-            stream.poll(changes.withAllEvents(), Integer.MAX_VALUE);
+            stream.poll(changes, Integer.MAX_VALUE);
         }
         return expired.get();
     }

@@ -116,7 +116,7 @@ final class LongKeyTest {
             store.put(key(i), new byte[1], Duration.ofMillis(100));
         }
         final List<Integer> seen = new ArrayList<>();
-        final KeyValueChanges handler = new KeyValueChanges(change -> seen.add(number(change.key()))).withAllEvents();
+        final KeyValueChanges handler = new KeyValueChanges(change -> seen.add(number(change.key())));
         try (ChangeStream changes = streams.apply(firstIndex)) {
             while (seen.size() < 80) {
                 assertTrue(changes.poll(handler, 100, Duration.ofSeconds(1)) >= 0);

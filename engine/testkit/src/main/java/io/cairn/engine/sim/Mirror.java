@@ -47,7 +47,7 @@ final class Mirror {
         this.random = random;
         this.pauseMaxNs = pauseMaxNs;
         this.coverage = coverage;
-        changes = new KeyValueChanges(change -> apply(change, rows, coverage)).withAllEvents();
+        changes = new KeyValueChanges(change -> apply(change, rows, coverage));
     }
 
     void step(final long nowNs) {

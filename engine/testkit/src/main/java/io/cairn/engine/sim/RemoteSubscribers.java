@@ -224,7 +224,7 @@ final class RemoteSubscribers {
 
     private final class OfChanges extends Subscriber {
         private Rows rows;
-        private final KeyValueChanges changes = new KeyValueChanges(change -> Mirror.apply(change, rows, coverage)).withAllEvents();
+        private final KeyValueChanges changes = new KeyValueChanges(change -> Mirror.apply(change, rows, coverage));
         private ChangeStream stream;
         private long comparedIndex;
         private long comparisonNs;

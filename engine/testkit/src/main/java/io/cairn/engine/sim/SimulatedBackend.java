@@ -135,7 +135,7 @@ final class SimulatedBackend implements Backend {
     public Watch watch(
         final long fromIndex, final long historyId, final long term, final int tableId, final byte[] prefix,
         final Consumer<KeyValueChange> consumer) {
-        return new SimulatedWatch(process, shared.members(), fromIndex, new KeyValueChanges(tableId, prefix, consumer).withAllEvents());
+        return new SimulatedWatch(process, shared.members(), fromIndex, new KeyValueChanges(tableId, prefix, consumer));
     }
 
     /** No process lives through a restore. */

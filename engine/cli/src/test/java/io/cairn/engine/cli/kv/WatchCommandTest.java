@@ -91,14 +91,14 @@ final class WatchCommandTest {
     }
 
     @Test
-    void shouldPrintTimesToLiveAndExpiriesOnRequest() {
+    void shouldPrintTimesToLiveAndExpiries() {
         try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
             store.put("other".getBytes(UTF_8), "x".getBytes(UTF_8), Duration.ofMillis(5));
             store.put("lease".getBytes(UTF_8), "x".getBytes(UTF_8), Duration.ofMillis(5));
         }
-        assertEquals(
-            "create-table\tusers\nput\tdefault\tlease\tx\t5\nexpire\tdefault\tlease\n", watch("--from=1", "--limit=3", "--prefix=l", "--all-events"));
-        assertEquals("create-table\tusers\nput\tdefault\tlease\tx\n", watch("--from=1", "--limit=2", "--prefix=l"));
+        final String expected = "create-table\tusers\nput\tdefault\tlease\tx\t5\nexpire\tdefault\tlease\n";
+        assertEquals(expected, watch("--from=1", "--limit=3", "--prefix=l"));
+        assertEquals(expected, watch("--from=1", "--limit=3", "--prefix=l", "--all-events"));
     }
 
     @Test

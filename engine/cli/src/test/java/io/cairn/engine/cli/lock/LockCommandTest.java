@@ -147,7 +147,7 @@ final class LockCommandTest {
         assertTrue(CliRun.success("kv", cluster, "leases").out.matches(id + "\tttl=3600000ms\tremaining=\\d+ms\tkeys=1\n"));
         assertEquals("services\ta\\tb\n", CliRun.success("kv", cluster, "leases", id).out);
         assertTrue(CliRun.success("kv", cluster, "leases", "--json").out.contains("\"id\": \"" + id + "\""));
-        assertTrue(CliRun.success("watch", cluster, "--from=1", "--limit=2", "--all-events").out.endsWith("\there\tlease=" + id + "\n"));
+        assertTrue(CliRun.success("watch", cluster, "--from=1", "--limit=2").out.endsWith("\there\tlease=" + id + "\n"));
         assertTrue(CliRun.refusal(2, "kv", cluster, "leases", "17").contains("is not a lease id"));
         assertTrue(CliRun.success("kv", cluster, "revoke", id).out.startsWith("OK index="));
         assertTrue(CliRun.refusal(1, "kv", cluster, "revoke", id).contains("no such lease"));

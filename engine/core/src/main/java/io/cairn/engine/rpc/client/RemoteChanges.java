@@ -41,7 +41,7 @@ final class RemoteChanges implements Changes {
             hasDetails = handler.wantsDetails();
             feed.start(hasDetails);
         } else if (handler.wantsDetails() && !hasDetails) {
-            throw new IllegalStateException("this stream was first polled without all events; subscribe again from nextIndex()");
+            throw new IllegalStateException("this stream was first polled with a handler that takes no details; subscribe again from position()");
         }
         final int count = deliverBuffered(handler, limit);
         if (count != 0 || limit <= 0) {

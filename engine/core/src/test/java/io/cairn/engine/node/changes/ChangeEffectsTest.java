@@ -129,7 +129,7 @@ final class ChangeEffectsTest {
     }
 
     @Test
-    void shouldReportExpiryBeforeTheNextChangeOfAKeyAndOnlyOnRequest() {
+    void shouldReportExpiryBeforeTheNextChangeOfAKey() {
         try (StorageEngine engine = StorageEngine.launch(context()); KeyValueStore store = engine.keyValueStore();
             ChangeStream plain = engine.subscribe(1)) {
             final WriteBatch batch = new WriteBatch();
@@ -146,7 +146,9 @@ final class ChangeEffectsTest {
 
             final List<KeyValueChange> seen = new ArrayList<>();
             plain.poll(new KeyValueChanges(0, bytes("key249"), seen::add), 100);
-            assertEquals(List.of(KeyValueChange.Kind.PUT, KeyValueChange.Kind.INCREMENT), seen.stream().map(KeyValueChange::kind).toList());
+            assertEquals(
+                List.of(KeyValueChange.Kind.PUT, KeyValueChange.Kind.EXPIRE, KeyValueChange.Kind.INCREMENT),
+                seen.stream().map(KeyValueChange::kind).toList());
             assertEquals(expiryMs, seen.get(0).expiryMs());
         }
     }

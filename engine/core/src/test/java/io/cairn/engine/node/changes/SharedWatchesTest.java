@@ -72,12 +72,26 @@ final class SharedWatchesTest {
     }
 
     /** A stream and the events that it has delivered. */
-    private record Watch(ChangeStream stream, KeyValueChanges handler, List<String> seen) {
-        static Watch of(final ChangeStream stream, final int tableId, final String prefix, final boolean hasAllEvents) {
+    private record Watch(ChangeStream stream, ChangeStream.Handler handler, List<String> seen) {
+        static Watch of(final ChangeStream stream, final int tableId, final String prefix, final boolean hasDetails) {
             final List<String> seen = new ArrayList<>();
             final KeyValueChanges handler = new KeyValueChanges(
                 tableId, bytes(prefix), change -> seen.add(change.index() + " " + change.kind() + " " + new String(change.key(), UTF_8)));
-            return new Watch(stream, hasAllEvents ? handler.withAllEvents() : handler, seen);
+            return new Watch(stream, hasDetails ? handler : withoutDetails(handler), seen);
+        }
+
+        private static ChangeStream.Handler withoutDetails(final KeyValueChanges changes) {
+            return new ChangeStream.Handler() {
+                @Override
+                public boolean wantsEffectsOnly() {
+                    return true;
+                }
+
+                @Override
+                public void onChange(final long index, final long term, final long timeMs, final DirectBuffer bytes, final int at, final int length) {
+                    changes.onChange(index, term, timeMs, bytes, at, length);
+                }
+            };
         }
 
         boolean hasPassed(final long index) {
@@ -101,9 +115,9 @@ final class SharedWatchesTest {
                     final int tableId = i >= 350 || random.nextBoolean() ? KeyValueChanges.ALL_TABLES : tables.get(random.nextInt(2)).id();
                     final String prefix = i >= 350 ? "" : Integer.toString(random.nextInt(20));
                     final long from = 1 + random.nextLong(engine.appliedIndex() + 20);
-                    final boolean hasAllEvents = random.nextBoolean();
-                    remote.add(Watch.of(client.subscribe(from, tableId, bytes(prefix)), tableId, prefix, hasAllEvents));
-                    local.add(Watch.of(engine.subscribe(from), tableId, prefix, hasAllEvents));
+                    final boolean hasDetails = random.nextBoolean();
+                    remote.add(Watch.of(client.subscribe(from, tableId, bytes(prefix)), tableId, prefix, hasDetails));
+                    local.add(Watch.of(engine.subscribe(from), tableId, prefix, hasDetails));
                 }
                 write(store, tables.get(random.nextInt(2)), random);
                 remote.get(random.nextInt(remote.size())).hasPassed(0);
