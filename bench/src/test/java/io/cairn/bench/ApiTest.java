@@ -38,7 +38,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 final class ApiTest {
     private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench/api.txt");
-    private static final Set<String> IMPLEMENTED_BY_CAIRN = Set.of("KeyValueStore", "KeyValueTable", "RowIterator", "AsyncKeyValue", "MachineClient");
+    private static final Set<String> IMPLEMENTED_BY_CAIRN =
+        Set.of("KeyValueStore", "KeyValueTable", "RowIterator", "AsyncKeyValue", "MachineClient", "BulkLoader");
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|[^|]*\\| ([^|]*) \\|");
     private static final Pattern HIDDEN_METHOD = Pattern.compile("(?m)^ +\\* @hidden\\s+\\*/\\s+public [^(={]* (\\w+)\\(");
     private static final Pattern METHOD = Pattern.compile("(?:static )?(?!new\\()(\\w+)\\(");

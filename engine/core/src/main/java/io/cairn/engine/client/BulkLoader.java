@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>A load is not atomic. Each row is written at some time between its put and the return of {@link #finish()}, and readers see it from then on.
- * After a crash, a failure or an early {@link #close()} any of the rows may be stored, and repeating the load is safe.
+ * After a crash, a failure or an {@link #abort()} any of the rows may be stored, and repeating the load is safe.
  *
  * <p>A put that is refused for its own arguments changes nothing, and the load goes on. Any other failure ends the load, and is thrown by a later
  * put or by {@code finish}: a {@link KeyValueException} if the store refused a batch or the thread was interrupted, and an {@link EngineException} if
@@ -76,7 +76,15 @@ public interface BulkLoader extends AutoCloseable {
     /** Returns the progress so far, without waiting. It can still be called after the load has ended. */
     Progress progress();
 
-    /** Abandons the rows that are not written yet, and frees the memory and the spill file. Closing the store does this too. */
+    /** Discards the rows that are not written yet, and closes this loader. Rows that are written stay. Does nothing once the load has ended. */
+    void abort();
+
+    /**
+     * Frees the memory and the spill file. Closing the store does this too.
+     *
+     * @throws IllegalStateException if the loader has accepted rows, and the load has been neither finished nor aborted and has not failed. It is
+     *     aborted then.
+     */
     @Override
     void close();
 

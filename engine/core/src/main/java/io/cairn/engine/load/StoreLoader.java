@@ -48,6 +48,7 @@ public final class StoreLoader implements BulkLoader {
     /** Null until {@link #finish}. */
     private Consumer<Progress> listener;
     private long reportedNs;
+    private boolean isAborted;
 
     /**
      * @param isInvoker true if only the caller's thread may use the store.
@@ -131,7 +132,7 @@ public final class StoreLoader implements BulkLoader {
             } catch (final RuntimeException | Error ex) {
                 throw fail(ex);
             }
-            close();
+            release();
             listener.accept(progress());
             return index;
         } finally {
@@ -162,7 +163,7 @@ public final class StoreLoader implements BulkLoader {
     /** Ends the load, and returns the exception for the caller. */
     private RuntimeException fail(final Throwable cause) {
         failure = cause;
-        close();
+        release();
         if (cause instanceof Error error) {
             throw error;
         }
@@ -182,7 +183,33 @@ public final class StoreLoader implements BulkLoader {
     }
 
     @Override
+    public void abort() {
+        abortIfUnfinished();
+    }
+
+    @Override
     public void close() {
+        if (abortIfUnfinished()) {
+            throw new IllegalStateException("a bulk loader was closed without finish(), and has written " + writer.writtenRows() + " of its " +
+                putRows + " rows; call finish() to store all rows, or abort() to discard the rest");
+        }
+    }
+
+    /** Ends the load. Returns true if that abandons rows of which no other call tells the application. */
+    private boolean abortIfUnfinished() {
+        release();
+        lock.lock();
+        try {
+            final boolean isUnfinished = putRows > 0 && listener == null && failure == null && !isAborted;
+            isAborted = true;
+            return isUnfinished;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Stops the load, and frees the memory and the spill file. Later calls of the application throw, {@link #close()} included. */
+    public void release() {
         isClosed = true;
         lock.lock();
         try {

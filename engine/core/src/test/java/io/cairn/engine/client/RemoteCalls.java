@@ -62,7 +62,7 @@ final class RemoteCalls implements AutoCloseable {
         new Api(OpenTransaction.class, "get getRow multiGet scan iterate putKeepingExpiry putWithExpiryOf increment commit",
             "table unchecked put putLeased requireLease delete commitIndex"),
         new Api(RowIterator.class, "seek forEachRemaining", "hasNext next remove index position"),
-        new Api(BulkLoader.class, "put putUntil finish", "progress"),
+        new Api(BulkLoader.class, "put putUntil finish", "progress abort"),
         new Api(AsyncKeyValue.class, """
             put get delete putIfAbsent compareAndSet increment deleteRange scan write createTable dropTable tableByName listTables command query""",
             "poll inFlight explain"),
@@ -136,7 +136,11 @@ final class RemoteCalls implements AutoCloseable {
             rows.seek(new byte[1]);
             return rows;
         });
-        add(BulkLoader.class, () -> own(store.bulkLoader()));
+        add(BulkLoader.class, () -> {
+            final BulkLoader loader = store.bulkLoader();
+            opened.add(loader::abort);
+            return loader;
+        });
         final KeyValueStore pinned = own(store.pin());
         calls.add(new Call("pinned.get", () -> pinned.get(KEY)));
         calls.add(new Call("pinned.count", pinned::count));

@@ -259,8 +259,8 @@ final class BulkLoaderTest {
                 cairn.bulkLoader(SMALL), store.bulkLoader(SMALL.withSpillDirectory(dir.resolve("new/place"))), cairn.bulkLoader(SMALL));
             loaders.forEach(loader -> putRows(loader, cairn, newModel(), 0, ROWS));
             assertEquals(3, spillFiles().size());
-            loaders.get(0).close();
-            store.close();
+            loaders.get(0).abort();
+            assertThrows(IllegalStateException.class, store::close);
             assertEquals(1, spillFiles().size());
             assertThrows(IllegalStateException.class, loaders.get(1)::finish);
             assertEquals(0, cairn.count());
@@ -269,6 +269,46 @@ final class BulkLoaderTest {
             assertRefused(ReplyStatus.UNKNOWN, loaders.get(2)::finish);
             assertTrue(Thread.interrupted());
             assertEquals(List.of(), spillFiles());
+        }
+    }
+
+    @Test
+    void shouldThrowOnceWhenClosedWithRowsAndWithoutFinish() throws IOException {
+        try (Cairn cairn = open(dir)) {
+            final BulkLoader loader = cairn.bulkLoader(SMALL);
+            putRows(loader, cairn, newModel(), 0, ROWS);
+            final String message = assertThrows(IllegalStateException.class, loader::close).getMessage();
+            assertTrue(message.contains(" of its " + ROWS + " rows; call finish()"), message);
+            assertEquals(List.of(), spillFiles());
+            loader.close();
+        }
+    }
+
+    @Test
+    void shouldCloseQuietlyWhenEmptyOrAborted() {
+        try (Cairn cairn = open(dir)) {
+            cairn.bulkLoader(SMALL).close();
+            try (BulkLoader loader = cairn.bulkLoader(SMALL)) {
+                loader.put(cairn, bytes("key"), bytes("value"));
+                loader.abort();
+                assertThrows(IllegalStateException.class, loader::finish);
+            }
+            assertEquals(0, cairn.count());
+        }
+    }
+
+    @Test
+    void shouldCloseEverythingAndThrowWhenTheStoreIsClosedUnderUnfinishedLoads() {
+        final Cairn cairn = open(dir);
+        final List<BulkLoader> loaders = List.of(cairn.bulkLoader(SMALL), cairn.bulkLoader(SMALL));
+        loaders.forEach(loader -> loader.put(cairn, bytes("key"), bytes("value")));
+        assertEquals(1, assertThrows(IllegalStateException.class, cairn::close).getSuppressed().length);
+
+        try (Cairn reopened = open(dir)) {
+            final BulkLoader loader = reopened.bulkLoader(SMALL);
+            loader.put(reopened, bytes("key"), bytes("value"));
+            reopened.engine().close();
+            assertThrows(IllegalStateException.class, loader::close);
         }
     }
 
@@ -369,6 +409,7 @@ final class BulkLoaderTest {
             loader.put(cairn.createTable("first"), bytes("k"), bytes("v"));
             cairn.createTable("second");
             assertThrows(IllegalArgumentException.class, () -> loader.put(other.createTable("second"), bytes("k"), bytes("v")));
+            loader.abort();
         }
     }
 
@@ -377,7 +418,7 @@ final class BulkLoaderTest {
         try (SimulatedStorageIo disk = new SimulatedStorageIo(1); Cairn cairn = Cairn.open(new EngineContext().dataDirectory(Path.of("/data"))
             .storageIo(disk).profile("small").set("durability", "group").set("threading.mode", "invoker").handDriven(1))) {
             final BulkLoader loader = cairn.bulkLoader(SMALL);
-            final Thread closer = new Thread(loader::close);
+            final Thread closer = new Thread(loader::abort);
             disk.observer((number, operation, path) -> {
                 if (loader.progress().rowsWritten() > 0) {
                     disk.observer(OperationObserver.NONE);

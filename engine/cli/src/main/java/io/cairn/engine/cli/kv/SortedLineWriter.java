@@ -98,6 +98,7 @@ final class SortedLineWriter implements LineWriter {
 
     @Override
     public void close() {
+        loader.abort();
         store.close();
     }
 }
