@@ -20,13 +20,10 @@ import java.util.function.Supplier;
  * result. Copy what you need for longer.
  * <ul>
  * <li>You may change the object and pass it to a write. After a typed table's {@code put} has returned, it holds the value that was written. Only
- * {@code asMap().merge} needs two values at once, so pass it a copy. It throws {@link IllegalArgumentException} if it notices that the stored value
- * has overwritten its argument.</li>
+ * {@code asMap().merge} needs two values at once, so pass it a copy. It throws {@link IllegalArgumentException} otherwise.</li>
  * <li>Streams, iterators and the lists of calls such as {@code scan}, {@code multiGet} and {@code findAll} fill the object as you take each element.
  * To collect, sort or serialize the elements, copy them.</li>
- * <li>A codec that reuses its object must always encode a value to the same bytes, also after decoding it, because {@code asMap()} can compare that
- * object only by its encoding. Until a thread's map knows the object as the codec's, it relies on its {@code hashCode}, if it has one, so prefer a
- * copy as the expected value. Shared constants, such as enums, are not reused objects, and their encoding may vary.</li>
+ * <li>{@code asMap()} compares that object by its encoding, or by its {@code hashCode} if the encoding varies.</li>
  * <li>Reuse one whole object or nothing. Different objects must not share parts that {@code decode} overwrites, and a table's values, its keys and
  * each part of a tuple need objects of their own.</li>
  * </ul>

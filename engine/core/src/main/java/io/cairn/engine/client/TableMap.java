@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.function.BiFunction;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -32,8 +31,6 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     private final Bound low;
     private final Bound high;
     private final boolean isDescending;
-    /** The class of a value that {@link #get} has returned, or null. Any thread may write it, because any such class will do. */
-    private Class<?> decodedClass;
 
     private record Bound(byte[] key, boolean isInclusive) {
     }
@@ -75,7 +72,10 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     }
 
     private byte[] encodeNewKey(final K key) {
-        final byte[] bytes = encodeKey(key);
+        return requireHoldable(key, encodeKey(key));
+    }
+
+    private byte[] requireHoldable(final K key, final byte[] bytes) {
         if (!canHold(bytes)) {
             throw new IllegalArgumentException("table '" + table.raw().name() + "': " + (isWithin(bytes, false) ?
                 "a key has 1 to " + Limits.KEY_BYTES_MAX + " bytes, not " + bytes.length : "the key " + key + " is outside this view's range"));
@@ -142,15 +142,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     @Override
     public V get(final Object key) {
         final byte[] bytes = encodeKey(key);
-        final V value = table.decodeValue(bytes, read(bytes));
-        if (value != null && decodedClass == null) {
-            decodedClass = value.getClass();
-        }
-        return value;
-    }
-
-    private GivenValue<V> given(final Object value) {
-        return new GivenValue<>(table, value, decodedClass);
+        return table.decodeValue(bytes, read(bytes));
     }
 
     @Override
@@ -159,15 +151,22 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     }
 
     boolean contains(final Object key, final Object value) {
-        final GivenValue<V> given = given(value);
+        final GivenValue<V> given = GivenValue.of(table, value);
         final byte[] bytes = encodeKey(key);
         return given.matches(bytes, read(bytes));
     }
 
     @Override
     public boolean containsValue(final Object value) {
-        final GivenValue<V> wanted = given(Objects.requireNonNull(value, "value"));
-        return PagedIterator.ofRows(range(), table.raw()::page).stream().anyMatch(row -> wanted.matchesConsuming(row.key(), row.value()));
+        final GivenValue<V> wanted = GivenValue.of(table, Objects.requireNonNull(value, "value"));
+        return PagedIterator.ofRows(range(), table.raw()::page).stream().anyMatch(row -> wanted.matches(row.key(), row.value()));
+    }
+
+    /** Removes the first row that has the value. Returns false if there is none. */
+    boolean removeValue(final Object value) {
+        final GivenValue<V> wanted = GivenValue.of(table, value);
+        return PagedIterator.ofRows(range(), table.raw()::page).stream()
+            .anyMatch(row -> wanted.matches(row.key(), row.value()) && swapIfMatched(row.key(), wanted, null));
     }
 
     @Override
@@ -217,7 +216,10 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
 
     @Override
     public boolean replace(final K key, final V expected, final V value) {
-        return swapIfSame(encodeKey(key), Objects.requireNonNull(expected, "expected"), table.encodeToKeep(value));
+        final byte[] bytes = encodeKey(key);
+        final byte[] wanted = table.encodeToKeep(value);
+        Objects.requireNonNull(expected, "expected");
+        return swapIfMatched(bytes, expected == value ? new GivenValue<>(table, wanted) : GivenValue.of(table, expected), wanted);
     }
 
     @Override
@@ -228,7 +230,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
 
     @Override
     public boolean remove(final Object key, final Object expected) {
-        return swapIfSame(encodeKey(key), expected, null);
+        return swapIfMatched(encodeKey(key), GivenValue.of(table, expected), null);
     }
 
     /** Like {@link #remove(Object)}, without reading the value. Returns true if the key existed. */
@@ -243,37 +245,41 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
 
     /** Removes a row unless its value has changed since it was read. */
     boolean removeIfUnchanged(final Row row) {
-        return swapIfMatched(row.key(), GivenValue.ofRow(table, row), null);
-    }
-
-    private boolean swapIfSame(final byte[] key, final Object expected, final byte[] wanted) {
-        return swapIfMatched(key, given(expected), wanted);
+        return table.writes().compareAndDelete(row.key(), row.value());
     }
 
     private boolean swapIfMatched(final byte[] key, final GivenValue<V> given, final byte[] wanted) {
-        final Predicate<byte[]> isExpected = stored -> given.matches(key, stored);
-        return isExpected.test(update(key, stored -> isExpected.test(stored) ? wanted : stored));
+        final boolean[] isMatched = new boolean[1];
+        update(key, stored -> {
+            isMatched[0] = given.matches(key, stored);
+            return isMatched[0] ? wanted : stored;
+        });
+        return isMatched[0];
     }
 
     @Override
     public V compute(final K key, final BiFunction<? super K, ? super V, ? extends V> function) {
-        return computeDecoding(key, table::decodeValue, Objects.requireNonNull(function, "function"));
-    }
-
-    private V computeDecoding(
-        final K key, final BiFunction<byte[], byte[], V> decoder, final BiFunction<? super K, ? super V, ? extends V> function) {
+        Objects.requireNonNull(function, "function");
         final byte[] bytes = encodeKey(key);
         final Map.Entry<K, V> result = new SimpleEntry<>(key, null);
         update(bytes, stored -> {
-            // Decode a copy: Codec.BYTES hands out its argument, which the function may change, and the write must still expect the old bytes.
-            result.setValue(function.apply(key, decoder.apply(bytes, stored == null ? null : stored.clone())));
-            if (result.getValue() == null) {
-                return null;
-            }
-            encodeNewKey(key);
-            return table.encodeToKeep(result.getValue());
+            result.setValue(function.apply(key, decodeCopy(bytes, stored)));
+            return encodeResult(key, bytes, result.getValue());
         });
         return result.getValue();
+    }
+
+    /** Codec.BYTES hands out its argument, which a function may change, and the write must still expect the old bytes. */
+    private V decodeCopy(final byte[] key, final byte[] stored) {
+        return table.decodeValue(key, stored == null ? null : stored.clone());
+    }
+
+    private byte[] encodeResult(final K key, final byte[] keyBytes, final V result) {
+        if (result == null) {
+            return null;
+        }
+        requireHoldable(key, keyBytes);
+        return table.encodeToKeep(result);
     }
 
     @Override
@@ -286,8 +292,20 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     public V merge(final K key, final V value, final BiFunction<? super V, ? super V, ? extends V> function) {
         Objects.requireNonNull(value, "value");
         Objects.requireNonNull(function, "function");
-        final GivenValue<V> given = given(value);
-        return computeDecoding(key, given::decodeBeside, (same, old) -> old == null ? value : function.apply(old, value));
+        final byte[] bytes = encodeNewKey(key);
+        final byte[] encoded = table.encodeToKeep(value);
+        final GivenValue<V> given = new GivenValue<>(table, encoded);
+        final Map.Entry<K, V> result = new SimpleEntry<>(key, null);
+        update(bytes, stored -> {
+            if (stored == null) {
+                result.setValue(value);
+                return encoded;
+            }
+            final V added = given.beside(bytes, stored, value);
+            result.setValue(function.apply(decodeCopy(bytes, stored), added));
+            return encodeResult(key, bytes, result.getValue());
+        });
+        return result.getValue();
     }
 
     @Override

@@ -163,6 +163,11 @@ final class TableMapViews {
         }
 
         @Override
+        public boolean remove(final Object value) {
+            return map.removeValue(value);
+        }
+
+        @Override
         public boolean removeIf(final Predicate<? super V> filter) {
             Objects.requireNonNull(filter, "filter");
             return map.entrySet().removeIf(entry -> filter.test(entry.getValue()));

@@ -57,15 +57,14 @@ final class DrainingCodecTest {
     }
 
     @Test
-    void shouldNotDrainAStreamOfAnotherClass() {
+    void shouldCompareAStreamOfAnotherClass() {
         try (Cairn cairn = Cairn.temporary()) {
             final Codec<InputStream> codec = Codec.of("stream", InputStream::readAllBytes, ByteArrayInputStream::new);
             final TypedTable<Long, InputStream> table = cairn.table("streams", KeyCodec.LONG, codec);
             table.put(1L, new ByteArrayInputStream(new byte[1]));
-            final InputStream given = new BufferedInputStream(new ByteArrayInputStream(new byte[2]));
 
-            assertFalse(table.asMap().containsValue(given));
-            assertEquals(2, codec.encode(given).length);
+            assertFalse(table.asMap().containsValue(new BufferedInputStream(new ByteArrayInputStream(new byte[2]))));
+            assertTrue(table.asMap().containsValue(new BufferedInputStream(new ByteArrayInputStream(new byte[1]))));
         }
     }
 
@@ -108,39 +107,6 @@ final class DrainingCodecTest {
             assertFalse(map.containsValue(new Blob(number(5))));
             assertFalse(map.remove(1L, new Blob(number(5))));
             assertTrue(map.remove(1L, new Blob(ByteBuffer.allocate(0))));
-        }
-    }
-
-    @Test
-    void shouldMergeIfTheCodecAlsoReusesItsBuffer(@TempDir final Path dir) {
-        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small"))) {
-            final ByteBuffer reused = number(0);
-            final Codec<ByteBuffer> codec = Codec.of("buffer", DrainingCodecTest::drain, bytes -> reused.clear().put(bytes).flip());
-            final Map<Long, ByteBuffer> sums = cairn.table("sums", KeyCodec.LONG, codec).asMap();
-            sums.put(1L, number(7));
-            sums.merge(1L, number(5), (old, added) -> number(old.getInt(0) + added.getInt(0)));
-            for (long key = 2; key <= 3; key++) {
-                final ByteBuffer own = sums.get(1L);
-                assertTrue(sums.entrySet().contains(Map.entry(1L, own)));
-                sums.put(key, own);
-                assertEquals(number(12), sums.get(key));
-            }
-        }
-    }
-
-    @Test
-    void shouldNotDrainAValueThatMatchesOrIsOnlyMerged(@TempDir final Path dir) {
-        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small"))) {
-            final Codec<ByteBuffer> codec = Codec.of("buffer", DrainingCodecTest::drain, ByteBuffer::wrap);
-            final Map<Long, ByteBuffer> map = cairn.table("buffers", KeyCodec.LONG, codec).asMap();
-            final ByteBuffer five = number(5);
-            map.put(1L, number(5));
-
-            assertTrue(map.containsValue(five));
-            assertFalse(map.remove(2L, five));
-            assertTrue(map.replace(1L, five, number(1)));
-            map.merge(1L, five, (old, added) -> number(old.getInt(0) + added.getInt(0)));
-            assertEquals(number(5), five);
         }
     }
 }

@@ -8,10 +8,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Constructor;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
@@ -172,17 +168,6 @@ final class UnusualValueTest {
         map.put(1, constructor.newInstance());
 
         assertTrue(map.remove(1, constructor.newInstance()));
-    }
-
-    @Test
-    void shouldNotDrainAnIteratorOfAnotherClass() {
-        final Map<Integer, Iterator<String>> map = map("words", Codec.STRING.map(Iterator::next, text -> Arrays.asList(text).iterator()));
-        map.put(1, List.of("a").iterator());
-        assertEquals("a", map.get(1).next());
-        final Iterator<String> given = new ArrayList<>(List.of("b")).iterator();
-
-        assertFalse(map.containsValue(given));
-        assertTrue(given.hasNext());
     }
 
     @Test
