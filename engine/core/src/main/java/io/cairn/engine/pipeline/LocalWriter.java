@@ -30,6 +30,8 @@ import java.util.function.IntSupplier;
  * <li>An error in the engine is recorded before the lock is released, and checked by the next holder. Logged writes end as {@code UNKNOWN}, and the
  * others as {@code CLOSED}.
  * <li>A virtual thread queues its write and parks. It enters the monitors of the page cache and the callbacks pinned.
+ * <li>A caller with a deadline only queues its write too, so nothing that the disk or another writer does can hold it. At the deadline it leaves like
+ * an interrupted waiter. Its write keeps its place, ahead of that thread's later ones.
  * <li>A close waits for the accepted writes, and then marks the end under the lock, before any memory is unmapped.
  * <li>A read or {@code sync()} after asynchronous writes goes through the ring, whose requests are admitted after the writes that were queued before
  * them.
@@ -72,12 +74,12 @@ public final class LocalWriter implements StoreWriter {
 
     @Override
     public void write(final LocalWrite write, final Runnable onQueued) {
-        final boolean mayRunEngine = probe();
+        final boolean mayRunEngine = probe(write);
         while (window.isFullOfAbandoned() && isOpen.getAsBoolean()) {
-            if (scheduler.givesUp()) {
+            if (scheduler.givesUp() || write.leftNs() <= 0) {
                 return;
             }
-            scheduler.park(WINDOW_POLL_NS);
+            scheduler.park(Math.min(WINDOW_POLL_NS, write.leftNs()));
         }
         try {
             submit(write, commitsWaitForFsync ? null : write.lockWaiter(), mayRunEngine);
@@ -107,16 +109,26 @@ public final class LocalWriter implements StoreWriter {
     }
 
     @Override
-    public void writeAsync(final LocalWrite write) {
-        final boolean mayRunEngine = probe();
-        window.acquire(write);
+    public boolean writeAsync(final LocalWrite write) {
+        final boolean mayRunEngine = probe(write);
+        if (!window.acquire(write)) {
+            return false;
+        }
         submit(write, null, mayRunEngine);
+        arbiter.afterCaller(true);
+        return true;
+    }
+
+    @Override
+    public void writeBeyondWindow(final LocalWrite write) {
+        StackGuard.requireForBatch();
+        submit(write, null, false);
         arbiter.afterCaller(true);
     }
 
     /** Returns true if this thread may take the lock. Throws {@link StackOverflowError} if it could not even queue a write. */
-    private static boolean probe() {
-        final boolean mayRunEngine = CycleArbiter.mayRunEngine();
+    private static boolean probe(final LocalWrite write) {
+        final boolean mayRunEngine = !write.hasDeadline() && CycleArbiter.mayRunEngine();
         if (!mayRunEngine) {
             StackGuard.requireForBatch();
         }

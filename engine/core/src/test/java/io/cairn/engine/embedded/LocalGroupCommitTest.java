@@ -8,6 +8,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.config.ConfigKeys;
@@ -278,6 +279,38 @@ final class LocalGroupCommitTest {
         final KeyValueException overdue = assertThrows(KeyValueException.class, () -> timed.put(key(1), key(1)));
         assertEquals(ReplyStatus.UNKNOWN, overdue.status());
         assertTrue(overdue.getMessage().contains("timeout of 10 ms"), overdue.getMessage());
+    }
+
+    @Test
+    void shouldLogWritesWithATimeoutAndThoseOfAMachineClientBeforeLaterOnes() {
+        assertThrows(KeyValueException.class, () -> store.withTimeout(Duration.ofMillis(10)).put(key(1), key(1)));
+        final CompletableFuture<Long> timed = store.withTimeout(Duration.ofHours(1)).putAsync(key(1), key(2));
+        final CompletableFuture<MachineClient.Answer> command = engine.machineClient().commandAsync(WriteOrder.putCommand(key(1), key(3)));
+        final CompletableFuture<Long> plain = store.putAsync(key(1), key(4));
+        firstFsync.succeeds.complete(true);
+
+        final long index = first.join();
+        assertEquals(List.of(index + 2, index + 3, index + 4), List.of(timed.join(), command.join().index(), plain.join()));
+        assertArrayEquals(key(4), store.get(key(1)));
+    }
+
+    @Test
+    void shouldEndTheWaitForRoomAtTheTimeoutAndWriteNothing() {
+        final byte[] value = new byte[(int)engine.configuration().sizeBytes(ConfigKeys.INGRESS_RING_SIZE) / 64];
+        final KeyValueStore timed = store.withTimeout(Duration.ofMillis(1));
+        for (int i = 0; i < 100; i++) {
+            assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> timed.put(key(1), value)).status());
+        }
+        final long accepted = EngineAccess.localWriteCount(engine);
+        assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> timed.put(key(2), key(2))).status());
+        assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> timed.await(timed.putAsync(key(2), key(2)))).status());
+        assertEquals(accepted, EngineAccess.localWriteCount(engine));
+
+        final MachineClient leases = ((EmbeddedMachineClient)engine.machineClient()).inBackground();
+        final CompletableFuture<MachineClient.Answer> renewal = leases.commandAsync(WriteOrder.putCommand(key(3), key(3)));
+        firstFsync.succeeds.complete(true);
+        assertEquals(renewal.join().index() + 1, store.putAsync(key(4), value).join());
+        assertNull(store.get(key(2)));
     }
 
     /** A thread cannot leave an fsync that hangs. */

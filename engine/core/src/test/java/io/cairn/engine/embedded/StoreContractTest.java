@@ -3,7 +3,9 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.MemoryDirectory;
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.lang.reflect.InvocationTargetException;
@@ -47,6 +50,7 @@ final class StoreContractTest {
 
     private final Members members = new Members();
     private final Set<Method> called = new HashSet<>();
+    private StorageEngine engine;
     private CairnClient client;
 
     /** How the calls of a store reach its engine. */
@@ -54,7 +58,7 @@ final class StoreContractTest {
 
     @AfterEach
     void close() {
-        CloseHelper.closeAll(client, members);
+        CloseHelper.closeAll(client, engine, members);
     }
 
     static Stream<Arguments> ways() {
@@ -66,9 +70,13 @@ final class StoreContractTest {
         return new EngineContext().dataDirectory(dir).profile("small");
     }
 
+    private EngineContext context(final Way way) {
+        return context().set("threading.mode", way == Way.LOCAL ? "callers" : way == Way.RING ? "shared" : "invoker");
+    }
+
     private KeyValueStore open(final Way way) {
         if (way.compareTo(Way.MEMBER) < 0) {
-            return Cairn.open(context().set("threading.mode", way == Way.LOCAL ? "callers" : way == Way.RING ? "shared" : "invoker"));
+            return Cairn.open(context(way));
         }
         members.launch(dir, false, 1);
         if (way == Way.MEMBER) {
@@ -116,6 +124,21 @@ final class StoreContractTest {
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[1]);
         assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.getInto(buffer, 0, 1, buffer, 0, 1)));
         assertEquals(ReplyStatus.CLOSED, StoreModel.statusOf(() -> store.deleteKey(buffer, 0, 1)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LOCAL, group", "LOCAL, os", "RING, group", "INVOKER, group", "MEMBER,", "REMOTE,", "REMOTE_INVOKER,"})
+    void shouldKeepTheOrderOfOneThreadsWrites(final Way way, final String durability) {
+        if (durability != null) {
+            engine = StorageEngine.launch(context(way).set("durability", durability));
+        }
+        try (KeyValueStore store = engine == null ? open(way) : engine.keyValueStore()) {
+            final StorageEngine own = way == Way.MEMBER ? members.engine(members.leader()) : engine;
+            try (KeyValueStore second = own == null ? client.keyValueStore() : own.keyValueStore();
+                MachineClient machine = own == null ? client.machineClient() : own.machineClient()) {
+                new WriteOrder(store).add("second store's", second).add(machine).check();
+            }
+        }
     }
 
     private static void checkReadOnly(final StoreModel model, final KeyValueStore store) {

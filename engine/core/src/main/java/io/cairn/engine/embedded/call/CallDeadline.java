@@ -2,6 +2,7 @@ package io.cairn.engine.embedded.call;
 
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.engine.versions.WaitLimit;
 
 import java.util.concurrent.CompletableFuture;
@@ -9,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** The time after which the caller of a store with a timeout stops waiting. */
-public record CallDeadline(long startNs, long timeoutNs) {
+public record CallDeadline(long startNs, long timeoutNs) implements LocalWrite.Deadline {
     /** Returns a deadline that starts now, or null if the timeout is 0. */
     static CallDeadline after(final long timeoutNs) {
         return timeoutNs == 0 ? null : new CallDeadline(System.nanoTime(), timeoutNs);
@@ -28,7 +29,8 @@ public record CallDeadline(long startNs, long timeoutNs) {
         return leftNs;
     }
 
-    long leftNs() {
+    @Override
+    public long leftNs() {
         return timeoutNs - (System.nanoTime() - startNs);
     }
 

@@ -256,8 +256,8 @@ public final class CallWindow implements ReplyHandler {
         }
         call.notExecutedCountAtSend = notExecutedCount;
         call.isSent = true;
-        if (call.waiter != null && call.isBlocking()) {
-            // The caller is parked and cannot run the engine, so wake the engine's thread.
+        if (call.isBlocking() && (call.waiter != null || call.hasDeadline())) {
+            // The caller is parked or has a timeout, and cannot run the engine, so wake the engine's thread.
             client.wakeEngine();
         } else {
             LockSupport.unpark(call.waiter);

@@ -77,11 +77,11 @@ public final class Connections implements AutoCloseable {
         machineReader = reader;
     }
 
-    /** Returns the calls of a new machine client. Those of the key-value machine carry leases, which rely on the order of one connection. */
-    public synchronized StoreCalls newMachineCalls() {
-        return machineReader != null ? newStoreCalls() : new StoreCalls(this, connectedRoute());
+    public StoreCalls newMachineCalls() {
+        return newStoreCalls();
     }
 
+    /** Returns the calls of a new store or machine client. The commands of all of them share one queue, which keeps each thread's order. */
     public synchronized StoreCalls newStoreCalls() {
         return new StoreCalls(this, localWriter == null ? connectedRoute() : localRoute());
     }
@@ -96,7 +96,7 @@ public final class Connections implements AutoCloseable {
             localCommands = new LocalCommands(localWriter, commands().client());
             localQueries = machineReader == null ? null : new LocalQueries(machineReader, localCommands.slots, callbacks, settings.areRepliesSlow);
         }
-        return new LocalRoute(new RingRoute(this, settings.localReads), localCommands, localQueries);
+        return new LocalRoute(new RingRoute(this, settings.localReads), localCommands, localQueries, Call.AtLimit.WAIT);
     }
 
     synchronized StoreConnection commands() {

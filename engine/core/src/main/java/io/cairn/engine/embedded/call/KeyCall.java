@@ -163,6 +163,10 @@ public final class KeyCall implements Call.Command, Call.Decoder<Void>, AutoClos
         return submitted;
     }
 
+    CallDeadline deadline() {
+        return deadline;
+    }
+
     public int status() {
         return status;
     }

@@ -37,7 +37,7 @@ final class LocalCommands extends KeyWriter {
         }
         try (WriteSlots.Slot slot = slots.take()) {
             ((Call.Command)call.request).encode(slot.encoder);
-            final LocalWrite write = slot.prepare();
+            final LocalWrite write = slot.prepare().until(call.deadline);
             writer.write(write, call.request.onQueued());
             if (write.isDone()) {
                 complete(call, write, new KeyValueReplies().wrap(write.buffer(), 0, write.length()));
@@ -58,10 +58,10 @@ final class LocalCommands extends KeyWriter {
     public long write(final KeyCall call) {
         try (WriteSlots.Slot slot = slots.take()) {
             call.encode(slot.encoder);
-            final LocalWrite write = slot.prepare();
+            final LocalWrite write = slot.prepare().until(call.deadline());
             writer.write(write, null);
             if (!write.isDone()) {
-                throw Call.unknownOutcome();
+                throw Call.unknownOutcome(call.deadline());
             }
             if (write.status() < 0) {
                 throw failure(write);
@@ -80,7 +80,11 @@ final class LocalCommands extends KeyWriter {
                 write = newAsyncWrite(call, slot.encoder);
             }
             call.isSent = true;
-            writer.writeAsync(write);
+            if (call.atLimit == Call.AtLimit.EXCEED) {
+                writer.writeBeyondWindow(write);
+            } else if (!writer.writeAsync(write)) {
+                call.fail(call.deadline.failure());
+            }
         } catch (final RuntimeException | VirtualMachineError | LinkageError ex) {
             if (!call.isDone && (write == null || !write.isAccepted())) {
                 call.fail(ex);
@@ -92,7 +96,7 @@ final class LocalCommands extends KeyWriter {
         final int length = encoder.length();
         final byte[] command = Arrays.copyOf(encoder.buffer().byteArray(), Math.max(length, LocalWrite.REPLY_BYTES_MAX));
         final Consumer<LocalWrite> listener = done -> complete(call, done, done.length() == 0 ? null : replies.wrap(done.buffer(), 0, done.length()));
-        return new LocalWrite(new UnsafeBuffer(command), readers, listener).prepare(length);
+        return new LocalWrite(new UnsafeBuffer(command), readers, listener).prepare(length).until(call.deadline);
     }
 
     private void complete(final Call<?> call, final LocalWrite write, final KeyValueReplies reply) {

@@ -3,11 +3,11 @@ package io.cairn.engine.embedded.call;
 import io.cairn.engine.embedded.live.LiveReader;
 
 /**
- * Runs a store's commands on their callers' threads, without a session. All else takes the ring.
+ * Gives all commands of a store to the engine's local writer, without a session. None takes the ring, where a later command could overtake it.
  *
  * @param queries null if the queries of a custom state machine take the ring too.
  */
-record LocalRoute(RingRoute ring, LocalCommands commands, LocalQueries queries) implements Route {
+record LocalRoute(RingRoute ring, LocalCommands commands, LocalQueries queries, Call.AtLimit atLimit) implements Route {
     @Override
     public StoreConnection connection() {
         return ring.connection();
@@ -20,7 +20,12 @@ record LocalRoute(RingRoute ring, LocalCommands commands, LocalQueries queries) 
 
     @Override
     public Route forTimeouts() {
-        return ring.forTimeouts();
+        return new LocalRoute(ring.forTimeouts(), commands, null, atLimit);
+    }
+
+    @Override
+    public Route inBackground() {
+        return new LocalRoute(ring, commands, queries, Call.AtLimit.EXCEED);
     }
 
     @Override

@@ -19,7 +19,7 @@ record RingRoute(Connections group, StoreConnection connection, LiveReader liveR
     }
 
     @Override
-    public Route forTimeouts() {
+    public RingRoute forTimeouts() {
         return new RingRoute(group, connection, liveReads, liveReads == null ? null : liveReads.withoutDisk(), usesSession);
     }
 

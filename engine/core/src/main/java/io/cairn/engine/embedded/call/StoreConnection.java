@@ -339,7 +339,7 @@ final class StoreConnection extends KeyWriter implements AutoCloseable {
         }
         if (call.waiter != null) {
             final Object blocker = call.isBlocking() ? this : CallbackThreads.SUBMITTING;
-            LockSupport.parkNanos(blocker, call.deadline == null ? PARK_MAX_NS : Math.min(PARK_MAX_NS, call.deadline.leftNs()));
+            LockSupport.parkNanos(blocker, Math.min(PARK_MAX_NS, call.leftNs()));
             if (!call.isDone) {
                 combine();
             }

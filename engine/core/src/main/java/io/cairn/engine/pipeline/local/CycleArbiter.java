@@ -20,7 +20,8 @@ import java.util.function.LongSupplier;
  * <li><b>One runner.</b> A thread claims the cycle by compare-and-set, and keeps it during the fsync. Nobody waits for it, except to close the
  * engine. The runner takes the {@link WriterLock} for the steps before and after the fsync. A caller that only appends takes that lock alone.
  * <li><b>Who may run.</b> The engine's thread, and a platform thread with enough stack. A virtual thread takes neither the cycle nor the writer's
- * lock: it can lose its carrier at any park, yield or contended monitor, for as long as other virtual threads keep the carriers.
+ * lock: it can lose its carrier at any park, yield or contended monitor, for as long as other virtual threads keep the carriers. Nor does a caller
+ * with a deadline, which could not leave an fsync, a page miss or a fault in the mapped log.
  * <li><b>A waiting caller</b> runs cycles until its request is done. If it cannot, or a cycle finds no work, it signals and parks. Under group commit
  * it parks at once if other callers are waking up ({@link BlockedCallers}); the last of them runs the cycle, or signals.
  * <li><b>A signal</b> sets {@link #isWanted} and unparks the engine's thread, which clears the flag before its next cycle. If a caller is the runner,
@@ -70,6 +71,11 @@ public final class CycleArbiter {
         boolean isDone();
 
         void waiter(Thread thread);
+
+        boolean hasDeadline();
+
+        /** Returns the time until the deadline, or {@link Long#MAX_VALUE} if there is none. */
+        long leftNs();
     }
 
     /** Carries requests into the cycle, and replies out of it. */
@@ -113,7 +119,7 @@ public final class CycleArbiter {
     }
 
     /**
-     * Waits until the request is done, the engine has failed, or the scheduler gives up.
+     * Waits until the request is done, its deadline has passed, the engine has failed, or the scheduler gives up.
      *
      * @param inFlight supplies the number of unanswered commands on the request's route.
      */
@@ -126,15 +132,15 @@ public final class CycleArbiter {
         }
         try {
             long parkNs = commitsWaitForFsync ? PARK_MAX_NS : RETRY_NS;
-            while (!request.isDone() && !failure.isFailed() && !scheduler.givesUp()) {
+            while (!request.isDone() && !failure.isFailed() && !scheduler.givesUp() && request.leftNs() > 0) {
                 final boolean isLeftToOthers = !scheduler.triesCycle() || isCounted && blockedCallers.tryDefer(inFlight.getAsInt());
                 if (!isLeftToOthers) {
-                    if (mayRunCycle() && run(cycle) > 0 || request.isDone()) {
+                    if (!request.hasDeadline() && mayRunCycle() && run(cycle) > 0 || request.isDone()) {
                         continue;
                     }
                     wakeup.signal();
                 }
-                scheduler.park(isVirtual ? VIRTUAL_PARK_NS : parkNs);
+                scheduler.park(Math.min(isVirtual ? VIRTUAL_PARK_NS : parkNs, request.leftNs()));
                 parkNs = Math.min(PARK_MAX_NS, 2 * parkNs);
             }
         } finally {

@@ -51,6 +51,13 @@ public final class LocalWrite implements CycleArbiter.Request {
     private final UnsafeBuffer buffer;
     private final Channel readerChannel;
     private int crc;
+    /** Null if the caller waits without a limit. Owner: the caller. */
+    private Deadline deadline;
+
+    /** The time at which a caller stops waiting. */
+    public interface Deadline {
+        long leftNs();
+    }
 
     /** What an asynchronous write reports to the connection of its store. */
     public interface Channel {
@@ -85,8 +92,25 @@ public final class LocalWrite implements CycleArbiter.Request {
         length = commandLength;
         crc = Crc32c.compute(buffer, 0, commandLength);
         isAccepted = false;
+        deadline = null;
         state = AWAITED;
         return this;
+    }
+
+    /** Limits how long the caller of a prepared write waits, unless the deadline is null. */
+    public LocalWrite until(final Deadline callDeadline) {
+        deadline = callDeadline;
+        return this;
+    }
+
+    @Override
+    public boolean hasDeadline() {
+        return deadline != null;
+    }
+
+    @Override
+    public long leftNs() {
+        return deadline == null ? Long.MAX_VALUE : deadline.leftNs();
     }
 
     /** Returns the buffer that holds the command, and the body of the reply once the write is done. */

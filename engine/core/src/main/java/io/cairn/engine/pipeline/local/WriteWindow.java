@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>The limits are {@code client.inflight.max} and {@code ingress.ring.size}. A blocking write waits only if abandoned ones fill the window.
  */
 public final class WriteWindow {
-    private static final long RETRY_MAX_MS = 128;
+    private static final long RETRY_MIN_NS = TimeUnit.MILLISECONDS.toNanos(4);
+    private static final long RETRY_MAX_NS = TimeUnit.MILLISECONDS.toNanos(128);
     /** The most asynchronous writes in flight beside blocking ones, each of which waits until all writes ahead of it are applied. */
     private static final int WRITES_BESIDE_BLOCKING_MAX = 2048;
 
@@ -48,8 +49,10 @@ public final class WriteWindow {
     /**
      * Waits for room for an asynchronous write, even if interrupted. The wait ends, because the engine finishes every write that it has accepted. It
      * is made of short ones, because a semaphore wakes only its first waiter, which may be a virtual thread that gets no carrier.
+     *
+     * @return false if the write's deadline has passed first.
      */
-    public void acquire(final LocalWrite write) {
+    public boolean acquire(final LocalWrite write) {
         final boolean isLimited = limitedWrites > 0;
         if (isLimited) {
             limitedWrites--;
@@ -60,18 +63,19 @@ public final class WriteWindow {
         if (!isAcquired) {
             write.readerChannel().onBackPressured();
         }
-        for (long waitMs = 4; !isAcquired; waitMs = Math.min(RETRY_MAX_MS, 2 * waitMs)) {
+        for (long waitNs = RETRY_MIN_NS; !isAcquired && write.leftNs() > 0; waitNs = Math.min(RETRY_MAX_NS, 2 * waitNs)) {
             try {
-                isAcquired = free.tryAcquire(permits, waitMs, TimeUnit.MILLISECONDS);
+                isAcquired = free.tryAcquire(permits, Math.min(waitNs, write.leftNs()), TimeUnit.NANOSECONDS);
             } catch (final InterruptedException ex) {
                 isInterrupted = true;
             }
         }
         write.window = this;
-        write.permits = permits;
+        write.permits = isAcquired ? permits : 0;
         if (isInterrupted) {
             Thread.currentThread().interrupt();
         }
+        return isAcquired;
     }
 
     /** Shortens the queue ahead of the blocking writes that follow this one. */
