@@ -45,7 +45,8 @@ final class BufferCalls {
         final int valueOffset, final int valueCapacity) {
         BufferParts.check("key", key, keyOffset, keyLength);
         BufferParts.check("value", value, valueOffset, valueCapacity);
-        if (!LiveReader.isValid(keyLength)) {
+        // Only a plain get can read a cached value without the risk of waiting for the disk.
+        if (!LiveReader.isValid(keyLength) || table.calls.hasTimeout()) {
             return BufferParts.fill(value, valueOffset, valueCapacity, table.get(BufferParts.copy("key", key, keyOffset, keyLength)));
         }
         try (KeyCall call = table.calls.takeKeyCall()) {

@@ -23,6 +23,7 @@ import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.trace.WriteListener;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -167,6 +168,17 @@ final class LongEntriesTest {
     }
 
     @Test
+    void shouldEndAWriteAtItsTimeoutWhileAnotherThreadHoldsTheWriter() {
+        open();
+        hold("default", 1, () -> store.put(key(0), NEW));
+        final KeyValueStore limited = store.withTimeout(Duration.ofMillis(10));
+        assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> limited.put(key(1), NEW)).status());
+        final CompletableFuture<Boolean> later = store.compareAndSetAsync(key(1), NEW, OLD);
+        resume();
+        assertTrue(later.join());
+    }
+
+    @Test
     void shouldKeepATimeoutByReadingOnlyCachedPagesOfALargerState() {
         open("state.cache.size", "1m");
         for (int from = ROWS; from < 50 * ROWS; from += ROWS) {
@@ -183,6 +195,7 @@ final class LongEntriesTest {
         assertArrayEquals(OLD, limited.get(key(1)));
         assertArrayEquals(NEW, limited.get(key(2)));
         assertNull(limited.get(key(-1)));
+        assertEquals(OLD.length, limited.getInto(new UnsafeBuffer(key(1)), 0, Integer.BYTES, new UnsafeBuffer(OLD.clone()), 0, OLD.length));
         assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> limited.scan(KeyRange.all())).status());
     }
 
