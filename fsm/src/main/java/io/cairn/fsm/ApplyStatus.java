@@ -47,6 +47,8 @@ public final class ApplyStatus {
     public static final int REPLY_TOO_LONG = -13;
     /** The command took effect, despite the negative code, but its result did not fit in the reply buffer and was discarded. */
     public static final int RESULT_TOO_LONG = -14;
+    /** The command sets a key of a table with a unique index, and does not come from a typed table that was opened with that index. */
+    public static final int UNIQUE_INDEX = -15;
 
     /** The session was never opened, or it has been closed, expired or evicted. The command was not executed. */
     public static final int SESSION_EXPIRED = -32;
@@ -89,6 +91,7 @@ public final class ApplyStatus {
             case STATE_FULL -> "STATE_FULL";
             case REPLY_TOO_LONG -> "REPLY_TOO_LONG";
             case RESULT_TOO_LONG -> "RESULT_TOO_LONG";
+            case UNIQUE_INDEX -> "UNIQUE_INDEX";
             case SESSION_EXPIRED -> "SESSION_EXPIRED";
             case SESSION_GAP -> "SESSION_GAP";
             case SESSION_WINDOW_EXCEEDED -> "SESSION_WINDOW_EXCEEDED";
@@ -125,6 +128,8 @@ public final class ApplyStatus {
                 "(each GiB of state also needs 16 MiB of -Xmx)";
             case REPLY_TOO_LONG -> "the answer does not fit into the reply; ask for less";
             case RESULT_TOO_LONG -> "the command took effect, but its result overflowed the reply; return less, or raise reply.ring.size";
+            case UNIQUE_INDEX -> "the table has a unique index that this write cannot be checked against; open the table with the index and use " +
+                "its put or putAll, or call dropIndex, import the rows, and then open the table with the index";
             case SESSION_EXPIRED -> "the session is unknown or has expired, the command was not executed; open a new one";
             case SESSION_GAP -> "an earlier serial of the session is missing, the command was not executed; send the missing one first";
             case SESSION_WINDOW_EXCEEDED -> "too many replies wait for acknowledgement, the command was not executed; acknowledge and retry";

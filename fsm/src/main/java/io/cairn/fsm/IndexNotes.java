@@ -10,10 +10,11 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.util.Arrays;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 
 /**
- * Notes the keys of indexed tables that are set without their index entries (docs/decisions/indexes.md). Its fields only cache rows of the state, so
- * a restored replica takes the same notes as the others. Owned by the Applier thread, except for {@link #mayNote}.
+ * Notes the keys of indexed tables that are set without their index entries, and knows which tables refuse such writes (docs/decisions/indexes.md).
+ * Its fields only cache rows of the state, so a restored replica decides as the others do. Owned by the Applier thread, except for {@link #mayNote}.
  */
 final class IndexNotes {
     private static final int ABSENT = ConditionType.ABSENT.value();
@@ -32,6 +33,7 @@ final class IndexNotes {
     private long[] markedAt = new long[0];
     /** The ids of the tables that get notes or have a record, ascending; null until the first command. Any thread reads it. */
     private volatile int[] reserved;
+    private UniqueTables unique = UniqueTables.NONE;
     /** True if the state may differ from the fields above. */
     private boolean isOutdated;
 
@@ -67,6 +69,12 @@ final class IndexNotes {
         return indexes != null && tableId == indexes.tableId();
     }
 
+    /** Returns true if a command must be refused, because it bypasses a unique index. */
+    boolean refuses(final int templateId, final CommandReader command, final LogEntry entry) {
+        return indexes != null && entry.featureLevel() >= IndexKeys.UNIQUE_FEATURE_LEVEL &&
+            unique.isBypassedBy(templateId, command, indexes.tableId());
+    }
+
     /** Call it after all operations of a batch. Any earlier, a note could replace a number that an increment of the batch was checked against. */
     void onBatch(final BatchReader batch, final LogEntry entry) {
         if (indexes == null) {
@@ -90,14 +98,17 @@ final class IndexNotes {
         batch.firstCondition();
         for (int i = 0; i < batch.conditions(); i++) {
             batch.nextCondition();
-            final Bytes key = batch.key();
-            if (batch.kind() == ABSENT && isIndexes(batch.tableId()) && isMarker(key)) {
-                final int slot = Arrays.binarySearch(noted, key.buffer().getInt(key.offset(), BIG_ENDIAN));
-                if (slot >= 0) {
-                    markedAt[slot] = entry.index();
-                }
+            final int slot = Arrays.binarySearch(noted, markedTableId(batch, indexes.tableId()));
+            if (slot >= 0) {
+                markedAt[slot] = entry.index();
             }
         }
+    }
+
+    /** Returns the id of the table whose marker is the current condition of a batch, or -1. */
+    static int markedTableId(final BatchReader batch, final int indexesId) {
+        final Bytes key = batch.key();
+        return batch.kind() == ABSENT && batch.tableId() == indexesId && isMarker(key) ? key.buffer().getInt(key.offset(), BIG_ENDIAN) : -1;
     }
 
     /** Call it after a key got a value. */
@@ -157,7 +168,20 @@ final class IndexNotes {
         noted = Arrays.stream(ids).filter(id -> hasLastingRow(id, IndexKeys.HEADER_BYTES)).toArray();
         markedAt = new long[noted.length];
         reserved = Arrays.stream(ids).filter(id -> Arrays.binarySearch(noted, id) >= 0 || hasLastingRow(id, IndexKeys.RECORD_BYTES)).toArray();
+        unique = new UniqueTables(Arrays.stream(reserved).filter(this::enforcesUniqueness).toArray());
         isOutdated = false;
+    }
+
+    /** A record counts only if it names its table, because an import of an old export may have stored it under the id of another. */
+    private boolean enforcesUniqueness(final int tableId) {
+        if (!hasLastingRow(tableId, IndexKeys.RECORD_BYTES)) {
+            return false;
+        }
+        final byte[] text = new byte[view.length() - StoredValue.PLAIN_HEADER];
+        view.copyTo(StoredValue.PLAIN_HEADER, new UnsafeBuffer(text), 0, text.length);
+        final String record = new String(text, US_ASCII);
+        final String[] head = record.split(" ", 3);
+        return head.length == 3 && "1".equals(head[0]) && tables.userTableId(head[1]) == tableId && IndexKeys.enforcesUniqueness(record);
     }
 
     /** A row with an expiry does not count, so that evictions cannot outdate the cached tables. */

@@ -75,9 +75,13 @@ public final class KeyValueStateMachine implements StateMachine {
         expire(entry);
         notes.refresh();
         final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
-        if (prefetchedCount > 0) {
-            prefetchedCount--;
-        } else if (templateId == PutDecoder.TEMPLATE_ID && tryBuffer()) {
+        final boolean isPrefetched = prefetchedCount > 0;
+        prefetchedCount -= isPrefetched ? 1 : 0;
+        if (notes.refuses(templateId, reader, entry)) {
+            reply.only(ApplyStatus.UNIQUE_INDEX);
+            return;
+        }
+        if (!isPrefetched && templateId == PutDecoder.TEMPLATE_ID && tryBuffer()) {
             return;
         }
         flush();

@@ -10,6 +10,8 @@ public final class IndexKeys {
     public static final String TABLE_NAME = "cairn.indexes";
     /** From this feature level on, the state machine takes notes. */
     public static final int FEATURE_LEVEL = 5;
+    /** From this feature level on, it refuses a write that bypasses a unique index. */
+    public static final int UNIQUE_FEATURE_LEVEL = 8;
 
     /** A table's record has its id as the key. */
     public static final int RECORD_BYTES = Integer.BYTES;
@@ -25,6 +27,16 @@ public final class IndexKeys {
     public static final byte CONFIRMED = '1';
 
     private IndexKeys() {
+    }
+
+    public static byte[] record(final int tableId) {
+        return ByteBuffer.allocate(RECORD_BYTES).putInt(tableId).array();
+    }
+
+    /** Returns true if the text of a record lists a unique index that is in force, as it is in every state but that of its first build. */
+    public static boolean enforcesUniqueness(final String record) {
+        return record.lines().skip(1).map(line -> line.split(" "))
+            .anyMatch(fields -> fields.length == 5 && "unique".equals(fields[2]) && !"building".equals(fields[4]));
     }
 
     public static byte[] marker(final int tableId) {

@@ -17,6 +17,9 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
     /**
      * Returns once the index is complete. Starts over if another client replaces it meanwhile.
      *
+     * <p>A raw write may store a duplicate after the catch-up has passed. So a new unique index first begins to refuse such writes, and becomes
+     * complete only after a second round has checked the last of them.
+     *
      * @param isAlwaysStrict false to give a duplicate, or another row that cannot have an entry, a note if the index has been complete before. In an
      *     index that never was, such a row throws.
      */
@@ -27,7 +30,8 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             catalog.findings().adopt(building);
             if (addRows(building, throwsIfUnfit)) {
                 new IndexCatchUp<>(catalog, building, Goal.of(throwsIfUnfit)).run();
-                catalog.change(record -> record.completing(building));
+                final boolean mayLackChecks = building.isUnique() && !now.isEnforced(building);
+                catalog.change(record -> mayLackChecks ? record.checking(building) : record.completing(building));
             }
         }
     }

@@ -33,8 +33,12 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
         this(tableId, tableName, nextNumber, List.of(), Set.of());
     }
 
-    /** One index, whose entries have keys that start with the table's id and the index's number. */
-    record Recorded(int tableId, int number, String name, boolean isUnique, String codecName, boolean isComplete) {
+    /**
+     * One index, whose entries have keys that start with the table's id and the index's number.
+     *
+     * @param isChecking true for a unique index in the last step of its first build, during which it already refuses writes that bypass it.
+     */
+    record Recorded(int tableId, int number, String name, boolean isUnique, String codecName, boolean isComplete, boolean isChecking) {
         static final int PREFIX_BYTES = 2 * Integer.BYTES;
 
         /** Returns the key that holds the progress of the build. It is the prefix of all entries, and sorts before them. */
@@ -77,14 +81,15 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
 
         private String line(final boolean isSuspended) {
             final String ifComplete = isSuspended ? "imported" : "complete";
-            final String ifIncomplete = isSuspended ? "emptied" : "building";
+            final String ifNeverComplete = isChecking ? "checking" : "building";
+            final String ifIncomplete = isSuspended ? "emptied" : ifNeverComplete;
             return String.join(" ", Integer.toString(number), name, isUnique ? "unique" : "plain", codecName, isComplete ? ifComplete : ifIncomplete);
         }
     }
 
     /** Returns the key of a table's record, which is the prefix of all its other keys. */
     static byte[] key(final int tableId) {
-        return ByteBuffer.allocate(Integer.BYTES).putInt(tableId).array();
+        return IndexKeys.record(tableId);
     }
 
     /** @param stored null if the table has no record. */
@@ -101,7 +106,8 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
         for (final String[] field : lines.subList(1, lines.size())) {
             final int number = Integer.parseInt(field[0]);
             final boolean isImported = "imported".equals(field[4]);
-            indexes.add(new Recorded(tableId, number, field[1], "unique".equals(field[2]), field[3], isImported || "complete".equals(field[4])));
+            indexes.add(new Recorded(tableId, number, field[1], "unique".equals(field[2]), field[3], isImported || "complete".equals(field[4]),
+                "checking".equals(field[4])));
             if (isImported || "emptied".equals(field[4])) {
                 suspended.add(number);
             }
@@ -130,12 +136,17 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
     }
 
     private IndexRecord with(final String name, final boolean isUnique, final String codecName) {
-        final Recorded added = new Recorded(tableId, nextNumber, name, isUnique, codecName, false);
+        final Recorded added = new Recorded(tableId, nextNumber, name, isUnique, codecName, false, false);
         return new IndexRecord(tableId, tableName, nextNumber + 1, Stream.concat(indexes.stream(), Stream.of(added)).toList(), suspended);
     }
 
     boolean isSuspended(final Recorded index) {
         return suspended.contains(index.number());
+    }
+
+    /** Returns true if an index takes only writes that were checked against it. */
+    boolean isEnforced(final Recorded index) {
+        return index.isUnique() && (index.isComplete() || index.isChecking() || isSuspended(index));
     }
 
     /** Returns a copy in which every index awaits a build. Those that do not keep their entries are replaced by empty, incomplete ones. */
@@ -162,8 +173,17 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
 
     /** Returns a copy in which an index is complete, if it is still there. */
     IndexRecord completing(final Recorded built) {
-        return new IndexRecord(tableId, tableName, nextNumber, indexes.stream().map(index -> index.equals(built) ?
-            new Recorded(tableId, index.number(), index.name(), index.isUnique(), index.codecName(), true) : index).toList(),
+        return new IndexRecord(tableId, tableName, nextNumber, advancing(built, true),
             suspended.stream().filter(number -> number != built.number() || !indexes.contains(built)).collect(Collectors.toUnmodifiableSet()));
+    }
+
+    /** Returns a copy in which an index is in the last step of its build, if it is still there. */
+    IndexRecord checking(final Recorded built) {
+        return new IndexRecord(tableId, tableName, nextNumber, advancing(built, false), suspended);
+    }
+
+    private List<Recorded> advancing(final Recorded built, final boolean isComplete) {
+        final Recorded next = new Recorded(tableId, built.number(), built.name(), built.isUnique(), built.codecName(), isComplete, !isComplete);
+        return indexes.stream().map(index -> index.equals(built) ? next : index).toList();
     }
 }

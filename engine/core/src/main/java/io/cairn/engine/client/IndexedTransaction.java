@@ -194,7 +194,7 @@ final class IndexedTransaction<V> implements Transaction {
 
     /** A note cannot keep an index unique. Nor does it help if only older releases have used the index, because they read no notes. */
     private void requireNoteSuffices(final Recorded index) {
-        final boolean isEnforced = index.isUnique() && index.isComplete();
+        final boolean isEnforced = catalog.read(entries).isEnforced(index);
         if (isEnforced || entries.get(index.notesHeader()) == null) {
             catalog.findings().requireNoMismatch(index);
             throw new IllegalStateException("table '" + catalog.table().name() + "' was opened without its index '" + index.name() + "', which " +

@@ -43,7 +43,7 @@ public final class TableIndex<K, V, I> {
     /**
      * The differences between an index and its table.
      *
-     * @param missing the number of rows that lookups would miss, or that cannot have an entry, such as duplicates from raw writes.
+     * @param missing the number of rows that lookups would miss, or that cannot have an entry, such as duplicates from older releases.
      * @param stale the number of entries whose row is absent or has another key in the index. They only take space, and lookups delete them.
      */
     public record Check(long missing, long stale) {
@@ -78,7 +78,7 @@ public final class TableIndex<K, V, I> {
      * Returns the row with a key of a unique index, or null if there is none.
      *
      * @throws UnsupportedOperationException if the index is not unique.
-     * @throws DuplicateKeyException if a write without the index gave a second row this key. {@link #findAll} returns both.
+     * @throws DuplicateKeyException if a raw write below feature level 8 gave a second row this key. {@link #findAll} returns both.
      */
     public Map.Entry<K, V> get(final I key) {
         if (!index.isUnique()) {

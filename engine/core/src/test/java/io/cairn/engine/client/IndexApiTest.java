@@ -3,6 +3,7 @@ package io.cairn.engine.client;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.client.IndexModel.User;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
+import io.cairn.engine.fixture.UncheckedRows;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -114,7 +115,7 @@ final class IndexApiTest {
     @Test
     void shouldListDistinctKeysWithoutReadingAllTheirRows() {
         users.putAll(LongStream.range(0, 900).mapToObj(id -> Map.entry(id, new User("user" + id, (int)id % 3))).toList());
-        users.raw().put(LONG.encode(0L), USERS.encode(new User("", 9)));
+        UncheckedRows.put(users, Map.of(0L, new User("", 9)));
         users.by(AGE).build();
         users.by(EMAIL).rebuild();
         final AtomicInteger decodes = new AtomicInteger();
@@ -203,7 +204,7 @@ final class IndexApiTest {
 
     @Test
     void shouldOpenAndLookUpOftenInATransactionThatWrites() {
-        new TypedTable<>(users.raw(), LONG, USERS).putAll(IndexTest.users(5_000));
+        UncheckedRows.put(users, IndexTest.users(5_000));
         cairn.runTransaction(tx -> {
             final TypedTable<Long, User> inside = IndexModel.open(cairn);
             LongStream.range(0, 300).forEach(key -> inside.in(tx).delete(inside.by(EMAIL).in(tx).get("user" + key).getKey()));
@@ -224,7 +225,7 @@ final class IndexApiTest {
 
     @Test
     void shouldCountARowThatCannotBeIndexedAsMissing() {
-        users.raw().put(LONG.encode(7L), new byte[] {-1});
+        UncheckedRows.put(users.raw(), Map.of(LONG.encode(7L), new byte[] {-1}));
         assertEquals(new TableIndex.Check(1, 0), users.by(AGE).check());
     }
 
@@ -264,7 +265,7 @@ final class IndexApiTest {
 
     @Test
     void shouldOpenOverDuplicatesIfTheIndexHasBeenComplete() {
-        new TypedTable<>(users.raw(), LONG, USERS).putAll(Map.of(1L, new User("ada", 1), 2L, new User("ada", 2), 3L, new User("bob", 3)));
+        UncheckedRows.put(users, Map.of(1L, new User("ada", 1), 2L, new User("ada", 2), 3L, new User("bob", 3)));
         users.invalidateIndexes();
         final TypedTable<Long, User> opened = IndexModel.open(cairn);
         assertEquals(3L, opened.by(EMAIL).get("bob").getKey());
@@ -287,7 +288,7 @@ final class IndexApiTest {
         users.putAll(model);
         users.invalidateIndexes();
         final User raw = new User("raw", 1);
-        new TypedTable<>(users.raw(), LONG, USERS).put(500L, raw);
+        UncheckedRows.put(users, Map.of(500L, raw));
         assertThrows(DuplicateKeyException.class, () -> users.put(501L, raw));
         assertThrows(DuplicateKeyException.class, () -> users.putAll(new TreeMap<>(Map.of(501L, new User("new", 1), 502L, model.get(7L)))));
         model.putAll(Map.of(500L, raw, 501L, new User("new", 1)));

@@ -6,6 +6,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.IndexModel.User;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.UncheckedRows;
 import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.key.IndexKeys;
@@ -125,7 +126,7 @@ final class IndexDeploymentTest {
     void shouldReportADuplicateFromARawWriteAndStillOpen() {
         final User ada = new User("ada", 1);
         IndexModel.open(cairn).put(2L, ada);
-        IndexModel.importRows(cairn, new TreeMap<>(Map.of(1L, ada)));
+        UncheckedRows.put(rawOf(cairn), Map.of(1L, ada));
         final TypedTable<Long, User> users = IndexModel.open(cairn);
         assertEquals("index 'email' of table 'users' is unique, and the rows '1' and '2' have the same key in it; change or delete one of them",
             assertThrows(DuplicateKeyException.class, () -> users.by(EMAIL).get("ada")).getMessage());
@@ -148,14 +149,14 @@ final class IndexDeploymentTest {
 
     @Test
     void shouldKeepClientsThatReadNoNotesFromAnIndexBetweenAnImportAndABuild() {
-        IndexModel.open(cairn);
-        final TypedTable<Long, User> users = IndexModel.open(cairn);
+        start(List.of(NEXT_AGE, AGE));
+        final TypedTable<Long, User> users = start(List.of(NEXT_AGE, AGE)).users();
         IndexModel.importRows(cairn, IndexTest.users(3));
-        IndexModel.assertMatches(IndexTest.users(3), users);
+        assertEquals(users.scan(KeyRange.all()), users.by(AGE).scan(KeyRange.all()));
         assertEquals(List.of("imported", "imported"), recordedStates());
         users.by(AGE).build();
         assertEquals(List.of("imported", "complete"), recordedStates());
-        IndexModel.open(cairn);
+        start(List.of(NEXT_AGE, AGE));
         assertEquals(List.of("complete", "complete"), recordedStates());
     }
 
@@ -175,25 +176,25 @@ final class IndexDeploymentTest {
         final KeyValueTable entries = cairn.createTable(KeyValueStore.INDEXES_TABLE);
         entries.put(key, Codec.STRING.encode("1 users 2\n1 age plain " + KeyCodec.INT.name() + " complete"));
         entries.put(Arrays.copyOf(key, IndexKeys.HEADER_BYTES), new byte[] {IndexKeys.REQUESTED});
-        final TypedTable<Long, User> users = IndexModel.open(cairn);
+        final TypedTable<Long, User> users = start(List.of(NEXT_AGE, AGE)).users();
         IndexModel.importRows(cairn, IndexTest.users(3));
         assertEquals(List.of("complete", "complete"), recordedStates());
-        IndexModel.assertMatches(IndexTest.users(3), users);
+        assertEquals(List.copyOf(IndexTest.users(3).entrySet()), users.by(AGE).scan(KeyRange.all()));
     }
 
     @Test
     void shouldLeaveAnIndexCompleteInAnImportOnceTheFirstReleaseWithNotesHasOpenedIt() {
-        final int tableId = IndexModel.open(cairn).raw().id();
+        final int tableId = start(List.of(NEXT_AGE, AGE)).users().raw().id();
         // That release deletes every list that no index uses.
         assertTrue(cairn.table(KeyValueStore.INDEXES_TABLE).delete(IndexKeys.header(tableId, -1)));
-        IndexModel.open(cairn);
+        start(List.of(NEXT_AGE, AGE));
         IndexModel.importRows(cairn, IndexTest.users(3));
         assertEquals(List.of("complete", "complete"), recordedStates());
     }
 
     @Test
     void shouldNameARowThatCannotBeIndexedAndStillWrite() {
-        IndexModel.open(cairn).raw().put(LONG.encode(7L), new byte[] {-1});
+        UncheckedRows.put(IndexModel.open(cairn).raw(), Map.of(LONG.encode(7L), new byte[] {-1}));
         final TypedTable<Long, User> users = IndexModel.open(cairn);
         users.putAll(IndexTest.users(3));
         assertTrue(assertThrows(IllegalArgumentException.class, () -> users.by(AGE).findAll(1)).getMessage().contains("key '7'"));
@@ -214,13 +215,13 @@ final class IndexDeploymentTest {
     @Test
     void shouldFindARawRowOfATransactionThatAlsoMadeATypedWrite() {
         model.putAll(IndexTest.users(2));
-        final TypedTable<Long, User> users = IndexModel.open(cairn);
+        final TypedTable<Long, User> users = start(List.of(AGE)).users();
         final TypedTable<Long, User> raw = rawOf(cairn);
         cairn.runTransaction(tx -> {
             users.in(tx).put(0L, model.get(0L));
             raw.in(tx).put(1L, model.get(1L));
         });
-        IndexModel.assertMatches(model, users);
+        assertEquals(List.copyOf(model.entrySet()), users.by(AGE).scan(KeyRange.all()));
     }
 
     @Test
@@ -236,11 +237,12 @@ final class IndexDeploymentTest {
 
     @Test
     void shouldFindRawRowsWhoseKeysDoNotFitInANoteOrAnEntry() {
-        final TypedTable<String, User> users = cairn.table("long", KeyCodec.STRING, USERS, List.of(EMAIL, AGE));
+        final Index<User, String> byEmail = Index.of("email", KeyCodec.STRING, User::email);
+        final TypedTable<String, User> users = cairn.table("long", KeyCodec.STRING, USERS, List.of(byEmail, AGE));
         for (final String end : List.of("a", "b")) {
             users.raw().put(KeyCodec.STRING.encode("k".repeat(Limits.KEY_BYTES_MAX - 1) + end), USERS.encode(new User(end, 1)));
         }
-        assertEquals(users.last(), users.by(EMAIL).get("b"));
+        assertEquals(List.of(users.last()), users.by(byEmail).findAll("b"));
         assertEquals(users.scan(KeyRange.all()), IndexModel.allPages(users.by(AGE), AGE.equalTo(1).atMost(1)));
         users.delete(users.first().getKey());
         assertEquals(List.of(users.last()), users.by(AGE).findAll(1));
@@ -295,7 +297,7 @@ final class IndexDeploymentTest {
         model.putAll(IndexTest.users(600));
         try (Cairn writable = Cairn.open(context.get())) {
             IndexModel.open(writable).putAll(model.headMap(300L));
-            rawOf(writable).putAll(model.tailMap(290L));
+            UncheckedRows.put(rawOf(writable), model.tailMap(290L));
         }
         try (KeyValueStore readOnly = Cairn.openReadOnly(context.get())) {
             IndexModel.assertMatches(model, IndexModel.open(readOnly));
@@ -326,7 +328,7 @@ final class IndexDeploymentTest {
     /** The raw writer moves one row back and forth, so that every state has the same number of rows. */
     private void assertExactBesideARawWriter(final KeyValueStore store, final int rounds) {
         model.putAll(IndexTest.users(20));
-        final TypedTable<Long, User> users = IndexModel.open(store);
+        final TypedTable<Long, User> users = store.table("users", LONG, USERS, List.of(NEXT_AGE, AGE));
         users.putAll(model);
         final int id = users.raw().id();
         final AtomicBoolean isDone = new AtomicBoolean();
@@ -339,7 +341,7 @@ final class IndexDeploymentTest {
             for (int i = 0; i < rounds; i++) {
                 users.put(5L, new User("typed" + i, i));
                 assertEquals(20, users.by(AGE).count(KeyRange.all()));
-                assertEquals(20, store.transaction(tx -> users.by(EMAIL).in(tx).scan(KeyRange.all())).size());
+                assertEquals(20, store.transaction(tx -> users.by(NEXT_AGE).in(tx).scan(KeyRange.all())).size());
             }
         } finally {
             isDone.set(true);
@@ -362,7 +364,7 @@ final class IndexDeploymentTest {
                 CairnClient reader = CairnClient.connect(members.context().readFrom(ReadFrom.ANY)); KeyValueStore replica = reader.keyValueStore()) {
                 assertExactBesideARawWriter(store, 5);
                 rawOf(store).put(99L, new User("late", 99));
-                assertEquals(99L, IndexModel.open(replica).by(EMAIL).get("late").getKey());
+                assertEquals(99L, replica.table("users", LONG, USERS, List.of(AGE)).by(AGE).findAll(99).get(0).getKey());
                 IndexApiTest.assertPagesAreBounded(store);
             }
         }

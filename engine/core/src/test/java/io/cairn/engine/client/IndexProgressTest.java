@@ -2,6 +2,7 @@ package io.cairn.engine.client;
 
 import io.cairn.engine.Cairn;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.UncheckedRows;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -132,7 +133,7 @@ final class IndexProgressTest {
         final List<Boolean> seen = cairn.transaction(tx -> {
             final boolean isFound = owned.by(byOwner).in(tx).get("by ada") != null;
             if (++attempts == 1) {
-                asAnotherCaller(() -> raw.put(1L, "by ada"));
+                asAnotherCaller(() -> UncheckedRows.put(raw, Map.of(1L, "by ada")));
             }
             return List.of(isFound, owned.in(tx).get(1L) != null);
         });
@@ -174,13 +175,13 @@ final class IndexProgressTest {
         onFunction = seen -> {
             if ("held".equals(seen)) {
                 onFunction = later -> { };
-                asAnotherCaller(() -> raw.put(4L, "done"));
+                asAnotherCaller(() -> UncheckedRows.put(raw, Map.of(4L, "done")));
             }
         };
         cairn.runTransaction(tx -> {
             attempts++;
             owned.in(tx).put(owned.by(byState).in(tx).scan(firstPending).get(0).getKey(), "by ada");
-            asAnotherCaller(() -> raw.put(3L, "held"));
+            asAnotherCaller(() -> UncheckedRows.put(raw, Map.of(3L, "held")));
         });
         assertEquals(1, attempts);
     }

@@ -4,6 +4,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.IndexModel.User;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.lease.LeaseCommands;
 import org.agrona.collections.MutableInteger;
 import org.junit.jupiter.api.Tag;
@@ -44,7 +45,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * {@code -Dcairn.index.seeds=500} runs more seeds, and {@code -Dcairn.index.seed} names the first.
  *
  * <p>Real engines run on simulated disks and a virtual clock. A seed mixes every kind of command, transactions that look up and write, imports and
- * expiry. A lookup may throw instead of answering, but not after the faults have ended.
+ * expiry. A lookup may throw instead of answering, but not after the faults have ended. Odd seeds run at the last feature level that admits raw
+ * writes beside a unique index. With the others, that index never has a duplicate.
  */
 @Tag("full")
 @Timeout(120)
@@ -80,6 +82,7 @@ final class IndexSimulationTest {
     private Runnable interruption;
     /** True from the drop of an index until both versions have it again. Only then may a call find an index missing. */
     private boolean isIndexMissing;
+    private boolean checksWrites;
     private int answeredLookups;
     private int unrelatedWrites;
 
@@ -97,7 +100,8 @@ final class IndexSimulationTest {
     @MethodSource("seeds")
     void shouldAnswerExactlyOrThrow(final long seed) {
         random = new SplittableRandom(seed);
-        try (IndexCluster opened = new IndexCluster(seed, FeatureLevel.CURRENT)) {
+        checksWrites = seed % 2 == 0;
+        try (IndexCluster opened = new IndexCluster(seed, checksWrites ? FeatureLevel.CURRENT : FeatureLevel.ADMITTED_TIMERS)) {
             start(opened);
             for (int step = 0; step < STEPS; step++) {
                 stepWithFailover(step % 30 == 15);
@@ -111,7 +115,7 @@ final class IndexSimulationTest {
     @Test
     void shouldAnswerExactlyAfterEveryKindOfRawWrite() {
         random = new SplittableRandom(1);
-        try (IndexCluster opened = new IndexCluster(1, FeatureLevel.CURRENT)) {
+        try (IndexCluster opened = new IndexCluster(1, FeatureLevel.ADMITTED_TIMERS)) {
             start(opened);
             for (int step = 0; step < 2 * RAW_WRITE_KINDS; step++) {
                 final int kind = step % RAW_WRITE_KINDS;
@@ -213,6 +217,8 @@ final class IndexSimulationTest {
         }
         try {
             tolerating(this::step);
+            callsToInterruption = -1;
+            assertUniqueIfComplete();
         } catch (final Crash | KeyValueException ex) {
             final boolean isPlannedCrash = ex instanceof Crash && ex.getCause() == null;
             if (!isPlannedCrash && cluster.members().member(leader) == engine) {
@@ -227,9 +233,23 @@ final class IndexSimulationTest {
         }
     }
 
+    private void assertUniqueIfComplete() {
+        final IndexRecord.Recorded email = IndexCatalog.find(raw).read().find("email");
+        if (checksWrites && email != null && email.isComplete()) {
+            final List<String> emails = rows().values().stream().map(User::email).filter(Objects::nonNull).toList();
+            assertEquals(Set.copyOf(emails).size(), emails.size(), emails::toString);
+        }
+    }
+
     private void tolerating(final Runnable task) {
         try {
             task.run();
+        } catch (final KeyValueException ex) {
+            if (!checksWrites || ex.status() != ApplyStatus.UNIQUE_INDEX) {
+                throw ex;
+            }
+            final IndexRecord record = IndexCatalog.find(raw).read();
+            assertTrue(record.indexes().stream().anyMatch(record::isEnforced), "a write was refused without a unique index");
         } catch (final DuplicateKeyException duplicate) {
             assertEquals("email", duplicate.indexName());
         } catch (final IllegalStateException ex) {
@@ -524,6 +544,7 @@ final class IndexSimulationTest {
     /** No lookup here meets the entries that the raw writes leave behind. */
     private void assertOutdatedEntriesStayFew() {
         final TableIndex<Long, User, String> index = program(0).by(index("age"));
+        raw.dropIndex("email");
         for (int round = 0; round < 5; round++) {
             final User user = new User(null, 10 + round);
             raw.putAll(LongStream.range(0, KEYS / 2).mapToObj(key -> Map.entry(key, user)).toList());

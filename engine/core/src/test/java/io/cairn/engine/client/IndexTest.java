@@ -3,6 +3,7 @@ package io.cairn.engine.client;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.IndexModel.User;
+import io.cairn.engine.fixture.UncheckedRows;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import org.junit.jupiter.api.AfterEach;
@@ -130,16 +131,15 @@ final class IndexTest {
 
     @Test
     void shouldFindAndRepairWritesThatBypassedTheIndexes() {
-        final TypedTable<Long, User> earlier = plain();
         final TypedTable<Long, User> users = IndexModel.open(cairn);
         users.putAll(Map.of(1L, ADA, 2L, BOB));
-        earlier.put(1L, new User("eve", 36));
+        UncheckedRows.put(users, Map.of(1L, new User("eve", 36)));
         assertNull(users.by(EMAIL).get("ada"));
         assertEquals(List.of(Map.entry(2L, BOB)), users.by(EMAIL).scan(KeyRange.all().atMost(1)));
         assertEquals(1L, users.by(EMAIL).get("eve").getKey());
         assertEquals(new TableIndex.Check(0, 0), users.by(EMAIL).check());
         users.put(3L, ADA);
-        users.raw().put(LONG.encode(4L), new byte[] {-1});
+        UncheckedRows.put(users.raw(), Map.of(LONG.encode(4L), new byte[] {-1}));
         assertTrue(users.delete(4L));
         users.by(EMAIL).rebuild();
         IndexModel.assertMatches(new TreeMap<>(Map.of(1L, new User("eve", 36), 2L, BOB, 3L, ADA)), users);
@@ -206,12 +206,12 @@ final class IndexTest {
         final ByteArrayOutputStream export = new ByteArrayOutputStream();
         cairn.exportTo(export);
         try (Cairn copy = Cairn.temporary()) {
-            final TypedTable<Long, User> before = IndexModel.open(copy);
+            final TypedTable<Long, User> before = copy.table("users", LONG, USERS, List.of(AGE));
             assertThrows(IOException.class, () -> copy.importFrom(new ByteArrayInputStream(export.toByteArray(), 0, export.size() - 100), false));
             assertEquals(before.count(), before.by(AGE).count(KeyRange.all()));
             copy.importFrom(new ByteArrayInputStream(export.toByteArray()), true);
-            assertThrows(DuplicateKeyException.class, () -> before.put(99L, model.get(19L)));
-            IndexModel.assertMatches(model, before);
+            assertEquals(model.size(), before.by(AGE).count(KeyRange.all()));
+            IndexModel.assertMatches(model, IndexModel.open(copy));
         }
     }
 

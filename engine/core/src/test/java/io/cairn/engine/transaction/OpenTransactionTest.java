@@ -21,6 +21,7 @@ import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.fixture.UncheckedRows;
 import io.cairn.engine.lease.Lease;
 import io.cairn.engine.lease.Leases;
 import io.cairn.fsm.ApplyStatus;
@@ -94,7 +95,7 @@ final class OpenTransactionTest {
     }
 
     private void putWithoutIndex(final long id, final String mail) {
-        users.raw().put(KeyCodec.LONG.encode(id), Codec.STRING.encode(mail));
+        UncheckedRows.put(users, Map.of(id, mail));
     }
 
     @ParameterizedTest

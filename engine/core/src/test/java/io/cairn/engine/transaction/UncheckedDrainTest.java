@@ -11,6 +11,7 @@ import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.TypedTable;
+import io.cairn.engine.fixture.UncheckedRows;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -114,7 +115,7 @@ final class UncheckedDrainTest {
         final TypedTable<Long, Long> table = store.table("jobs", KeyCodec.LONG, KeyCodec.LONG, List.of(flaky));
         try (OpenTransaction tx = store.begin()) {
             LongStream.range(0, 20).forEach(table.in(tx)::delete);
-            table.raw().put(KeyCodec.LONG.encode(-1L), KeyCodec.LONG.encode(185L));
+            UncheckedRows.put(table, Map.of(-1L, 185L));
             fails.set(true);
             for (int lookup = 0; lookup < 2; lookup++) {
                 assertEquals(List.of(Map.entry(-1L, 185L)), table.by(flaky).in(tx.unchecked()).scan(KeyRange.all().atMost(1)));
