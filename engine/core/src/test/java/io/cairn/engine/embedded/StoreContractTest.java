@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.Cairn;
 import io.cairn.engine.CairnClient;
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
@@ -9,6 +10,7 @@ import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.engine.pipeline.replication.MemberControl;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.lang.reflect.InvocationTargetException;
@@ -32,6 +35,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -139,6 +143,31 @@ final class StoreContractTest {
                 new WriteOrder(store).add("second store's", second).add(machine).check();
             }
         }
+    }
+
+    /** The member's own store refuses writes while another member leads. */
+    @ParameterizedTest
+    @EnumSource(names = {"MEMBER", "REMOTE"})
+    void shouldKeepTheOrderOfOneThreadsWritesWhileTheLeaderChanges(final Way way) {
+        members.launch(dir, false, 3);
+        client = CairnClient.connect(members.context());
+        final int home = members.leader();
+        try (KeyValueStore reader = client.keyValueStore();
+            KeyValueStore store = way == Way.REMOTE ? client.keyValueStore() : members.engine(home).keyValueStore()) {
+            final WriteOrder order = new WriteOrder(store);
+            for (int round = 0; round < ROUNDS; round++) {
+                final int next = members.leader() == home ? (home + 1) % members.count() : home;
+                order.checkAcknowledged(reader, () -> CompletableFuture.runAsync(() -> lead(next), task -> new Thread(task).start()));
+            }
+        }
+    }
+
+    private void lead(final int next) {
+        Members.await(() -> {
+            final MemberControl control = EngineAccess.control(members.engine(members.leader()));
+            control.submit(() -> control.transferLeadership(next));
+            return members.engine(next).isLeader();
+        });
     }
 
     private static void checkReadOnly(final StoreModel model, final KeyValueStore store) {

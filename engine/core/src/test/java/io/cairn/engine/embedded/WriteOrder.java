@@ -17,10 +17,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 /** Makes every pair of ways to write change one key from one thread, without waiting for futures in between. The later write must win. */
@@ -28,6 +29,7 @@ final class WriteOrder {
     private static final byte[] EARLIER = "1".getBytes(US_ASCII);
     private static final byte[] LATER = "2".getBytes(US_ASCII);
     private static final byte[] LARGE = new byte[30_000];
+    private static final int PAIRS_AROUND_CHANGE = 100;
 
     private final KeyValueStore store;
     private final Map<String, BiConsumer<byte[], byte[]>> puts = new LinkedHashMap<>();
@@ -46,8 +48,11 @@ final class WriteOrder {
         unfinished.put("putAsync that times out", key -> hurried.putAsync(key, EARLIER));
         unfinished.put("interrupted put", key -> {
             Thread.currentThread().interrupt();
-            ignoreUnknown(() -> store.put(key, EARLIER));
-            Thread.interrupted();
+            try {
+                ignoreUnknown(() -> store.put(key, EARLIER));
+            } finally {
+                Thread.interrupted();
+            }
         });
     }
 
@@ -89,7 +94,9 @@ final class WriteOrder {
         try {
             write.run();
         } catch (final KeyValueException ex) {
-            assertEquals(ReplyStatus.UNKNOWN, ex.status());
+            if (ex.status() != ReplyStatus.UNKNOWN) {
+                throw ex;
+            }
         }
     }
 
@@ -112,5 +119,29 @@ final class WriteOrder {
         futures.forEach(store::await);
         store.sync();
         checks.forEach(Runnable::run);
+    }
+
+    /** Keeps writes in flight before, during and after a change of the leader. Any of them may fail, but none may undo a later one that succeeded. */
+    void checkAcknowledged(final KeyValueStore reader, final Supplier<CompletableFuture<?>> leaderChange) {
+        final List<Consumer<byte[]>> earlier = List.copyOf(unfinished.values());
+        final Map<byte[], CompletableFuture<Long>> later = new LinkedHashMap<>();
+        CompletableFuture<?> change = null;
+        for (int pairsLeft = 2 * PAIRS_AROUND_CHANGE; pairsLeft > 0; pairsLeft -= change == null || change.isDone() ? 1 : 0) {
+            if (change == null && pairsLeft == PAIRS_AROUND_CHANGE) {
+                change = leaderChange.get();
+            }
+            final byte[] key = KeyCodec.LONG.encode(keyCount++);
+            try {
+                earlier.get((int)(keyCount % earlier.size())).accept(key);
+            } catch (final KeyValueException refused) {
+                continue;
+            }
+            later.put(key, store.putAsync(key, LATER));
+        }
+        final List<byte[]> acknowledged = later.keySet().stream().filter(key -> later.get(key).handle((index, ex) -> ex == null).join()).toList();
+        change.join();
+        assertFalse(acknowledged.isEmpty());
+        reader.sync();
+        reader.multiGet(acknowledged).forEach(value -> assertArrayEquals(LATER, value));
     }
 }
