@@ -29,7 +29,7 @@ import java.util.function.Function;
  * <h2>When a read waits</h2>
  *
  * <p>In an embedded store, gets, {@link #multiGet}, scans and {@link #count} run on the caller's thread, without a lock, and do not wait for the
- * fsyncs of other threads. On a cluster member they first ask the leader what is committed. A read can wait in three cases.
+ * fsyncs of other threads. On a cluster member they first ask the leader what is committed. A read can wait in the following cases.
  *
  * <p><b>After an asynchronous write of the same store.</b> A read sees such writes from any thread, so it waits for those that may change its result.
  * To avoid that, read through a second store of the same engine or {@code CairnClient}.
@@ -45,11 +45,22 @@ import java.util.function.Function;
  * <ul>
  * <li>those that wait for an asynchronous write;</li>
  * <li>{@code estimateSize}, and the lookup of a table by its name;</li>
- * <li>asynchronous reads on a cluster member, and all reads in invoker mode;</li>
+ * <li>the question to the leader, and on a cluster member also asynchronous reads and those with a timeout;</li>
+ * <li>all reads in invoker mode;</li>
  * <li>reads through {@link #withTimeout} that may need the disk. While the state exceeds the cache, or the cache warms up, that is every read
  *     except a get of a cached value of up to one page;</li>
- * <li>reads that keep conflicting with writes.</li>
+ * <li>reads that keep conflicting with writes, and those that find a damaged page, which wait until the state is rebuilt.</li>
  * </ul>
+ *
+ * <p><b>For a version.</b> A pin, a read view, an export and an iterator over more than 4 KiB need a pinned version. So do a transaction, scan,
+ * {@code multiGet} or {@code count} that cannot read one state otherwise. A version is taken between two writes, at most once in
+ * {@code read.view.interval}. In the threading mode {@code callers} that can wait for a running fsync.
+ *
+ * <p><b>For a page.</b> A read waits for the disk if its page is not in the cache, and briefly while the cache is short of memory. It also waits
+ * while a small write changes the page.
+ *
+ * <p><b>For the application.</b> An asynchronous read pauses while callbacks fall behind. A read that bypasses a speculative transaction
+ * from within its body waits for the commits whose writes that body has already seen.
  *
  * <p><b>During a large batch or range delete.</b> While it is applied, reads, index lookups, iterators and {@link #pin} normally answer at once, from
  * the state before it. These are the exceptions:

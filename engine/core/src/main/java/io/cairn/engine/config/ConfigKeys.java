@@ -291,7 +291,7 @@ public final class ConfigKeys {
 
     /** The time after which an idle session expires, measured by the timestamps in the log. */
     public static final ConfigKey SESSION_TIMEOUT = register(ConfigKey.duration("session.timeout", "3600s").between("1s", "10000000s")
-        .doc("Log time after which an idle session expires; a later retry is rejected, never executed.")
+        .doc("Log time after which an idle session expires; its name then opens a new session, which knows no earlier command.")
         .cost("Longer keeps the cached results of dead clients in the state."));
 
     /** How often an idle node logs the time while sessions or keys with a time to live exist. */
