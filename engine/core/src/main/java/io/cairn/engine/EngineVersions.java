@@ -7,6 +7,7 @@ import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.pipeline.Pipeline;
+import io.cairn.engine.pipeline.ReadBarrier;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
@@ -16,14 +17,17 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Pins the state of an embedded engine, and tells its positions. Thread-safe. */
 final class EngineVersions implements Version.Source {
+    private static final long CONFIRM_S = 10;
     private static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long CATCH_UP_PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(100);
 
     private final Pipeline pipeline;
+    private final boolean isMember;
     private final boolean isInvoker;
 
-    EngineVersions(final Pipeline pipeline) {
+    EngineVersions(final Pipeline pipeline, final boolean isMember) {
         this.pipeline = pipeline;
+        this.isMember = isMember;
         isInvoker = pipeline.threadingMode() == ThreadingMode.INVOKER;
     }
 
@@ -38,6 +42,31 @@ final class EngineVersions implements Version.Source {
         } catch (final EngineException ex) {
             throw pipeline.isOpen() ? ex : new KeyValueException(ReplyStatus.CLOSED);
         }
+    }
+
+    /** Opens a view for the application. Unless it may be stale, a member first waits until it has every acknowledged write. */
+    ReadView view(final boolean isStaleAllowed) {
+        pipeline.checkRunning();
+        if (pipeline.isOnAgentsThread()) {
+            throw new EngineException("a read view waits for the engine, so a thread of the engine cannot open one; open it on another thread");
+        }
+        StoreGroup.beforeDirectRead();
+        if (isMember && !isStaleAllowed) {
+            awaitAcknowledgedWrites();
+        }
+        return pipeline.readView();
+    }
+
+    private void awaitAcknowledgedWrites() {
+        final long startNs = System.nanoTime();
+        ReadBarrier.await(pipeline, () -> {
+            pipeline.checkRunning();
+            if (System.nanoTime() - startNs > TimeUnit.SECONDS.toNanos(CONFIRM_S)) {
+                throw new EngineException("this member could not confirm within " + CONFIRM_S + " s that it has every acknowledged write (it has " +
+                    "applied entry " + pipeline.appliedIndex() + "); check cairn cluster status, or accept an older state with staleReadView()");
+            }
+            pause();
+        });
     }
 
     /** Refused in invoker mode, where opening a view drives the engine, which only the application's thread may do. */
@@ -55,9 +84,13 @@ final class EngineVersions implements Version.Source {
             if (!pipeline.isOpen() || System.nanoTime() - startNs > CATCH_UP_NS) {
                 throw new KeyValueException(pipeline.isOpen() ? ReplyStatus.UNAVAILABLE : ReplyStatus.CLOSED);
             }
-            if (!isInvoker || pipeline.doWork() == 0) {
-                LockSupport.parkNanos(CATCH_UP_PAUSE_NS);
-            }
+            pause();
+        }
+    }
+
+    private void pause() {
+        if (!isInvoker || pipeline.doWork() == 0) {
+            LockSupport.parkNanos(CATCH_UP_PAUSE_NS);
         }
     }
 

@@ -167,7 +167,7 @@ final class InstallCrashTest {
     }
 
     private static long digest(final StorageEngine member) {
-        try (ReadView view = member.readView()) {
+        try (ReadView view = member.staleReadView()) {
             return StateDigest.of(view, true);
         }
     }

@@ -4,6 +4,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.node.backup.SourceId;
 import io.cairn.engine.pipeline.Pipeline;
+import io.cairn.engine.pipeline.ReadBarrier;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.NodeSettings;
@@ -59,30 +60,11 @@ public record NodeSource(NodeSettings settings, Pipeline pipeline, Consumer<Stri
         };
         final boolean isMember = settings.member();
         final long localIndex = isMember ? pipeline.appliedIndex() : pipeline.committedIndex();
-        final long index = isMember && !isStaleAllowed ? readIndex(boundedPause) : localIndex;
+        final long index = isMember && !isStaleAllowed ? ReadBarrier.await(pipeline, boundedPause) : localIndex;
         while (pipeline.appliedIndex() < index) {
             boundedPause.run();
         }
         return index;
-    }
-
-    private long readIndex(final Runnable pause) {
-        final PipelinePositions positions = pipeline.positions();
-        while (true) {
-            final CompletableFuture<Long> begun = new CompletableFuture<>();
-            pipeline.control().submit(() -> begun.complete(pipeline.isOpen() ? pipeline.control().beginRead() : -1L));
-            pipeline.signalIngress();
-            do {
-                pause.run();
-            } while (!begun.isDone());
-            final long ticket = begun.join();
-            while (ticket > positions.readConfirmed.get() && ticket > positions.readAborted.get()) {
-                pause.run();
-            }
-            if (ticket > 0 && ticket <= positions.readConfirmed.get()) {
-                return positions.readIndex.get();
-            }
-        }
     }
 
     /**
