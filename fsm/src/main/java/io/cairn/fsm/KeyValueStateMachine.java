@@ -414,7 +414,7 @@ public final class KeyValueStateMachine implements StateMachine {
         } else if (!tables.mayCreateTable()) {
             reply.only(ApplyStatus.TABLES_FULL);
         } else {
-            final int tableId = tables.create(name);
+            final int tableId = tables.create(name, entry);
             notes.onTableCreatedOrDropped();
             entry.details().addTable(tableId);
             reply.appendInt(tableId);

@@ -38,6 +38,7 @@ import java.util.TreeMap;
 final class PartialReplay {
     private final Tables tables;
     private final KeyValueStateMachine machine;
+    private final boolean hasFeatureLevel;
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
     private final CommandChanges changes = new CommandChanges();
     private final List<Losses.Entries> skipped = new ArrayList<>();
@@ -51,10 +52,11 @@ final class PartialReplay {
     private boolean isShared;
     private long timeMs;
 
-    /** @param hasFeatureLevel false if it is unknown whether the machine takes notes for indexes. */
+    /** @param hasFeatureLevel false if it is unknown whether the machine takes notes for indexes, and how it chooses table ids. */
     PartialReplay(final StoredTrees stored, final Tables tables, final KeyValueStateMachine machine, final boolean hasFeatureLevel) {
         this.tables = tables;
         this.machine = machine;
+        this.hasFeatureLevel = hasFeatureLevel;
         overlay = new UserTables(tables);
         rows = new PartialRows(stored, tables.tableId(KeyValueStateMachine.DEFAULT_TABLE_NAME), new TreeMap<>(), overlay);
         if (hasFeatureLevel) {
@@ -89,7 +91,7 @@ final class PartialReplay {
         final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
         switch (templateId) {
             case CreateTableDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID, GrantLeaseDecoder.TEMPLATE_ID ->
-                changeCatalog(templateId == DropTableDecoder.TEMPLATE_ID, entry, isCertain, reply);
+                changeCatalog(templateId, entry, isCertain, reply);
             case RenewLeaseDecoder.TEMPLATE_ID, RevokeLeaseDecoder.TEMPLATE_ID -> machine.apply(entry, reply);
             default -> {
                 // The feature level may be among the lost rows.
@@ -106,8 +108,9 @@ final class PartialReplay {
     }
 
     /** A table that may exist is kept, as an unknown one. The first grant of a lease creates a table too, and so takes an id. */
-    private void changeCatalog(final boolean isDrop, final LogEntry entry, final boolean isCertain, final Reply reply) {
-        final int newId = tables.nextTableId();
+    private void changeCatalog(final int templateId, final LogEntry entry, final boolean isCertain, final Reply reply) {
+        final boolean isDrop = templateId == DropTableDecoder.TEMPLATE_ID;
+        final int unusedId = tables.nextTableId();
         if (isDrop && !isCertain) {
             loseTable(overlay.userTableId(KeyValueStateMachine.tableName(reader.key())));
         } else {
@@ -115,13 +118,15 @@ final class PartialReplay {
             overlay = new UserTables(tables);
             rows = rows.over(overlay);
         }
-        final boolean mayHaveChanged = isDrop || tables.nextTableId() != newId;
-        if (mayHaveChanged && !isCertain) {
+        final boolean hasCreated = tables.nextTableId() != unusedId;
+        final boolean areIdRulesKnown = hasFeatureLevel || entry.featureLevel() >= TableIds.FEATURE_LEVEL;
+        final boolean isIdUnknown = hasCreated && templateId == CreateTableDecoder.TEMPLATE_ID && !areIdRulesKnown;
+        if (isIdUnknown || (isDrop || hasCreated) && !isCertain) {
             areNewTablesUnknown = true;
             onSkipped(entry.index());
         }
-        if (areNewTablesUnknown) {
-            loseTable(newId);
+        if (areNewTablesUnknown && hasCreated) {
+            loseTable(tables.nextTableId() - 1);
         }
     }
 

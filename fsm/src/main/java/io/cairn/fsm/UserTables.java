@@ -98,7 +98,8 @@ final class UserTables implements ReadTableSource {
     }
 
     /** Creates a table, which must not exist yet, and returns its id. */
-    int create(final String name) {
+    int create(final String name, final LogEntry entry) {
+        tables.nextTableId(TableIds.choose(name, tables.nextTableId(), entry));
         final BTree tree = tables.create(name);
         named.put(tree.tableId(), new ReadTable(tree));
         return tree.tableId();
