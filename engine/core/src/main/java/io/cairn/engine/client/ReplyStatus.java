@@ -37,6 +37,8 @@ public final class ReplyStatus {
     public static final int PERMISSION_DENIED = -75;
     /** The store has lost pages on disk. It refuses commands, and reads that need those pages. The request had no effect. */
     public static final int DAMAGED = -76;
+    /** The table exists, but this client has used its id for another table, in a cluster that was restored or rebuilt since. */
+    public static final int TABLE_ID_CONFLICT = -77;
 
     private ReplyStatus() {
     }
@@ -57,6 +59,7 @@ public final class ReplyStatus {
             case UNSUPPORTED -> "UNSUPPORTED";
             case PERMISSION_DENIED -> "PERMISSION_DENIED";
             case DAMAGED -> "DAMAGED";
+            case TABLE_ID_CONFLICT -> "TABLE_ID_CONFLICT";
             default -> ApplyStatus.name(status);
         };
     }
@@ -81,6 +84,8 @@ public final class ReplyStatus {
             case PERMISSION_DENIED -> "the client's certificate lacks the role for this, nothing was done; commands need OU=write or OU=admin";
             case DAMAGED -> "the store has lost pages, so it refuses writes and some reads until it can read them again; " +
                 "check the disk; if the damage lasts, restore a backup, or use 'cairn export --salvage'";
+            case TABLE_ID_CONFLICT -> "the table has an id that this client used for another one before the cluster was restored or rebuilt; " +
+                "connect a new client";
             default -> status <= ApplyStatus.USER_ERROR_FIRST ? "the state machine refused it, with a status of its own" :
                 ApplyStatus.explain(status);
         };

@@ -28,8 +28,8 @@ import java.util.Objects;
  * {@link Limits#CLUSTER_BATCH_ROWS_MAX} operations and conditions together. The store checks that when the batch is written. The methods that take
  * buffers do not allocate once the batch has grown to its working size. Not thread-safe.
  *
- * <p>Table ids come from {@link KeyValueTable#id()}; methods without one use the default table. An id is valid only in the engine or cluster that
- * issued it, and may identify a different table elsewhere.
+ * <p>Table ids come from {@link KeyValueTable#id()}; methods without one use the default table. A batch with the id of a dropped table, or of
+ * another store's table, fails with {@code UNKNOWN_TABLE}. The manual's page on Raft says how that is detected, under "Tables in another history".
  *
  * <p>A cluster rejects a batch with {@code increment}, {@code deleteRange}, {@code ifCount}, {@code putUntil} or a condition on an expiry or a lease
  * until every member runs a release that supports it.

@@ -3,25 +3,33 @@ package io.cairn.engine.rpc.client;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.versions.Version;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Bytes;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A point-in-time view that a member of a remote cluster pins for this client. Thread-safe, except for queries that are sent ahead. */
+/**
+ * A point-in-time view that a member of a remote cluster pins for this client. Its queries follow the rules of {@link KnownTables}. Thread-safe,
+ * except for queries that are sent ahead.
+ */
 final class RemoteVersion implements Version {
     private static final byte[] NO_QUERY = new byte[0];
 
     private final MemberVersion memberVersion;
+    private final KnownTables tables;
     private final Runnable driver;
     private final long index;
     private final StreamPosition position;
     /** The requests that were sent ahead, by their queries. */
     private Map<ByteBuffer, MemberVersion.Request> ahead = Map.of();
 
-    RemoteVersion(final MemberVersion memberVersion, final long leastIndex, final Runnable driver) {
+    RemoteVersion(final MemberVersion memberVersion, final KnownTables tables, final long leastIndex, final Runnable driver) {
         this.memberVersion = memberVersion;
+        this.tables = tables;
         this.driver = driver;
         try {
             final VersionReply opened = memberVersion.await(memberVersion.send(leastIndex, NO_QUERY), driver);
@@ -45,7 +53,7 @@ final class RemoteVersion implements Version {
 
     @Override
     public Answer query(final byte[] query) {
-        return await(memberVersion.send(0, query));
+        return check(query, await(memberVersion.send(0, query)));
     }
 
     @Override
@@ -54,7 +62,34 @@ final class RemoteVersion implements Version {
         final Map<ByteBuffer, MemberVersion.Request> next = new HashMap<>();
         following.forEach(each -> next.put(ByteBuffer.wrap(each), sendOnce(each)));
         ahead = next;
-        return await(request);
+        return check(query, await(request));
+    }
+
+    /** Returns the answer, or an error in its place if it may be from the wrong table. A query changes nothing, so it is enough to check now. */
+    private Answer check(final byte[] query, final Answer answer) {
+        final UnsafeBuffer request = new UnsafeBuffer(query);
+        final int refusal = confirmTables(request);
+        final int status = refusal != ApplyStatus.OK ? refusal :
+            tables.onReply(request, 0, query.length, answer.status(), bodyOf(answer), memberVersion.holderHistoryId());
+        return status == answer.status() ? answer : new Answer(status, new UnsafeBuffer(NO_QUERY));
+    }
+
+    private static Bytes bodyOf(final Answer answer) {
+        return new Bytes().wrap(answer.body(), 0, answer.body().capacity());
+    }
+
+    private int confirmTables(final UnsafeBuffer request) {
+        final long historyId = memberVersion.holderHistoryId();
+        int status = ApplyStatus.OK;
+        while (status == ApplyStatus.OK) {
+            final int tableId = tables.findUnconfirmed(request, 0, request.capacity(), historyId);
+            if (tableId == KnownTables.NONE) {
+                break;
+            }
+            final Answer found = await(memberVersion.send(0, tables.lookup(tableId)));
+            status = tables.confirm(tableId, historyId, found.status(), bodyOf(found));
+        }
+        return status;
     }
 
     private MemberVersion.Request sendOnce(final byte[] query) {
