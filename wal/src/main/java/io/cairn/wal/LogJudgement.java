@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.RecoveryStep.Kind;
+import io.cairn.wal.layout.SegmentDescriptor;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +17,8 @@ import java.util.List;
  */
 final class LogJudgement {
     private static final String RESTORE_FILE = "restore the file from a copy";
+    /** An older copy of the last segment would lack its newest entries. */
+    private static final String RESTORE_BACKUP = "restore a backup";
 
     private final LogMetadata metadata;
     private final SegmentDirectory directory;
@@ -252,8 +255,7 @@ final class LogJudgement {
             log.steps.add(new RecoveryStep(Kind.ZERO, null, before, EndMark.skip(bytes, before.crcState(), log.end.offset(), before.limit())));
             log.last().onZeroedAfter(log.end);
         }
-        final boolean wasSynced = spare.marks().sequence() > 0 || log.evidence.durableIndex() >= spare.segment().baseIndex();
-        if (spare.marks().hasForeign() && !wasSynced) {
+        if (spare.marks().hasStrayBytes() && !log.evidence.showsSyncOf(spare)) {
             // A power loss has undone the recycling in part. After an fsync, as on a full disk that refuses the name, such marks are damage.
             log.steps.add(new RecoveryStep(Kind.ERASE_MARKS, null, spare.segment(), 0));
         }
@@ -284,6 +286,11 @@ final class LogJudgement {
             tail.markSequence(scan.marks().sequence());
         }
         evidence.markedIndex(isScanned ? markedIndex(scan) : -1);
+        if (isScanned && evidence.hasLostMarks(scan)) {
+            refused = new WalFinding(tail.path(), SegmentDescriptor.MARKS_OFFSET, missing,
+                "the page of marks is overwritten, so entries that were acknowledged may be missing, and nothing was changed");
+            return new WalException(WalException.Kind.CORRUPT, refused.toString(), RESTORE_BACKUP);
+        }
         final Verdict verdict = evidence.verdict(missing, evidence.durableIndex());
         final Verdict.RecoveryAction done = verdict.action(isSingleNode);
         if (verdict == Verdict.COVERED) {
@@ -294,7 +301,8 @@ final class LogJudgement {
             log.steps.add(new RecoveryStep(Kind.SET_ASIDE, SegmentDirectory.UNDECIDED_PREFIX + missing + "-" + tail.id() + ".bytes", tail, end));
         } else if (done != Verdict.RecoveryAction.CUT) {
             return corruptException(tail.path(), end, missing, scan.intactEndReason() +
-                (verdict == Verdict.CORRUPT ? ", and index " + evidence.durableIndex() + " was fsynced" : ", and an fsync had begun to cover it"));
+                (verdict == Verdict.CORRUPT ? ", and index " + evidence.durableIndex() + " was fsynced" : ", and an fsync had begun to cover it"),
+                RESTORE_BACKUP);
         } else if (isDirty && !isTruncating) {
             report.recordTorn(missing);
             report.addFinding(new WalFinding(tail.path(), end, missing, "torn by a crash and never fsynced: " + scan.intactEndReason() + "; zeroed"));
@@ -302,6 +310,9 @@ final class LogJudgement {
         final boolean needsZeroing = isDirty || isTruncating || verdict != Verdict.TORN;
         if (isScanned && needsZeroing) {
             log.steps.add(new RecoveryStep(Kind.ZERO, null, tail, scan.unusedFrom()));
+        }
+        // A clean close has made stray marks harmless, but after the next crash they would count as lost ones.
+        if (isScanned && (needsZeroing || metadata.isClean() && scan.marks().hasStrayBytes())) {
             log.steps.add(new RecoveryStep(Kind.ERASE_MARKS, null, tail, 0));
         }
         return null;
@@ -316,14 +327,8 @@ final class LogJudgement {
     private boolean isEndMarkMissing(final SegmentScan scan) {
         final Segment tail = scan.segment();
         final boolean endsAtOnlyEndMark = scan.unusedFrom() == log.end.offset() + EndMark.LENGTH && !scan.hasBytesAfterIntactEnd();
-        return !endsAtOnlyEndMark && expectsEndMark(scan.marks()) &&
+        return !endsAtOnlyEndMark && scan.marks().announcesEndMarks(metadata, isStore) &&
             !EndMark.provesEnd(log.bytes.open(tail.file(), tail.length()), tail, log.end.offset());
-    }
-
-    /** A store raises its durable index with each fsync, which cancels nothing. It writes end marks whenever it syncs its appends. */
-    private boolean expectsEndMark(final SegmentMarks marks) {
-        final boolean wasSyncingAppends = isStore && !metadata.isClean() && !metadata.acknowledgedBeforeSync();
-        return marks.announcesEndMarks(metadata.durableIndex()) || wasSyncingAppends && marks.endsWithAnnouncement();
     }
 
     private WalFinding undecidedFinding(final SegmentScan scan, final long index) {
@@ -335,8 +340,12 @@ final class LogJudgement {
     }
 
     private WalException corruptException(final Path path, final long offset, final long index, final String why) {
+        return corruptException(path, offset, index, why, RESTORE_FILE);
+    }
+
+    private WalException corruptException(final Path path, final long offset, final long index, final String why, final String remedy) {
         refused = new WalFinding(path, offset, index, why + "; entries that were acknowledged are damaged and nothing was changed");
-        return new WalException(WalException.Kind.CORRUPT, refused.toString(), RESTORE_FILE);
+        return new WalException(WalException.Kind.CORRUPT, refused.toString(), remedy);
     }
 
     private WalException lostException(final Path path, final long from, final long until) {

@@ -9,11 +9,13 @@ import java.nio.file.Path;
 
 /**
  * The log's persistent state outside its segments: the durable index (floor), the first index, the intents of truncations and resets in progress, the
- * active segment, and the boot id. It is record 1 of the stable file. Every update rewrites the entire record and fsyncs it.
+ * active segment, and the boot id. It is record 1 of the stable file. Every update rewrites the entire record, and all but
+ * {@link #noteDurableIndex} fsync it.
  *
  * <pre>
  *   24 generation | 32 firstIndex | 40 floor | 48 cutIndex (-1: none) | 56 resetIndex (-1: none) | 64 resetTerm | 72 resetChain i32
- *   76 use i32 (0: in use, 1: closed cleanly, 2: in use, acknowledges before fsync) | 80 activeBase (-1: none yet)
+ *   76 use i32 (0: in use, 1: closed cleanly, 2: in use, acknowledges before fsync, 3: in use, writes end marks)
+ *   80 activeBase (-1: none yet)
  *   88 activeSegmentId | 96 segmentIdLimit | 104 bootId length i32 | 108 bootId, up to 64 bytes
  *   172 endLost i32 | 176 undecided {first i64 (0: none), last i64} x 4 | 240 unverified i32
  * </pre>
@@ -35,6 +37,7 @@ final class LogMetadata {
     private static final int IN_USE = 0;
     private static final int CLOSED = 1;
     private static final int IN_USE_UNSYNCED = 2;
+    private static final int IN_USE_WITH_END_MARKS = 3;
     private static final int ACTIVE_BASE_OFFSET = 80;
     private static final int ACTIVE_SEGMENT_ID_OFFSET = 88;
     private static final int SEGMENT_ID_LIMIT_OFFSET = 96;
@@ -160,6 +163,16 @@ final class LogMetadata {
         return record.getInt(OPEN_STATE_OFFSET) == IN_USE_UNSYNCED;
     }
 
+    /**
+     * Returns true if the log is marked as in use by a writer of end marks.
+     *
+     * @param isStore true for the log of a {@link LogStore}. One that syncs its appends has always written end marks, also before it recorded that.
+     */
+    synchronized boolean wroteEndMarks(final boolean isStore) {
+        final int use = record.getInt(OPEN_STATE_OFFSET);
+        return use == IN_USE_WITH_END_MARKS || isStore && use == IN_USE;
+    }
+
     synchronized long activeBase() {
         return record.getLong(ACTIVE_BASE_OFFSET);
     }
@@ -175,12 +188,12 @@ final class LogMetadata {
     }
 
     /** Durably marks the log as in use, replacing the record of a clean close. */
-    synchronized void recordOpen(final long durable, final String bootId, final boolean acknowledgesUnforced) {
+    synchronized void recordOpen(final long durable, final String bootId, final boolean acknowledgesUnforced, final boolean usesEndMarks) {
         if (acknowledgedBeforeSync()) {
             record.putInt(UNVERIFIED_OFFSET, 1);
         }
         record.putLong(DURABLE_INDEX_OFFSET, durable);
-        record.putInt(OPEN_STATE_OFFSET, acknowledgesUnforced ? IN_USE_UNSYNCED : IN_USE);
+        record.putInt(OPEN_STATE_OFFSET, acknowledgesUnforced ? IN_USE_UNSYNCED : usesEndMarks ? IN_USE_WITH_END_MARKS : IN_USE);
         record.setMemory(BOOT_ID_OFFSET, 4 + BOOT_ID_LENGTH_MAX, (byte)0);
         record.putStringUtf8(BOOT_ID_OFFSET, truncateBootId(bootId));
         file.store(RECORD, record);

@@ -41,7 +41,6 @@ final class LogSyncer {
     /** The buffer from which marks are written with {@code pwrite}, or null if marks are stored through the mapping. */
     private final ByteBuffer markSector;
     private final boolean writesBehind;
-    private final boolean notesDurableIndex;
     private final LogMetadata metadata;
     private final SegmentActivation activation;
     private final LogPositions positions;
@@ -76,7 +75,6 @@ final class LogSyncer {
         storageIo = context.storageIo();
         dir = context.dir();
         method = context.forceMethod();
-        notesDurableIndex = context.isStore();
         writesBehind = context.isPreparationThrottled();
         markSector = method == ForceMethod.PWRITE_FDATASYNC ? ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH) : null;
     }
@@ -219,13 +217,11 @@ final class LogSyncer {
         return segment.next() != null && segment.lastIndex() <= target;
     }
 
-    /** Stores the evidence of the last fsync that the segments cannot give. */
+    /** Records that the last fsync has returned, which the segments cannot show. Damage to its entries is then never taken for a torn write. */
     private void recordDurable() {
         if (!segment.isActivated() && index >= segment.baseIndex() && metadata.durableIndex() < segment.baseIndex()) {
             metadata.raiseDurableIndex(index);
-            // That has cancelled the announcement.
-            endMarksAnnouncedIn = null;
-        } else if (notesDurableIndex) {
+        } else {
             metadata.noteDurableIndex(index);
         }
     }

@@ -316,7 +316,10 @@ final class MemberRecovery {
         } else if (mayHaveLostMarks(scan, beyond != null)) {
             recordEndLost(promised, "header and marks of the last segment are lost");
         }
-        if (scan.marks().announcesEndMarks(metadata.durableIndex()) &&
+        if (evidence.hasLostMarks(scan)) {
+            recordEndLost(promised, "the page of marks is overwritten");
+        }
+        if (scan.marks().announcesEndMarks(metadata, false) &&
             !EndMark.provesEnd(log.bytes.open(tail.file(), tail.length()), tail, log.end.offset())) {
             recordEndLost(promised, "a single node wrote this log, and it does not end at an end mark");
         }
@@ -378,7 +381,7 @@ final class MemberRecovery {
         }
         if (!log.tail().isSealed()) {
             log.tail().zero(context.storageIo(), log.end.offset(), log.tail().length());
-            if (log.last().marks().index() > log.end.index()) {
+            if (log.last().marks().index() > log.end.index() || log.last().marks().hasStrayBytes()) {
                 log.tail().zero(context.storageIo(), SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.RECORDS_OFFSET);
             }
         }

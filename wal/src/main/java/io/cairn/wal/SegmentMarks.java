@@ -10,9 +10,10 @@ import org.agrona.UnsafeApi;
  * @param sequence the highest sequence number of a valid mark of any generation, or 0.
  * @param announcedIndex the highest index in a mark that announces end marks, or -1. Never above {@link #index()}.
  * @param isUnreadable true if the mark page is unreadable, so that it is unknown which fsyncs had started.
- * @param hasForeign true if a mark is intact but has another segment's id, as from before the file was recycled.
+ * @param hasForeign true if a mark is intact but has the id of an earlier segment, as from before the file was recycled.
+ * @param hasGarbage true if a sector has been overwritten with something that neither this file nor a crash can have left.
  */
-record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isUnreadable, boolean hasForeign) {
+record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isUnreadable, boolean hasForeign, boolean hasGarbage) {
     /**
      * Reads the mark page and selects the valid mark with the highest index.
      *
@@ -23,13 +24,16 @@ record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isU
         long announcedIndex = -1;
         long sequence = 0;
         boolean hasForeign = false;
+        boolean hasGarbage = false;
         final long marks = bytes.addressOf(SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.PAGE_LENGTH);
         final boolean isUnreadable = bytes.describeUnreadable(SegmentDescriptor.MARKS_OFFSET, SegmentDescriptor.PAGE_LENGTH) != null;
         for (int i = 0; i < SegmentDescriptor.MARK_COUNT; i++) {
             final long mark = marks + (long)i * SegmentDescriptor.SECTOR_LENGTH;
             if (!SegmentDescriptor.isMarkValid(mark, segment.id(), segment.limit())) {
                 final long markedId = UnsafeApi.getLong(mark + SegmentDescriptor.MARK_SEGMENT_ID_OFFSET);
-                hasForeign |= markedId != segment.id() && SegmentDescriptor.isMarkValid(mark, markedId, Integer.MAX_VALUE);
+                final boolean isIntact = SegmentDescriptor.isMarkValid(mark, markedId, Integer.MAX_VALUE);
+                hasForeign |= isIntact && markedId < segment.id();
+                hasGarbage |= isIntact ? markedId > segment.id() : !isUnreadable && isGarbage(mark);
                 continue;
             }
             sequence = Math.max(sequence, UnsafeApi.getLong(mark + SegmentDescriptor.MARK_SEQUENCE_OFFSET));
@@ -48,7 +52,22 @@ record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isU
                     UnsafeApi.getInt(mark + SegmentDescriptor.MARK_END_OFFSET));
             }
         }
-        return new SegmentMarks(last, sequence, announcedIndex, isUnreadable, hasForeign);
+        return new SegmentMarks(last, sequence, announcedIndex, isUnreadable, hasForeign, hasGarbage);
+    }
+
+    /**
+     * Returns true if a sector resembles neither a mark nor zeros. An interrupted write or erasure leaves any mixture of those two, so only the magic
+     * and the unused bytes tell. Both must be wrong, so that a flipped bit costs no more than its mark.
+     */
+    private static boolean isGarbage(final long sector) {
+        final int unusedLength = SegmentDescriptor.SECTOR_CRC_OFFSET - SegmentDescriptor.MARK_USED_LENGTH;
+        return (UnsafeApi.getLong(sector) & ~SegmentDescriptor.MARK_MAGIC) != 0 &&
+            SegmentDescriptor.firstNonZero(sector + SegmentDescriptor.MARK_USED_LENGTH, unusedLength) < unusedLength;
+    }
+
+    /** Returns true if the page holds anything that this segment has not written. */
+    boolean hasStrayBytes() {
+        return hasForeign || hasGarbage;
     }
 
     /** Returns the highest index for which an fsync had started, or -1 if there is no valid mark. */
@@ -57,17 +76,11 @@ record SegmentMarks(LogEnd last, long sequence, long announcedIndex, boolean isU
     }
 
     /**
-     * Returns true if a mark announces that the records must be followed by an {@link EndMark}.
-     *
-     * @param durableIndex the durable index in the metadata. Opening and closing the log raise it to the last index, which cancels earlier
-     * announcements.
+     * Returns true if the records must be followed by an {@link EndMark}. An announcement holds until an fsync writes another mark, if the last
+     * writer used end marks. It also holds while it is above the durable index, which is all that tells in a log that does not record its writer.
      */
-    boolean announcesEndMarks(final long durableIndex) {
-        return announcedIndex > durableIndex;
-    }
-
-    /** Returns true if no fsync has written a mark since end marks were announced. */
-    boolean endsWithAnnouncement() {
-        return announcedIndex >= 0 && announcedIndex == index();
+    boolean announcesEndMarks(final LogMetadata metadata, final boolean isStore) {
+        final boolean endsWithAnnouncement = announcedIndex >= 0 && announcedIndex == index();
+        return endsWithAnnouncement && metadata.wroteEndMarks(isStore) || announcedIndex > metadata.durableIndex();
     }
 }

@@ -7,6 +7,8 @@ package io.cairn.wal;
 final class SyncEvidence {
     private final long truncationLimit;
     private final long lastCoveredIndex;
+    /** True if a clean close or a truncation in progress has recorded where the log ends, so that no mark is needed. */
+    private final boolean isEndRecorded;
     /** The highest index known to have been fsynced. It never decreases. */
     private long durableIndex;
     /** The highest index for which an fsync had started, or -1. Never above {@link #truncationLimit}. */
@@ -23,6 +25,7 @@ final class SyncEvidence {
         truncationLimit = metadata.truncateFromIndex() == LogMetadata.NONE ? Long.MAX_VALUE : metadata.truncateFromIndex() - 1;
         durableIndex = metadata.durableIndex();
         lastCoveredIndex = coveredIndex;
+        isEndRecorded = metadata.isClean() || truncationLimit != Long.MAX_VALUE;
     }
 
     /** Records the base index of a named segment. A segment is named only after all entries before its base have been fsynced. */
@@ -58,6 +61,32 @@ final class SyncEvidence {
     /** Returns the highest index for which an fsync had started, according to the marks of the last segment, or -1 without a mark. */
     long markedIndex() {
         return markedIndex;
+    }
+
+    /** Returns true if an fsync of a scanned segment's entries had started. */
+    boolean showsSyncOf(final SegmentScan scan) {
+        return scan.marks().sequence() > 0 || durableIndex >= scan.segment().baseIndex();
+    }
+
+    /**
+     * Returns true if damage has overwritten marks of the last segment, so that acknowledged entries may be missing without a trace.
+     *
+     * <p>Crash argument. A crash can leave only this in the page:
+     * <ol>
+     * <li>Parts of marks, if it interrupts their writing or erasing. These count as neither foreign nor garbage.</li>
+     * <li>Anything that a recycled file had there, in a spare that was never fsynced.</li>
+     * <li>The marks of a recycled file in a named segment without end marks, because earlier versions named a segment before they fsynced its
+     * zeros. The first fsync of its entries adds a mark of its own.</li>
+     * </ol>
+     */
+    boolean hasLostMarks(final SegmentScan last) {
+        final SegmentMarks marks = last.marks();
+        final boolean isUnsyncedSpare = !last.segment().isActivated() && !showsSyncOf(last);
+        if (isEndRecorded || isUnsyncedSpare) {
+            return false;
+        }
+        final boolean mayBeRecycled = !last.segment().allowsEndMarks() && (marks.sequence() > 0 || !showsSyncOf(last));
+        return marks.hasGarbage() || marks.hasForeign() && !mayBeRecycled;
     }
 
     /** Classifies the damaged entries from {@code index} to {@code last} by the evidence collected so far. */

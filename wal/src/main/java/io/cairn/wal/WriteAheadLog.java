@@ -169,7 +169,7 @@ public final class WriteAheadLog implements AutoCloseable {
         }
         report.recordRange(firstIndex, last, recovered.evidence.durableIndex(), metadata.isEndLost());
         renewIncarnationIfNeeded(identity);
-        metadata.recordOpen(last, bootId, context.acknowledgesUnforced());
+        metadata.recordOpen(last, bootId, context.acknowledgesUnforced(), context.usesEndMarks());
         for (final Segment segment : recovered.repairableSegments) {
             repair.resealIfIntact(segment);
         }

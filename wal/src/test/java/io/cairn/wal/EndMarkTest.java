@@ -20,6 +20,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** A single node commits with one write, and recovery still never takes acknowledged entries for a torn tail. */
 final class EndMarkTest {
     private static final int LAST = 12;
+    /** The write of the records, their fsync, and its note in the metadata. */
+    private static final int COMMIT_OPERATIONS = 3;
 
     private final SimulatedStorageIo disk = new SimulatedStorageIo(1);
     private final LogFixture fixture = new LogFixture(Path.of("/log"), disk);
@@ -35,12 +37,12 @@ final class EndMarkTest {
     }
 
     @Test
-    void shouldCommitWithOneWriteAndOneSync() {
+    void shouldCommitWithOneWriteToTheSegmentAndOneSync() {
         fixture.open();
         commit(1, 1);
         final long before = disk.operations();
         commit(2, 2);
-        assertEquals(2, disk.operations() - before);
+        assertEquals(COMMIT_OPERATIONS, disk.operations() - before);
     }
 
     @Test
@@ -100,7 +102,7 @@ final class EndMarkTest {
             stale[i] = disk.byteAt(segment(), offsetOf(LAST) + i);
         }
         commit(LAST, LAST);
-        disk.powerLoss(1);
+        losePower(1);
         for (int i = 0; i < stale.length; i++) {
             disk.damage(segment(), offsetOf(LAST) + i, stale[i]);
         }
@@ -117,7 +119,7 @@ final class EndMarkTest {
             fixture.log.truncateSuffix(LAST + 1);
         }
         commit(LAST + 1, LAST + 3);
-        disk.powerLoss(2);
+        losePower(2);
         zero(offsetOf(LAST + 3), offsetOf(LAST + 4) + EndMark.LENGTH);
         assertEquals(LAST + 3, fixture.open().recovery().undecidedIndex());
     }
@@ -152,7 +154,7 @@ final class EndMarkTest {
         commit(oldEntries + 1, 5);
         final long before = disk.operations();
         commit(6, 6);
-        assertEquals(2, disk.operations() - before);
+        assertEquals(COMMIT_OPERATIONS, disk.operations() - before);
 
         disk.powerLoss(1);
         assertEquals(List.of(), fixture.open().recovery().findings());
@@ -193,7 +195,12 @@ final class EndMarkTest {
     private void commitAndLosePower() {
         fixture.open();
         commit(1, LAST);
-        disk.powerLoss(1);
+        losePower(1);
+    }
+
+    private void losePower(final long seed) {
+        disk.powerLoss(seed);
+        LogFixture.loseNoteOfFsyncs(disk, fixture.dir);
     }
 
     private void commit(final int from, final int to) {

@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
@@ -52,6 +53,16 @@ final class LogFixture {
     WriteAheadLog open() {
         log = new WriteAheadLog(context().conclude());
         return log;
+    }
+
+    /** Takes away the note of the last fsyncs, as a power loss may. Only the first copy of a slot of the metadata holds such a note. */
+    static void loseNoteOfFsyncs(final SimulatedStorageIo disk, final Path dir) {
+        final Path stable = dir.resolve(StableFile.FILE_NAME);
+        for (int slot = 0; slot < 2; slot++) {
+            for (int at = 0; at < StableFile.COPY_LENGTH; at++) {
+                disk.damage(stable, StableFile.offset(1, slot, 0) + at, disk.byteAt(stable, StableFile.offset(1, slot, 1) + at));
+            }
+        }
     }
 
     static int lengthOf(final long index) {

@@ -185,6 +185,7 @@ class LogReaderTest {
         final LogFixture fixture = new LogFixture(dir);
         final RecordSummary damaged;
         try (WriteAheadLog log = fixture.open()) {
+            final byte[] stableBeforeFsync = Files.readAllBytes(dir.resolve(StableFile.FILE_NAME));
             fixture.appendAll(1, 5, 1);
             log.force();
             fixture.appendAll(6, 6, 1);
@@ -195,6 +196,7 @@ class LogReaderTest {
                     Files.copy(file, copy.resolve(file.getFileName()));
                 }
             }
+            Files.write(copy.resolve(StableFile.FILE_NAME), stableBeforeFsync);
         }
         flip(copy.resolve(damaged.file().getFileName()), damaged.offset() + 20);
         try (LogReader reader = new LogReader(storageIo, copy)) {

@@ -99,14 +99,14 @@ final class RefusedRenameTest {
     }
 
     @Test
-    void shouldLeaveAnotherSegmentsMarksInAnUnnamedOneWithOneFsyncedEntry() {
+    void shouldRefuseAnotherSegmentsMarksInAnUnnamedOneWithOneFsyncedEntry() {
         beginUnnamed().force();
         disk.powerLoss(1);
         try (StorageFile unnamed = disk.open(segments().get(1), OpenMode.READ_WRITE)) {
             unnamed.write(SegmentDescriptor.MARKS_OFFSET, ByteBuffer.allocate(SegmentDescriptor.PAGE_LENGTH));
         }
         copyFirstMark(disk, segments().get(0), segments().get(1));
-        assertForeignMarkIsReported(disk);
+        assertTrue(assertThrows(WalException.class, () -> open(fixture, true)).getMessage().contains("the page of marks is overwritten"));
     }
 
     @Test

@@ -110,7 +110,7 @@ class WalRecoveryTest {
         final WalException refused = refused(WalException.Kind.CORRUPT);
         assertTrue(
             refused.getMessage().startsWith(damaged.file() + ": offset " + damaged.offset() + ": index 3: ") &&
-                refused.getMessage().contains("restore the file from a copy"),
+                refused.getMessage().endsWith("restore a backup"),
             refused.getMessage());
         assertArrayEquals(before, bytes(damaged.file()));
         flip(damaged.file(), damaged.offset() + RecordDescriptor.TIMESTAMP_OFFSET);
@@ -172,6 +172,7 @@ class WalRecoveryTest {
         fixture.appendAll(1, 5, 1);
         fixture.log.force();
         kill();
+        LogFixture.loseNoteOfFsyncs(disk, DIR);
         final RecordSummary damaged = damage(5);
         final int length = damaged.payloadLength() + RecordDescriptor.HEADER_LENGTH;
         final byte[] before = bytes(damaged.file());

@@ -12,6 +12,7 @@ import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -489,6 +490,9 @@ final class CrashRun {
         final WriteAheadLog recovered = checker.open(after);
         after.observer(OperationObserver.NONE);
         checker.check(recovered, truth, processOnly);
+        if (depth == 0 && processOnly && !injecting) {
+            assertEquals(List.of(), recovered.recovery().warnings(), "a kill alone has caused a warning");
+        }
         final boolean verifying = draw.nextInt(4) == 0;
         if (verifying) {
             checker.verify(after);

@@ -121,10 +121,9 @@ final class WalDamageTest {
             assertEquals(3, log.stableStore().term());
             assertEquals(2, log.stableStore().vote());
             assertTrue(log.firstIndex() <= model.firstIndex(), () -> "first " + log.firstIndex());
-            // A group that was forced and not yet named by a later record can only be called undecided: copied aside, reported, removed.
             assertTrue(
-                log.lastIndex() >= forced || left == Left.KILLED && log.recovery().undecidedIndex() == log.lastIndex() + 1,
-                () -> "ends at " + log.lastIndex() + " in silence, forced was " + forced + ": " + log.recovery().findings());
+                log.lastIndex() >= forced,
+                () -> "ends at " + log.lastIndex() + ", forced was " + forced + ": " + log.recovery().findings());
             try (LogCursor cursor = log.newCursor()) {
                 for (long index = model.firstIndex(); index <= log.lastIndex(); index++) {
                     assertTrue(cursor.seek(index) && cursor.next());

@@ -4,6 +4,7 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.wal.WalInspector;
+import io.cairn.wal.io.FileTrees;
 import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +30,7 @@ import java.util.stream.Stream;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -59,6 +62,46 @@ final class SalvageTest {
             List.of("index=" + (damagedIndex - 1) + " ", "checkpoint", data, "--to", dir.resolve("copy").toString(), "--allow-stale"))) {
             final CliRun run = CliRun.of(command.subList(1, command.size()).toArray(String[]::new));
             assertTrue(run.out.contains(command.get(0)) && run.err.contains(warning), command + ": " + run.out + run.err);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void shouldLeadFromADamagedLastWriteToAWorkingStoreAsTheRefusalSays(@TempDir final Path dir) throws IOException {
+        final Path data = dir.resolve("data");
+        final Path killed = dir.resolve("killed");
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(data).profile("small"))) {
+            cairn.put("a".getBytes(US_ASCII), "kept".getBytes(US_ASCII));
+            cairn.put("b".getBytes(US_ASCII), "to be damaged".getBytes(US_ASCII));
+            copyAsAKillLeavesIt(data, killed);
+        }
+        FileTrees.delete(data);
+        Files.move(killed, data);
+        final Path segment = new WalInspector(new MappedStorageIo(), data.resolve("wal")).segments().get(0).file();
+        Files.writeString(segment, Files.readString(segment, ISO_8859_1).replace("to be damaged", "to be damagee"), ISO_8859_1);
+
+        final String refusal = CliRun.refusal(1, "kv", "--data-dir", data.toString(), "put", "k", "v");
+        assertTrue(refusal.contains(segment + ": ") && refusal.contains("cairn checkpoint --allow-stale"), refusal);
+        CliRun.refusal(1, "kv", "--data-dir", data.toString(), "scan");
+        CliRun.refusal(1, "backup", data.toString(), "--to", dir + "/backup");
+        CliRun.refusal(1, "checkpoint", data.toString(), "--to", dir + "/new");
+        assertEquals(1, CliRun.of("wal", "verify", data.toString()).code);
+        assertEquals(0, CliRun.of("checkpoint", data.toString(), "--to", dir + "/new", "--allow-stale").code);
+        CliRun.success("kv", "--data-dir", dir + "/new", "put", "k", "v");
+        assertEquals("a\tkept\nk\tv\n", CliRun.success("kv", "--data-dir", dir + "/new", "scan").out);
+    }
+
+    /** Copies the file {@code stable} before the segments, so that it tells of no later entry. The allocator may rename its files meanwhile. */
+    private static void copyAsAKillLeavesIt(final Path data, final Path copy) throws IOException {
+        Files.createDirectories(copy.resolve("wal"));
+        for (final Path from : List.of(data, data.resolve("wal"))) {
+            try (Stream<Path> files = Files.list(from)) {
+                for (final Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    if (!file.endsWith("wal") && !file.endsWith("lock") && !file.getFileName().toString().startsWith("spare-")) {
+                        Files.copy(file, copy.resolve(data.relativize(file)));
+                    }
+                }
+            }
         }
     }
 

@@ -30,6 +30,7 @@ import java.util.function.Consumer;
  * <p>Used by the thread that opens the node, and read-only afterwards.
  */
 final class NodeRecovery {
+    private static final String SALVAGE_REMEDY = ", or save what is intact with 'cairn export --salvage' or 'cairn checkpoint --allow-stale'";
     /** A state up to this size is read in a few milliseconds, so it is always preloaded. */
     private static final long PRELOAD_BYTES = 16 << 20;
     private static final long SMALL_STATE_BYTES = 64 << 20;
@@ -102,7 +103,7 @@ final class NodeRecovery {
             final List<String> taken = mayTakeBack && !settings.member() && snapshots != null && log == null ?
                 snapshots.damage().takeBack(manifest -> true) : List.of();
             if (taken.isEmpty()) {
-                throw ex;
+                throw ex.kind() == WalException.Kind.CORRUPT ? new WalException(ex.kind(), ex.getMessage() + SALVAGE_REMEDY, ex) : ex;
             }
             return taken;
         }
