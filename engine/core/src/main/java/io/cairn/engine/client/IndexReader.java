@@ -33,7 +33,7 @@ final class IndexReader<K, V> {
 
     private static final int RETAINED_BYTES_MAX = 8 << 20;
     /** About what a transaction keeps on the heap for a row and its entry, beside their bytes. */
-    private static final int ROW_OVERHEAD_BYTES = 256;
+    static final int ROW_OVERHEAD_BYTES = 256;
     /** A page needs another sweep only if entries were outdated meanwhile, or if the transaction's own deletes hide current ones. */
     private static final int SWEEPS_PER_PAGE_MAX = 8;
 

@@ -1,19 +1,15 @@
 package io.cairn.engine.client;
 
-import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
-import java.util.List;
 import java.util.function.Function;
 
 /** Writes to a table with indexes. Each write is a transaction. */
 record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
     private static final int PUT_ROWS_MAX = 256;
-    private static final int DELETE_ROWS_MAX = 1_000;
 
     @Override
     public IndexedTransaction<V> in(final Transaction transaction) {
@@ -51,19 +47,23 @@ record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
 
     @Override
     public boolean compareAndDelete(final byte[] key, final byte[] expected) {
-        return run(rows -> deleteIf(Arrays.equals(rows.get(key), expected), rows, key));
+        return run(rows -> {
+            final boolean isExpected = Arrays.equals(rows.get(key), expected);
+            if (isExpected) {
+                rows.delete(key);
+            }
+            return isExpected;
+        });
     }
 
+    /** It commits even if the key is absent, so that it follows an earlier write of the caller that is still on its way. */
     @Override
     public boolean delete(final byte[] key) {
-        return run(rows -> deleteIf(rows.get(key) != null, rows, key));
-    }
-
-    private static boolean deleteIf(final boolean condition, final Transaction rows, final byte[] key) {
-        if (condition) {
+        return run(rows -> {
+            final boolean existed = rows.get(key) != null;
             rows.delete(key);
-        }
-        return condition;
+            return existed;
+        });
     }
 
     @Override
@@ -71,36 +71,9 @@ record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
         return run(rows -> rows.increment(key, delta));
     }
 
-    /** Deletes one batch after another in ascending order. A page that is read first, outside the transaction, tells how many rows fit. */
     @Override
     public long deleteRange(final KeyRange range) {
-        final long limit = range.limit() == KeyRange.UNLIMITED ? Long.MAX_VALUE : range.limit();
-        final BatchSize size = new BatchSize(DELETE_ROWS_MAX);
-        KeyRange rest = KeyRange.between(range.lowerBound(), range.end());
-        long removed = 0;
-        while (removed < limit) {
-            final int rowsMax = (int)Math.min(limit - removed, size.rows());
-            final Page page = catalog.table().page(rest.atMost(rowsMax));
-            final List<Row> batch = size.firstBatch(page.rows());
-            final boolean isLast = !page.hasMore() && batch.size() == page.rows().size();
-            final KeyRange part = (isLast ? rest : rest.below(batch.get(batch.size() - 1).key(), true)).atMost(rowsMax);
-            final List<Transaction.Entry> deleted = new ArrayList<>();
-            if (!size.tryWrite(batch.size(), false, () -> deleted.addAll(run(batch.size(), rows -> deleteAll(rows, part))))) {
-                continue;
-            }
-            removed += deleted.size();
-            if (isLast && deleted.size() < rowsMax) {
-                break;
-            }
-            rest = deleted.isEmpty() ? rest : rest.after(deleted.get(deleted.size() - 1).key());
-        }
-        return removed;
-    }
-
-    private static List<Transaction.Entry> deleteAll(final IndexedTransaction<?> rows, final KeyRange range) {
-        final List<Transaction.Entry> found = rows.scan(range);
-        found.forEach(row -> rows.delete(row.key()));
-        return found;
+        return new IndexedRangeDelete<>(catalog, KeyRange.between(range.lowerBound(), range.end()).withLimit(range.limit())).run();
     }
 
     @Override

@@ -5,14 +5,13 @@ import io.cairn.engine.client.IndexRecord.Recorded;
 import io.cairn.engine.client.PagedIterator.Part;
 import io.cairn.engine.client.attempt.AttemptTable;
 import io.cairn.engine.client.attempt.UncheckedView;
+import io.cairn.fsm.ApplyStatus;
 import org.agrona.collections.MutableBoolean;
-import org.agrona.collections.MutableLong;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +32,8 @@ import java.util.stream.Stream;
  * @param <I> the type of the index's keys.
  */
 public final class TableIndex<K, V, I> {
+    private static final long DELETED_BYTES_MAX = 16 << 20;
+
     private final TypedTable<K, V> table;
     private final IndexCatalog<V> catalog;
     private final IndexMaintenance<V> maintenance;
@@ -153,60 +154,47 @@ public final class TableIndex<K, V, I> {
     }
 
     /**
-     * Deletes the table's rows within a range of this index, in the range's order and up to its limit, and returns their number. It works batch by
-     * batch, so it is atomic only {@linkplain #in within a transaction}. After a failure the rest remains, and the call can be repeated.
+     * Deletes the table's rows within a range of this index atomically, in the range's order and up to its limit, and returns their number. It is
+     * one transaction, which has the rows and their entries as conditions.
      *
+     * @throws KeyValueException with {@code TOO_LARGE} or {@code BATCH_TOO_LARGE} if the rows do not fit into one commit. Nothing has changed then.
+     *     Give the range a limit, and repeat the call until it returns 0.
      * @throws IllegalArgumentException if the range is from another index's {@link Index#equalTo}.
      */
     public long deleteRange(final KeyRange range) {
-        if (transaction instanceof UncheckedView<?> view) {
-            return in((Transaction)view.checked()).deleteRange(range);
-        }
-        final String madeBy = range.encoding() == null ? null : range.encoding().indexName();
+        final String madeBy = range.requireDeleteLimit().encoding() == null ? null : range.encoding().indexName();
         if (madeBy != null && !madeBy.equals(index.name())) {
             throw new IllegalArgumentException(catalog.describe(index.name()) + " was given a range of the index '" + madeBy +
                 "', which would delete other rows; use the same index for by(index) and equalTo");
         }
-        final Map<ByteBuffer, DecodedRow> undeleted = new HashMap<>();
-        final Iterator<KeyValueTable.Row> found = pages(range, part -> read(range, reader -> reader.decodedPage(part.after(), part.limit())))
-            .map(row -> {
-                undeleted.put(ByteBuffer.wrap(row.key()), row);
-                return new KeyValueTable.Row(row.key(), row.stored());
-            }).iterator();
-        final MutableLong count = new MutableLong();
-        new BatchSize(IndexReader.ROWS_MAX).writeAll(found, batch -> {
-            final Function<Transaction, Long> delete = within -> deleteMatching(within, batch, undeleted, range);
-            count.addAndGet(transaction == null ? BatchSize.transaction(catalog.store(), batch.size(), delete) : delete.apply(transaction));
-            batch.forEach(row -> undeleted.remove(ByteBuffer.wrap(row.key())));
-        });
-        return count.get();
+        if (transaction != null) {
+            return in(transaction instanceof UncheckedView<?> view ? (Transaction)view.checked() : transaction).deleteRows(range, Long.MAX_VALUE);
+        }
+        try {
+            return catalog.store().transaction(own -> in(own).deleteRows(range, DELETED_BYTES_MAX));
+        } catch (final KeyValueException ex) {
+            final boolean isTooLarge = ex.status() == ReplyStatus.TOO_LARGE || ex.status() == ApplyStatus.BATCH_TOO_LARGE;
+            throw !isTooLarge ? ex : new KeyValueException(ex.status(), catalog.describe(index.name()) +
+                ": the rows of this range do not fit into one commit, so none was deleted; delete range.atMost(n) until that returns 0");
+        }
     }
 
-    /** Spares a row that has left the range since it was found. */
-    private long deleteMatching(
-        final Transaction within, final List<KeyValueTable.Row> found, final Map<ByteBuffer, DecodedRow> decoded, final KeyRange range) {
-        final List<byte[]> keys = found.stream().map(KeyValueTable.Row::key).toList();
-        final List<byte[]> values = within.table(table.raw()).multiGet(keys);
-        final IndexedTransaction<V> rows = new IndexedWrites<>(catalog).in(within);
+    /** @param bytesMax ends a range that no commit could hold, before it fills the heap. */
+    private long deleteRows(final KeyRange range, final long bytesMax) {
+        final IndexedTransaction<V> rows = new IndexedWrites<>(catalog).in(transaction);
+        final Iterator<DecodedRow> found = pages(range, part -> read(range, reader -> reader.decodedPage(part.after(), part.limit()))).iterator();
         long count = 0;
-        for (int i = 0; i < keys.size(); i++) {
-            final DecodedRow known = decoded.get(ByteBuffer.wrap(keys.get(i)));
-            final DecodedRow row = DecodedRow.isOf(known, values.get(i)) ? known : decodeChanged(keys.get(i), values.get(i));
-            final byte[] indexKey = row.indexKeys().get(index.name());
-            if (indexKey != null && range.contains(indexKey)) {
-                rows.delete(row);
-                count++;
+        long bytes = 0;
+        while (found.hasNext()) {
+            final DecodedRow row = found.next();
+            bytes += IndexReader.ROW_OVERHEAD_BYTES + row.key().length + row.stored().length;
+            if (bytes > bytesMax) {
+                throw new KeyValueException(ApplyStatus.BATCH_TOO_LARGE);
             }
+            rows.delete(row);
+            count++;
         }
         return count;
-    }
-
-    /** Throws if the codec or this index's function fails, as a lookup does. */
-    private DecodedRow decodeChanged(final byte[] key, final byte[] stored) {
-        final V value = table.decodeValue(key, stored);
-        final Map<String, byte[]> indexKeys = catalog.indexKeysIfAny(value);
-        indexKeys.put(index.name(), value == null ? null : catalog.declared().get(index.name()).keyOf(value));
-        return new DecodedRow(key, stored, indexKeys);
     }
 
     /**

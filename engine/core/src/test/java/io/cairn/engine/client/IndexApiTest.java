@@ -170,7 +170,11 @@ final class IndexApiTest {
         assertEquals(11, blobs.by(bySize).page(bySize.equalTo(100_000), null).rows().size());
         assertTrue(largeRows.get() < 60, largeRows + " large rows were read");
         assertEquals(500, blobs.by(bySize).count(KeyRange.all()));
-        assertEquals(500, blobs.by(bySize).deleteRange(KeyRange.all()));
+        final KeyValueException refusal = assertThrows(KeyValueException.class, () -> blobs.by(bySize).deleteRange(KeyRange.all()));
+        assertTrue(refusal.getMessage().contains("atMost"), refusal.getMessage());
+        assertEquals(500, blobs.count());
+        assertEquals(2, blobs.by(bySize).deleteRange(KeyRange.all().reversed().atMost(2)));
+        assertEquals(498, blobs.deleteRange(KeyRange.all()));
     }
 
     @Test

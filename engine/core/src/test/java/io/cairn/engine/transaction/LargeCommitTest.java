@@ -206,8 +206,6 @@ final class LargeCommitTest {
             final long first = store.put(bytes(0), bytes(0));
             table.putAll(rows);
             assertEquals(rows.size(), table.deleteRange(KeyRange.all()));
-            table.putAll(rows);
-            assertEquals(rows.size(), table.by(indexes.get(0)).deleteRange(KeyRange.all()));
             final List<Integer> counts = changeCounts(store.engine().subscribe(first), store.put(bytes(0), bytes(0)));
             assertTrue(counts.stream().allMatch(count -> count <= Limits.BATCH_OPERATIONS_MAX), counts::toString);
         }
