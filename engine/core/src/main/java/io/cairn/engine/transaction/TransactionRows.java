@@ -100,7 +100,7 @@ final class TransactionRows implements RowIterator {
     public Row next() {
         final Row row = peek();
         if (row == null) {
-            throw new NoSuchElementException(isClosed ? "the iterator is closed" : "there are no more rows");
+            throw new NoSuchElementException("there are no more rows");
         }
         pass(row);
         return new Row(row.key().clone(), row.value().clone(), row.expiryMs());
@@ -112,11 +112,15 @@ final class TransactionRows implements RowIterator {
         rowsLeft--;
     }
 
-    private Row peek() {
+    private void requireOpen() {
         if (isClosed) {
-            return null;
+            throw new IllegalStateException("the iterator is closed");
         }
         transaction.checkActive();
+    }
+
+    private Row peek() {
+        requireOpen();
         if (rowsLeft == 0) {
             return null;
         }
@@ -235,10 +239,7 @@ final class TransactionRows implements RowIterator {
 
     @Override
     public void seek(final byte[] key) {
-        if (isClosed) {
-            throw new IllegalStateException("the iterator is closed");
-        }
-        transaction.checkActive();
+        requireOpen();
         unreturned = after(requested, Objects.requireNonNull(key, "key").clone(), true);
         beginSection(unreturned);
     }
