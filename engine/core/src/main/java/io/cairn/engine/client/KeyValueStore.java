@@ -176,8 +176,8 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * again, up to 64 times, so it must have no other side effects. An attempt that will be retried sees only committed values, but they may be
      * inconsistent; its result or exception is discarded. An exception from any other attempt aborts the transaction.
      *
-     * <p>If the body's thread writes to the same engine or cluster through a store or table instead of the transaction, that write takes effect at
-     * once, and a warning is logged. The body then never runs again: the attempt commits if it can.
+     * <p>If the body's thread writes to the same engine or cluster through a store, table or client instead of the transaction, that call throws
+     * {@link IllegalStateException} and has no effect. The body may open and create tables.
      *
      * <p>Transactions of one engine or {@code CairnClient} that contend for a key take turns. A read-only attempt logs nothing and may
      * read any amount of data. If its reads may have seen different versions, it runs again on a pinned version, like the one {@link #iterate} uses.
@@ -187,8 +187,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * @param <T> the type of the result.
      * @return the body's result in the attempt that committed.
      * @throws KeyValueException with {@code NOT_MATCHED} if every attempt conflicted, or after 60 s in the queue; otherwise as for {@link #write}.
-     * @throws IllegalStateException if called inside another transaction on the same engine or cluster, or on a conflict after the body
-     *     wrote past the transaction. The message names that write.
+     * @throws IllegalStateException if called inside another transaction on the same engine or cluster.
      */
     default <T> T transaction(final Function<Transaction, T> body) {
         throw new UnsupportedOperationException("this store has no transactions");

@@ -9,7 +9,6 @@ import io.cairn.engine.embedded.call.BatchCall;
 import io.cairn.engine.embedded.call.StoreCalls;
 import io.cairn.engine.embedded.pinned.ReadOnlyTable;
 import io.cairn.engine.embedded.pinned.SharedVersion;
-import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.transaction.port.Pin;
 import io.cairn.engine.transaction.port.Store;
 import io.cairn.engine.transaction.port.Table;
@@ -92,11 +91,6 @@ record StoreAdapter(EmbeddedKeyValueStore store, StoreCalls calls) implements St
     @Override
     public LongConsumer outageCheck() {
         return calls.outageCheck();
-    }
-
-    @Override
-    public void reportOutsideWrite(final String write) {
-        ApiEvents.onWriteOutsideTransaction(write);
     }
 
     @Override

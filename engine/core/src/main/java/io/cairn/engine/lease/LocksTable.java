@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.MachineClient.Answer;
+import io.cairn.engine.client.attempt.CurrentAttempt;
 import io.cairn.engine.lease.port.Backend;
 import io.cairn.engine.lease.queue.QueueEntry;
 import io.cairn.engine.lease.queue.QueueRequests;
@@ -65,7 +66,8 @@ final class LocksTable {
     /** Deletes the entry of a held lock. In an outage the request stays queued behind the writes under the lock, and the caller returns. */
     void release(final QueueEntry entry) {
         if (backend.isRemote()) {
-            backend.awaitOnClose(backend.ordered().commandAsync(entry.delete()).whenComplete((answer, failure) -> deleteLater(entry, failure)));
+            backend.awaitOnClose(CurrentAttempt.repeatably(() -> backend.ordered().commandAsync(entry.delete()))
+                .whenComplete((answer, failure) -> deleteLater(entry, failure)));
         } else {
             delete(entry, backend.ordered());
         }
@@ -74,7 +76,7 @@ final class LocksTable {
     /** Waits for the first attempt only. */
     void delete(final QueueEntry entry, final MachineClient client) {
         try {
-            client.command(entry.delete());
+            CurrentAttempt.repeatably(() -> client.command(entry.delete()));
         } catch (final KeyValueException ex) {
             deleteLater(entry, ex);
         }

@@ -3,6 +3,7 @@ package io.cairn.engine.lease;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.MachineClient.Answer;
+import io.cairn.engine.client.attempt.CurrentAttempt;
 import io.cairn.engine.lease.port.Backend;
 import io.cairn.engine.lease.port.Scheduler;
 import io.cairn.fsm.lease.LeaseCommands;
@@ -39,7 +40,10 @@ final class Revocation {
     static void run(final Backend backend, final List<Long> leaseIds) {
         final Revocation revocation = new Revocation(backend);
         try {
-            revocation.revoke(leaseIds);
+            CurrentAttempt.repeatably(() -> {
+                revocation.revoke(leaseIds);
+                return null;
+            });
         } finally {
             Threads.keepInterrupt(revocation.wasInterrupted);
         }

@@ -57,8 +57,6 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
     private OptimisticTransaction writer;
     /** True once a write has met a duplicate that it would have deferred if this attempt did that. */
     private boolean hasRefusedToDefer;
-    /** Null until the body writes past its transaction. */
-    private OutsideWrites outsideWrites;
     /** True while the body is inside {@link #repeatably}. */
     private boolean hasRepeatableWrites;
     private boolean isSpeculative;
@@ -117,16 +115,8 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
         return hasRepeatableWrites;
     }
 
-    void onOutsideWrite(final TransactionGroup target) {
-        if (outsideWrites == null) {
-            outsideWrites = new OutsideWrites();
-        }
-        outsideWrites.add(target);
-    }
-
-    /** Describes the body's first write to the same engine or cluster that bypassed the transaction. Returns null if there was none. */
-    String outsideWrite() {
-        return outsideWrites == null ? null : outsideWrites.firstTo(shared);
+    TransactionGroup group() {
+        return shared;
     }
 
     <T> T run(final Function<Transaction, T> body, final boolean speculatively) {

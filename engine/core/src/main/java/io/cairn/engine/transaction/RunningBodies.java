@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Knows which bodies are running on the current thread, so that a store can tell them about the calls that bypass their transactions. */
+/** Knows which bodies are running on the current thread, so that a store can check the calls that bypass their transactions. */
 public final class RunningBodies {
     /** While no speculative body is running, reads and the allocation-free client skip the thread-local lookup. */
     private static final AtomicInteger SPECULATIVE_COUNT = new AtomicInteger();
@@ -55,10 +55,14 @@ public final class RunningBodies {
         }
     }
 
+    /** Throws inside a body of the same engine or cluster, because an abort would keep the write, and a retry would repeat it. */
     static void beforeWrite(final TransactionGroup target) {
         checkNotSpeculative();
         for (OptimisticTransaction attempt = current(); attempt != null && !attempt.hasRepeatableWrites(); attempt = attempt.outer()) {
-            attempt.onOutsideWrite(target);
+            if (attempt.group().sharesStateWith(target)) {
+                throw new IllegalStateException("the body of a transaction cannot write past it, so this call changed nothing; " +
+                    "use table.in(tx) or tx.table(table), or make the call outside the body");
+            }
         }
     }
 

@@ -43,7 +43,11 @@ public final class TransactionGroup {
         return new ExplicitTransaction(this, store);
     }
 
-    /** Every command of this engine's or client's stores must pass here, on its caller's thread. */
+    /**
+     * Every command of this engine or client must pass here, on its caller's thread.
+     *
+     * @throws IllegalStateException if the command would bypass the transaction whose body is running on that thread.
+     */
     public void beforeWrite() {
         RunningBodies.beforeWrite(this);
     }

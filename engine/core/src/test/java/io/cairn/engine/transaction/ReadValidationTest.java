@@ -98,12 +98,6 @@ final class ReadValidationTest {
             store.put(A, bytes(0));
             assertThrows(TransactionConflictException.class, () -> tx.get(OTHER));
         }
-        // A body that writes past its transaction cannot run again, so its conditions are logged.
-        assertEquals(2, (int)store.transaction(tx -> {
-            final int first = number(tx.get(A));
-            store.put(OTHER, A);
-            return first + number(tx.get(B));
-        }));
     }
 
     private int sumBesideWrite(final Transaction tx, final Function<Transaction, byte[]> read) {

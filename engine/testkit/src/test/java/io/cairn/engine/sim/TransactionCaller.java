@@ -35,7 +35,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * <ul>
  * <li>A commit counts as its reads and writes, at one time during the call. A scan also reads the absent keys that it passes.</li>
  * <li>An exception of the body, and a rollback or conflict after {@code begin()}, count as their reads.</li>
- * <li>A write that bypasses the transaction counts as a read of the value that it carried out. In a speculative body it must throw.</li>
+ * <li>A write that bypasses the transaction must throw.</li>
  * <li>Any attempt of an ordinary update of the hot key, or of a function given to {@code asMap()}, counts as a read of that key, even if the attempt
  * is discarded.</li>
  * <li>{@code UNKNOWN} counts as a commit at any time after the call began, or as none.</li>
@@ -175,25 +175,13 @@ final class TransactionCaller {
         });
     }
 
-    /** A write past the transaction publishes what the body has read, whatever becomes of the attempt. */
     private void writePast() {
-        try {
-            transact(store, tx -> {
-                get(tx, HOT);
-                if (isSpeculative) {
-                    assertThrows(IllegalStateException.class, () -> table.put(key(HOT), Codec.DECIMAL.encode(log.next())));
-                    log.add(Event.REFUSED_WRITE_PAST_TX);
-                } else if (random.nextBoolean()) {
-                    store.put(key(HOT), Codec.DECIMAL.encode(seen.reads.get(HOT)));
-                    recordRead(Event.WRITE_PAST_TX, HOT, seen.reads.get(HOT));
-                }
-                write(tx, HOT);
-            });
-        } catch (final IllegalStateException conflict) {
-            if (!conflict.getMessage().startsWith("the transaction conflicted")) {
-                throw conflict;
-            }
-        }
+        transact(store, tx -> {
+            get(tx, HOT);
+            assertThrows(IllegalStateException.class, () -> table.put(key(HOT), Codec.DECIMAL.encode(log.next())));
+            log.add(Event.REFUSED_WRITE_PAST_TX);
+            write(tx, HOT);
+        });
     }
 
     private void recordRead(final Event event, final int key, final long value) {

@@ -24,7 +24,7 @@ public final class CurrentAttempt {
         CURRENT.set(attempt);
     }
 
-    /** Runs a task whose writes change nothing the second time, such as opening a table. A body that calls it may therefore run again. */
+    /** Runs a task whose writes change nothing the second time, such as opening a table or closing a lock. A body may make those. */
     public static <T> T repeatably(final Supplier<T> task) {
         final Attempt attempt = CURRENT.get();
         return attempt == null ? task.get() : attempt.repeatably(task);

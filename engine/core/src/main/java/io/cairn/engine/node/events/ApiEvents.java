@@ -2,14 +2,8 @@ package io.cairn.engine.node.events;
 
 import org.slf4j.LoggerFactory;
 
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-
 /** Logs problems that are found on an application's thread or a cleaner thread, which may block. Thread-safe. */
 public final class ApiEvents {
-    private static final int CALL_SITES_MAX = 1024;
-    private static final Set<String> REPORTED_CALL_SITES = ConcurrentHashMap.newKeySet();
-
     private ApiEvents() {
     }
 
@@ -39,17 +33,5 @@ public final class ApiEvents {
     public static void onPinLeaked(final String opener, final long index) {
         LoggerFactory.getLogger(EventTopic.WARNING.loggerName()).warn(
             "a version that thread '{}' pinned at entry {} was never closed and kept pages from being reused: use try-with-resources", opener, index);
-    }
-
-    /** Logs a write that bypassed its transaction, once for each place in the application's code. */
-    public static void onWriteOutsideTransaction(final String write) {
-        if (REPORTED_CALL_SITES.size() >= CALL_SITES_MAX) {
-            REPORTED_CALL_SITES.clear();
-        }
-        if (REPORTED_CALL_SITES.add(write)) {
-            LoggerFactory.getLogger(EventTopic.WARNING.loggerName()).warn(
-                "{} wrote past the transaction whose body it is in, so it is not atomic with it, and a conflict cannot be retried: " +
-                    "write through table.in(tx) or tx.table(table)", write);
-        }
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.client.LeaderListener;
 import io.cairn.engine.rpc.protocol.ClientMessage;
+import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.threads.Threads;
 import org.agrona.ErrorHandler;
 
@@ -107,7 +108,7 @@ final class LeaderMonitor implements ClientTask, MemberConnection.Listener {
 
     private void report(final Runnable call) {
         if (thread == null) {
-            run(call);
+            RunningBodies.runOutside(() -> run(call));
         } else {
             thread.execute(() -> run(call));
         }

@@ -49,8 +49,5 @@ public interface Store {
     /** Returns what ends a wait behind other callers in an outage: it gets the length of the wait, and throws. Null if there is no such thing. */
     LongConsumer outageCheck();
 
-    /** Warns of a write that a body made without its transaction, given the description of that write. */
-    void reportOutsideWrite(String write);
-
     void requireOpen();
 }
