@@ -1,10 +1,15 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.Codec;
+import io.cairn.engine.client.Index;
 import io.cairn.engine.client.KeyCodec;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -21,6 +26,7 @@ import java.util.function.Supplier;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -37,6 +43,7 @@ final class WriteOrder {
     private final Map<String, Consumer<byte[]>> unfinished = new LinkedHashMap<>();
     private final Map<String, Consumer<byte[]>> deletes = new LinkedHashMap<>();
     private final List<CompletableFuture<?>> futures = new ArrayList<>();
+    private final List<KeyValueStore> writers = new ArrayList<>();
     private long keyCount;
 
     WriteOrder(final KeyValueStore store) {
@@ -58,6 +65,7 @@ final class WriteOrder {
 
     /** Adds the writes of another store of the same engine or client. */
     WriteOrder add(final String name, final KeyValueStore other) {
+        writers.add(other);
         puts.put(name + " put", other::put);
         puts.put(name + " putAsync", (key, value) -> futures.add(other.putAsync(key, value)));
         puts.put(name + " batch", (key, value) -> other.write(new WriteBatch().put(key, value)));
@@ -116,9 +124,24 @@ final class WriteOrder {
                 checks.add(() -> assertNull(store.get(key), first + ", then " + second));
             });
         });
+        checks.add(deleteFromIndexedTable());
         futures.forEach(store::await);
         store.sync();
         checks.forEach(Runnable::run);
+    }
+
+    /** These deletes read first, and that read need not see the earlier put. Returns the check. */
+    private Runnable deleteFromIndexedTable() {
+        final TypedTable<Long, String> indexed =
+            store.table("indexed", KeyCodec.LONG, Codec.STRING, List.of(Index.of("value", KeyCodec.STRING, value -> value)));
+        for (final KeyValueStore writer : writers) {
+            final KeyValueTable raw = writer.table("indexed");
+            futures.add(raw.putAsync(KeyCodec.LONG.encode(++keyCount), EARLIER));
+            indexed.delete(keyCount);
+            futures.add(raw.putAsync(KeyCodec.LONG.encode(++keyCount), EARLIER));
+            indexed.deleteRange(KeyRange.prefix(KeyCodec.LONG.encode(keyCount)));
+        }
+        return () -> assertEquals(0, indexed.raw().count(), "putAsync, then a delete from an indexed table");
     }
 
     /** Keeps writes in flight before, during and after a change of the leader. Any of them may fail, but none may undo a later one that succeeded. */
