@@ -81,12 +81,7 @@ public final class Checkpoint {
             throw new EngineException(dir + ": there is no store here; name a data directory (to make one from a backup, restore it)");
         }
         try (DirectorySource files = new DirectorySource(settings.storageIo(), dir, settings.configuration().directory(ConfigKeys.WAL_DIR, null))) {
-            final BackupSource opened = files.open(NodeStorage.snapshotDirectory(settings), isStaleAllowed, settings.epochClock().time());
-            if (opened.currentAtMs() == 0 && !isStaleAllowed) {
-                throw new EngineException(dir + ": belongs to a cluster member, whose files do not tell what is committed; restore a backup of " +
-                    "the cluster, or accept what this member has with --allow-stale");
-            }
-            return write(settings, opened, null);
+            return write(settings, files.open(NodeStorage.snapshotDirectory(settings), isStaleAllowed, settings.epochClock().time()), null);
         }
     }
 

@@ -157,7 +157,7 @@ final class MachineVersionTest {
         cluster.takeSnapshot(1);
         cluster.stop(0);
         cluster.stop(1);
-        new Backup(dir.resolve("backup")).take(cluster.directory(1));
+        new Backup(dir.resolve("backup")).allowStale(true).take(cluster.directory(1));
         IoUtil.delete(cluster.directory(0).toFile(), false);
         cluster.restore(dir.resolve("backup"), 0);
         cluster.recover(0);

@@ -12,10 +12,7 @@ import io.cairn.engine.cli.options.ConnectionOptions;
 import io.cairn.engine.cli.store.KvNode;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.status.CountersView;
-import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.storage.BackupDirectory;
-import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
@@ -25,7 +22,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -39,11 +35,11 @@ import java.util.stream.Stream;
 /** Implements {@code cairn backup}, which backs up a cluster or a running or stopped node. */
 @Command(
     name = "backup",
-    description = "Backs up a cluster, or a running or stopped node. Only what is new is copied; what is reused is verified.",
+    description = "Backs up a cluster, or a running or stopped single node. Only what is new is copied; what is reused is verified.",
     footer = {
         "",
-        "The backup has every write acknowledged before it began. The exceptions print a warning: the DIR of a cluster member "
-            + "gives what that member has, and a snapshot directory alone gives its newest snapshot. 'cairn restore' brings it back.",
+        "The backup has every write acknowledged before it began. A source that cannot show that, such as the DIR of a cluster member or a "
+            + "snapshot directory alone, is refused without --allow-stale. 'cairn restore' brings it back.",
         "",
         "--list, --verify, --repair and --prune take no backup and need no source: cairn backup --verify --to BACKUP.",
         "",
@@ -95,7 +91,7 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
     @Option(names = "--follow", description = "Keep running, and append committed entries within about a second; implies --log.")
     private boolean isFollowing;
 
-    @Option(names = "--allow-stale", description = "Accept a source that may lack acknowledged writes, such as a member without a quorum.")
+    @Option(names = "--allow-stale", description = "Accept a source that may lack acknowledged writes, such as a cluster member's directory.")
     private boolean isStaleAllowed;
 
     @Option(names = "--snapshot-dir", paramLabel = "DIR", description = "Same as --set snapshot.dir=DIR.")
@@ -207,10 +203,6 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
     private void print(final SnapshotCopy.Result result, final Backup.Report report, final Backup.Point point) {
         final boolean isSalvaged = point.isSalvaged();
         report.warnings().forEach(root.console()::warn);
-        if (!report.isCurrent() && !isStaleAllowed) {
-            root.console().warn("this source cannot show that no write after entry " + report.index() + " was acknowledged; for a backup that is " +
-                "known to be current, use --cluster or a single node's data directory (--allow-stale hides this warning)");
-        }
         report.gaps().forEach(gap -> root.console().warn(describe(gap)));
         final SnapshotManifest manifest = result.manifest();
         if (root.isJson()) {
@@ -229,23 +221,7 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
     private SnapshotCopy.Result takeFromDirectory(final Backup backup) {
         final DirectoryArgument argument = argument(positionals);
         final Path snapshots = argument.subdirectoryOrSelf(NodeStorage.SNAPSHOT_DIRECTORY);
-        if (!isStaleAllowed) {
-            checkFollowsLeader(snapshots.endsWith(NodeStorage.SNAPSHOT_DIRECTORY) ? snapshots.toAbsolutePath().getParent() : snapshots);
-        }
         return snapshotDir == null ? backup.take(snapshots) : backup.take(argument.directory(), snapshotDir);
-    }
-
-    /** Refuses to back up a running member whose counters show no leader, because it may be partitioned or removed and therefore stale. */
-    private void checkFollowsLeader(final Path dir) {
-        final Path file = configuration.countersFile(dir);
-        if (Files.exists(dir.resolve(BootstrapFile.FILE_NAME)) && Files.exists(file) && new MappedStorageIo().lockHolder(dir) != null) {
-            try (CountersView counters = CountersView.open(file)) {
-                if (counters.samples().stream().anyMatch(sample -> sample.counter() == EngineCounter.LEADER && sample.value() < 0)) {
-                    throw new CliFailure(dir + ": this member knows no leader, so it may lack acknowledged writes; back up with --cluster, or " +
-                        "accept an older state with --allow-stale");
-                }
-            }
-        }
     }
 
     private SnapshotCopy.Result takeFromCluster(final Backup backup) {

@@ -113,7 +113,13 @@ final class BackupCommandTest {
             Members.await(() -> members.counter(leader, EngineCounter.LEADER) == leader);
             members.stop(1 - leader);
             Members.await(() -> members.counter(leader, EngineCounter.LEADER) < 0);
-            assertTrue(CliRun.refusal(1, "backup", members.directory(leader).toString(), "--to", path("stale")).contains("knows no leader"));
+            final String stopped = members.directory(1 - leader).toString();
+            for (final String member : List.of(members.directory(leader).toString(), stopped)) {
+                assertTrue(CliRun.refusal(1, "backup", member, "--to", path("stale")).contains("--allow-stale"));
+                CliRun.refusal(1, "export", "--data-dir", member, path("export"));
+                CliRun.refusal(1, "kv", "scan", "--data-dir", member);
+            }
+            assertTrue(CliRun.success("backup", stopped, "--to", path("files"), "--allow-stale", "--json").out.contains("\"current\": false"));
             final String stale =
                 CliRun.success("backup", "--cluster", members.endpoint(leader), "--to", path("stale"), "--allow-stale", "--json").out;
             assertTrue(stale.contains("\"current\": false"), stale);

@@ -52,6 +52,20 @@ final class BackupIntegrityTest {
     }
 
     @Test
+    void shouldRefuseASnapshotDirectoryAloneUnlessStaleIsAllowed() {
+        final Path snapshots = Path.of("/large/pages");
+        rig.settings.put("snapshot.dir", snapshots.toString());
+        rig.launch(DATA);
+        rig.put(3);
+        rig.snapshot();
+        final long last = rig.put(3);
+        assertRefused("--allow-stale", () -> rig.backup().take(snapshots));
+        final Backup backup = rig.backup().allowStale(true);
+        backup.take(snapshots);
+        assertTrue(backup.report().index() < last);
+    }
+
+    @Test
     void shouldCopyTheLogAfterTheSnapshotWhereverItIs() {
         rig.settings.put("wal.dir", "/fast/wal");
         assertEquals(backUpChainAndTail(), rig.verified(rig.backup()::restore));

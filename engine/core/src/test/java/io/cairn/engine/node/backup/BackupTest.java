@@ -263,7 +263,7 @@ final class BackupTest {
             cluster.awaitEqualStates();
             cluster.takeSnapshot(1);
             final long index = cluster.member(1).appliedIndex();
-            final SnapshotCopy.Result copied = new Backup(target).take(cluster.directory(1).resolve("snapshots"));
+            final SnapshotCopy.Result copied = new Backup(target).allowStale(true).take(cluster.directory(1).resolve("snapshots"));
             assertEquals(index, copied.manifest().index());
             for (int id = 0; id < 3; id++) {
                 cluster.stop(id);

@@ -50,7 +50,7 @@ final class HistoryTest {
 
     private void backUp() {
         cluster.takeSnapshot(0);
-        new Backup(dir.resolve("backup")).take(cluster.directory(0).resolve("snapshots"));
+        new Backup(dir.resolve("backup")).allowStale(true).take(cluster.directory(0).resolve("snapshots"));
     }
 
     private void wipe() {

@@ -130,6 +130,24 @@ final class MemberBackupTest {
     }
 
     @Test
+    void shouldRefuseTheFilesOfAMemberUnlessStaleIsAllowed() {
+        final int follower = (cluster.leader() + 1) % 3;
+        final Path stopped = cluster.directory(follower);
+        cluster.takeSnapshot(follower);
+        cluster.stop(follower);
+        cluster.put(3);
+        assertRefused("--allow-stale", () -> backup.take(cluster.directory(cluster.leader())));
+        assertRefused("--allow-stale", () -> backup.take(stopped));
+        assertRefused("--allow-stale", () -> backup.take(stopped.resolve("snapshots")));
+        assertRefused("--allow-stale", () -> backup.take(stopped, stopped.resolve("snapshots")));
+        assertRefused("belongs to a cluster member", () -> backup.follow(stopped, null));
+        assertFalse(Files.exists(dir.resolve("backup").resolve("backup.info")));
+
+        backup.allowStale(true).take(stopped);
+        assertFalse(backup.report().isCurrent());
+    }
+
+    @Test
     void shouldFollowAFailoverAndNeverCopyWhatADeposedLeaderHasAppended() {
         final int deposed = cluster.leader();
         final MutableInteger asked = new MutableInteger(deposed);
@@ -176,7 +194,7 @@ final class MemberBackupTest {
         }
         final long committed = member.committedIndex();
         cluster.stop(deposed);
-        backup.includeLog(true).take(cluster.directory(deposed));
+        backup.includeLog(true).allowStale(true).take(cluster.directory(deposed));
         assertTrue(backup.report().index() > committed);
         cluster.put(3);
         backup.take(cluster.directory(cluster.leader()));
@@ -265,7 +283,7 @@ final class MemberBackupTest {
             other.put(30);
             assertRefused("holds backups of history", () -> takeSession(member, other::cycle));
             Files.delete(target.resolve("backup.info"));
-            assertRefused("holds backups of history", () -> backup.take(other.directory(0)));
+            assertRefused("holds backups of history", () -> new Backup(target).allowStale(true).take(other.directory(0)));
             new SnapshotCopy(new MappedStorageIo(), EngineInternals.storage(member).snapshotDirectory(), target).run(null);
             for (int run = 0; run < 3; run++) {
                 other.put(1);

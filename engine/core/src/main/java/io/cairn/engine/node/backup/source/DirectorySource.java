@@ -65,12 +65,18 @@ public final class DirectorySource implements AutoCloseable {
     /**
      * Returns the directory as a backup source. Only a single node's directory counts as up to date, because a member's files do not show what the
      * other members have committed.
+     *
+     * @throws EngineException if the directory is a member's or has no log, unless a stale source is allowed.
      */
     public BackupSource open(final Path snapshots, final boolean isStaleAllowed, final long nowMs) {
         final StoreDirectories directories = new StoreDirectories(io, dir, logDirectory, snapshots);
         directories.check();
         if (isLogNamed) {
             LogLocation.check(io, dir, logDirectory, snapshots);
+        }
+        if (isMember() && !isStaleAllowed) {
+            throw new EngineException(dir + ": belongs to a cluster member, whose files do not tell what is committed; back up the cluster with " +
+                "--cluster, or accept what this member has with --allow-stale");
         }
         snapshotContext = new SnapshotContext().dir(snapshots).storageIo(io).conclude();
         archive = new SnapshotArchive(snapshotContext);
