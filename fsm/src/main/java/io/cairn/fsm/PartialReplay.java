@@ -26,9 +26,12 @@ import org.agrona.collections.IntArrayList;
 import org.agrona.collections.IntHashSet;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
 
 /**
  * Applies logged commands to {@link PartialRows}. The rows that decide a command's effect are copied into the overlay, and the ordinary machine
@@ -44,6 +47,8 @@ final class PartialReplay {
     private final List<Losses.Entries> skipped = new ArrayList<>();
     /** The tables that may not exist, or may have rows that this replay cannot derive. They stay wholly lost. */
     private final IntHashSet unknownTables = new IntHashSet();
+    /** The tables that may have a unique index in force, although the table of the indexes is unknown. */
+    private final IntHashSet maybeUniqueIds = new IntHashSet();
     /** True once an entry may or may not have created or dropped a table, after which the ids of new tables are unknown. */
     private boolean areNewTablesUnknown;
     private UserTables overlay;
@@ -52,7 +57,7 @@ final class PartialReplay {
     private boolean isShared;
     private long timeMs;
 
-    /** @param hasFeatureLevel false if it is unknown whether the machine takes notes for indexes, and how it chooses table ids. */
+    /** @param hasFeatureLevel false if it is unknown which rules the machine applies for indexes, and how it chooses table ids. */
     PartialReplay(final StoredTrees stored, final Tables tables, final KeyValueStateMachine machine, final boolean hasFeatureLevel) {
         this.tables = tables;
         this.machine = machine;
@@ -96,7 +101,7 @@ final class PartialReplay {
             default -> {
                 // The feature level may be among the lost rows.
                 final boolean areRulesKnown = templateId != BatchDecoder.TEMPLATE_ID || reader.batch().isAllowedIn(entry);
-                if (!isCertain || !areRulesKnown || !loadInputs(templateId)) {
+                if (!isCertain || !areRulesKnown || mayBeRefused(entry) || !loadInputs(templateId)) {
                     skip(entry);
                 } else if (templateId == DeleteRangeDecoder.TEMPLATE_ID && reader.number() > 0) {
                     deleteFirst(entry);
@@ -128,6 +133,21 @@ final class PartialReplay {
         if (areNewTablesUnknown && hasCreated) {
             loseTable(tables.nextTableId() - 1);
         }
+    }
+
+    /** Returns true if a command sets a key of a table that may refuse it. A batch with the marker depends on the unknown indexes anyway. */
+    private boolean mayBeRefused(final LogEntry entry) {
+        if (maybeUniqueIds.isEmpty() || hasFeatureLevel && entry.featureLevel() < IndexKeys.UNIQUE_FEATURE_LEVEL) {
+            return false;
+        }
+        changes.wrap(entry.buffer(), entry.offset(), entry.length());
+        while (changes.next()) {
+            final boolean isDelete = changes.kind() == CommandChanges.Kind.DELETE || changes.kind() == CommandChanges.Kind.DELETE_RANGE;
+            if (!isDelete && maybeUniqueIds.contains(changes.tableId())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns false if the command's effect depends on something unknown. */
@@ -201,6 +221,9 @@ final class PartialReplay {
     private void skip(final LogEntry entry) {
         changes.wrap(entry.buffer(), entry.offset(), entry.length());
         while (changes.next()) {
+            if (changes.key().length() == IndexKeys.RECORD_BYTES && enforcesUniqueness(changes.value().toArray())) {
+                maybeUniqueIds.add(ByteBuffer.wrap(changes.key().toArray()).getInt());
+            }
             replace(changes.tableId(), changedKeys(), Coverage.Kind.LOST);
             if (machine.mayNote(changes.tableId())) {
                 final byte[] note = IndexKeys.note(IndexKeys.header(changes.tableId(), 0), changes.key().toArray());
@@ -234,19 +257,21 @@ final class PartialReplay {
         loadIndexHeaders();
     }
 
-    /** The machine reads these rows to decide which writes leave a note. Without them, an index could miss rows unnoticed. */
+    /** The machine reads these rows to decide which writes leave a note, and which it refuses. */
     private void loadIndexHeaders() {
         final int indexesId = indexesId();
-        if (indexesId < 0) {
-            return;
+        if (indexesId >= 0 && !indexableIds().stream().allMatch(
+            id -> load(indexesId, KeySpan.of(IndexKeys.record(id)), 1) && load(indexesId, KeySpan.of(IndexKeys.header(id, 0)), 1))) {
+            loseTable(indexesId);
         }
+    }
+
+    private IntArrayList indexableIds() {
         final IntArrayList ids = new IntArrayList();
         ids.addInt(KeyValueCommands.DEFAULT_TABLE);
         overlay.forEachNamed((tableId, name, size) -> ids.addInt(tableId));
-        ids.removeInt(indexesId);
-        if (!ids.stream().allMatch(id -> load(indexesId, KeySpan.of(IndexKeys.header(id, 0)), 1))) {
-            loseTable(indexesId);
-        }
+        ids.removeInt(indexesId());
+        return ids;
     }
 
     private int indexesId() {
@@ -254,8 +279,19 @@ final class PartialReplay {
     }
 
     private void loseTable(final int tableId) {
-        unknownTables.add(tableId);
+        if (unknownTables.add(tableId) && tableId >= 0 && tableId == indexesId()) {
+            indexableIds().stream().filter(this::mayBeUnique).forEach(maybeUniqueIds::add);
+        }
         replace(tableId, KeySpan.ALL, Coverage.Kind.LOST);
+    }
+
+    private boolean mayBeUnique(final int tableId) {
+        final PartialRows.Prefix record = rows.first(indexesId(), KeySpan.of(IndexKeys.record(tableId)), 1, timeMs);
+        return record.lost != null || record.values.stream().anyMatch(PartialReplay::enforcesUniqueness);
+    }
+
+    private static boolean enforcesUniqueness(final byte[] record) {
+        return IndexKeys.enforcesUniqueness(new String(record, US_ASCII));
     }
 
     private void replace(final int tableId, final KeySpan keys, final Coverage.Kind kind) {

@@ -338,6 +338,27 @@ final class LostPagesTest {
         }
     }
 
+    /** The replay needs the table's record and the feature level to know that the put was refused. */
+    @ParameterizedTest
+    @ValueSource(strings = {"default", "cairn.indexes", "$sessions"})
+    void shouldNotServeAPutThatAUniqueIndexRefused(final String lostTable) throws IOException {
+        final Index<String, String> byName = Index.unique("name", KeyCodec.STRING, name -> name);
+        final byte[] key = KeyCodec.LONG.encode(2L);
+        fill(smallCache());
+        try (Cairn store = Cairn.open(smallCache())) {
+            store.table("users", KeyCodec.LONG, Codec.STRING, List.of(byName)).put(1L, "Ada");
+            final KeyValueTable others = store.createTable("others");
+            store.engine().compact().join();
+            assertThrows(KeyValueException.class, () -> store.table("users").put(key, Codec.STRING.encode("Ada")));
+            others.put(key, key);
+        }
+        new ChainDamage(dir, 0).hitRoot(dir, lostTable);
+        try (Cairn store = Cairn.open(ModelledStore.context(dir))) {
+            assertEquals("default".equals(lostTable), isAnswered(() -> assertNull(store.table("users").get(key))));
+            assertEquals(!"cairn.indexes".equals(lostTable), isAnswered(() -> assertArrayEquals(key, store.table("others").get(key))));
+        }
+    }
+
     @Test
     void shouldUseTheIndexOfATableThatHasLostItsFirstAndLastRows() throws IOException {
         final Index<String, String> byName = Index.of("name", KeyCodec.STRING, text -> text.substring(0, 3));
