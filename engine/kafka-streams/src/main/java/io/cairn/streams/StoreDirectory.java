@@ -70,7 +70,7 @@ record StoreDirectory(StorageIo io, Path taskDir, String name, Path storeDir) {
 
     /** Deletes a directory atomically: it is renamed first, so a crash cannot leave part of it under its old name. */
     private void remove(final Path directory) throws IOException {
-        Files.createDirectories(storeDir);
+        io.createDirectories(storeDir);
         Files.move(directory, trashDir(), StandardCopyOption.ATOMIC_MOVE);
         io.forceDirectory(directory.getParent());
         Utils.delete(trashDir().toFile());
