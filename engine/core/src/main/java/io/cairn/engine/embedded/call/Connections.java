@@ -77,10 +77,6 @@ public final class Connections implements AutoCloseable {
         machineReader = reader;
     }
 
-    public StoreCalls newMachineCalls() {
-        return newStoreCalls();
-    }
-
     /** Returns the calls of a new store or machine client. The commands of all of them share one queue, which keeps each thread's order. */
     public synchronized StoreCalls newStoreCalls() {
         return new StoreCalls(this, localWriter == null ? connectedRoute() : localRoute());
