@@ -13,6 +13,9 @@ import java.util.function.UnaryOperator;
  * @param queries runs an encoded query and returns the bytes of its reply, or throws if it fails.
  */
 public record LeaseListing(UnaryOperator<byte[]> queries) {
+    /** Every reply has room for this many leases, so a shorter page is the last. */
+    private static final int PAGE_LEASES_MIN = 64;
+
     /** One lease. Its remaining time is 0 if it has ended but still has keys. */
     public record Entry(long id, long ttlMs, long remainingMs) {
     }
@@ -21,7 +24,12 @@ public record LeaseListing(UnaryOperator<byte[]> queries) {
     public List<Entry> all() {
         final List<Entry> all = new ArrayList<>();
         long fromId = LeaseRules.FIRST_ID;
-        while (LeaseRules.isId(fromId) && all.addAll(page(fromId, 0))) {
+        while (LeaseRules.isId(fromId)) {
+            final List<Entry> page = page(fromId, 0);
+            all.addAll(page);
+            if (page.size() < PAGE_LEASES_MIN) {
+                break;
+            }
             fromId = all.get(all.size() - 1).id() + 1;
         }
         return all;

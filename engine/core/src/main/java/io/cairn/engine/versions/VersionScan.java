@@ -7,6 +7,7 @@ import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.ScanRange;
+import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -71,10 +72,23 @@ public final class VersionScan {
 
     /** Runs the query, and throws {@link KeyValueException} unless its status is OK. */
     public static KeyValueReplies query(final Version version, final byte[] query) {
+        final DirectBuffer body = body(version, query);
+        return new KeyValueReplies().wrap(body, 0, body.capacity());
+    }
+
+    /** Like {@link #query}, but returns a copy of the reply's bytes. */
+    public static byte[] bytes(final Version version, final byte[] query) {
+        final DirectBuffer body = body(version, query);
+        final byte[] bytes = new byte[body.capacity()];
+        body.getBytes(0, bytes);
+        return bytes;
+    }
+
+    private static DirectBuffer body(final Version version, final byte[] query) {
         final Version.Answer answer = version.query(query);
         if (answer.status() != ApplyStatus.OK) {
             throw new KeyValueException(answer.status());
         }
-        return new KeyValueReplies().wrap(answer.body(), 0, answer.body().capacity());
+        return answer.body();
     }
 }

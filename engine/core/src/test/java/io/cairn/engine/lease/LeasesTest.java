@@ -82,6 +82,27 @@ final class LeasesTest {
         cairn.close();
     }
 
+    /** A key that is written again moves to the end of its lease's keys, where a later page would show it a second time. */
+    @Test
+    void shouldListTheKeysOfALeaseFromOneState() throws Exception {
+        final Lease lease = leases.grant(LONG);
+        final int count = 5_000;
+        IntStream.range(0, count).forEach(i -> lease.put(cairn, bytes(i), bytes(i)));
+        final Future<?> writes = threads.submit(() -> IntStream.range(0, 4 * count).forEach(i -> lease.put(cairn, bytes(i % count), bytes(i))));
+        while (!writes.isDone()) {
+            final List<byte[]> keys = new ArrayList<>();
+            leases.forEachKey(lease.id(), (key, tableId) -> keys.add(key));
+            assertEquals(count, keys.size());
+        }
+        writes.get();
+    }
+
+    @Test
+    void shouldListMoreLeasesThanOneReplyHolds() {
+        final List<Long> ids = IntStream.range(0, 1_100).mapToObj(i -> leases.grant(LONG).id()).sorted().toList();
+        assertEquals(ids, leases.list().stream().map(Leases.Status::id).toList());
+    }
+
     @Test
     void shouldRemoveAllKeysOfAClosedLeaseButNotThoseWrittenAgain() {
         final KeyValueTable table = cairn.createTable("services");
