@@ -353,6 +353,16 @@ public final class Cairn implements KeyValueStore {
     }
 
     @Override
+    public CompletableFuture<List<Row>> scanAsync(final KeyRange range) {
+        return store.scanAsync(range);
+    }
+
+    @Override
+    public List<byte[]> scanKeys(final KeyRange range) {
+        return store.scanKeys(range);
+    }
+
+    @Override
     public CompletableFuture<Long> countAsync() {
         return store.countAsync();
     }

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * An ordered table of keys and values. Keys have 1 to 32,768 bytes and are compared as unsigned bytes. Values are limited by configuration, to
@@ -20,6 +19,7 @@ import java.util.stream.Collectors;
  *
  * <p>Thread-safe. The caller may reuse its arrays and buffers as soon as a method returns or throws, even if the future is incomplete. The commands
  * of one thread take effect in the order they were made. Reads are linearizable: they see every command acknowledged before they began.
+ * Only a remote client with {@link ReadFrom#LOCAL} may read an older state. Each call reads one state.
  *
  * <p>A time to live is measured in log time, starting at the command. An expired key is absent for all later operations. Setting a key without a time
  * to live removes its previous one, except that {@link #increment} keeps it.
@@ -86,9 +86,8 @@ public interface KeyValueTable {
     int id();
 
     /**
-     * Returns the exact number of keys, excluding expired ones. Expired keys that are not evicted yet are looked up on a pinned version. An
-     * asynchronous count, and an embedded one with a timeout, do that on the thread {@code cairn-counts}. A remote count always pins a version,
-     * because the client cannot know whether keys have expired.
+     * Returns the exact number of keys in one state, excluding expired ones. If many expired keys are not evicted yet, they are looked up on a
+     * pinned version.
      */
     default long count() {
         return call(KeyValueTable::countAsync);
@@ -221,9 +220,7 @@ public interface KeyValueTable {
     }
 
     /**
-     * Reads many keys. Each group of 1,024 keys, or 32 KiB of keys, is read from one version of the state, regardless of the size of the values. If
-     * the values exceed one reply while the state is changing, the read pins a version, as {@link #iterate} does. A read that an embedded store runs
-     * on the caller's thread takes all its keys from one version.
+     * Reads any number of keys from one state, in the way that {@link #scan(KeyRange)} does.
      *
      * @param keys the keys, in any order; duplicates are allowed.
      * @return a value for each key, in the same order; null for an absent key.
@@ -328,11 +325,19 @@ public interface KeyValueTable {
     }
 
     /**
-     * Reads all rows of a range into memory. The rows are fetched in pages. Each page is linearizable, but a later page may see commands that an
-     * earlier one did not. For a consistent view of the whole range, use {@link #iterate}.
+     * Reads all rows of a range into memory, from one state. If they need several replies and a write comes between those, they are read again from
+     * a pinned version.
+     *
+     * @throws KeyValueException with {@code UNAVAILABLE} if writes keep coming between the replies and no version can be pinned, as with a custom
+     *     state machine, or with members in invoker mode.
      */
     default List<Row> scan(final KeyRange range) {
         return call(table -> table.scanAsync(range));
+    }
+
+    /** Like {@link #scan(KeyRange)}, for the keys alone. Large values are then neither read nor sent. */
+    default List<byte[]> scanKeys(final KeyRange range) {
+        return scan(range).stream().map(Row::key).toList();
     }
 
     /**
@@ -374,9 +379,7 @@ public interface KeyValueTable {
 
     /** Asynchronous form of {@link #multiGet}. */
     default CompletableFuture<List<byte[]>> multiGetAsync(final List<byte[]> keys) {
-        final List<CompletableFuture<byte[]>> values = keys.stream().map(this::getAsync).toList();
-        return CompletableFuture.allOf(values.toArray(new CompletableFuture<?>[0]))
-            .thenApply(all -> values.stream().map(CompletableFuture::join).collect(Collectors.toCollection(ArrayList::new)));
+        return underlying("read several keys from one state").multiGetAsync(keys);
     }
 
     /** Asynchronous form of {@link #getRow}. */
@@ -409,10 +412,16 @@ public interface KeyValueTable {
 
     /** Asynchronous form of {@link #scan(KeyRange)}. */
     default CompletableFuture<List<Row>> scanAsync(final KeyRange range) {
-        Objects.requireNonNull(range, "range");
-        final CompletableFuture<List<Row>> result = new CompletableFuture<>();
-        ScanPages.fetchRemaining(this, range, new ArrayList<>(), result);
-        return result;
+        return pageAsync(range).thenApply(page -> {
+            if (!page.hasMore() || page.rows().size() == range.limit()) {
+                return page.rows();
+            }
+            final List<Row> rows = new ArrayList<>();
+            try (RowIterator all = iterate(range)) {
+                all.forEachRemaining(rows::add);
+            }
+            return rows;
+        });
     }
 
     /**

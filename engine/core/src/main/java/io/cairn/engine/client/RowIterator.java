@@ -4,7 +4,7 @@ import java.util.Iterator;
 
 /**
  * Iterates over a range of any size in one consistent state, unaffected by concurrent writes. Close it promptly, because the pages of that state
- * cannot be reused while it is open. Not thread-safe.
+ * cannot be reused while it is open. After {@link #close}, reading it throws {@link IllegalStateException}. Not thread-safe.
  */
 public interface RowIterator extends Iterator<KeyValueTable.Row>, AutoCloseable {
     /** Returns the index of the last entry that the iterated state includes. */

@@ -145,6 +145,15 @@ final class StoreContractTest {
         }
     }
 
+    @ParameterizedTest
+    @MethodSource("ways")
+    void shouldReadEachCollectionFromOneStateBesideAWriter(final Way way, final boolean isAsync, final boolean hasTimeout) {
+        try (KeyValueStore store = open(way); KeyValueStore writer = store instanceof Cairn cairn ? cairn.engine().keyValueStore() :
+            client == null ? members.engine(members.leader()).keyValueStore() : client.keyValueStore()) {
+            OneStateCheck.run(hasTimeout ? store.withTimeout(TIMEOUT) : store, writer, isAsync);
+        }
+    }
+
     /** The member's own store refuses writes while another member leads. */
     @ParameterizedTest
     @EnumSource(names = {"MEMBER", "REMOTE"})

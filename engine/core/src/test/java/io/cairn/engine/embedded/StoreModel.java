@@ -261,6 +261,7 @@ final class StoreModel {
         assertRows(selected.descendingMap(), call(table, () -> table.page(range.reversed()), () -> table.pageAsync(range.reversed())).rows());
         assertRows(rows.subMap(text(key), true, text(key) + "~", false), call(table, () -> table.scan(key, 100), () -> table.scanAsync(key, 100)));
         assertEquals(List.copyOf(selected.keySet()), table.pageKeys(range).rows().stream().map(row -> text(row.key())).toList());
+        assertEquals(List.copyOf(selected.keySet()), table.scanKeys(range).stream().map(StoreModel::text).toList());
         final List<Row> iterated = new ArrayList<>();
         try (RowIterator iterator = table.iterate(range)) {
             iterator.forEachRemaining(iterated::add);

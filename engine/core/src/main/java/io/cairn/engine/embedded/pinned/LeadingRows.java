@@ -1,7 +1,9 @@
 package io.cairn.engine.embedded.pinned;
 
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.transaction.port.Table;
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.Limits;
@@ -38,8 +40,11 @@ public final class LeadingRows {
         int next = 0;
         while (answer.nextRow()) {
             final byte[] key = answer.rowKey(bytes).toArray();
-            while (!Arrays.equals(key, asked.get(next))) {
+            while (next < rows.length && !Arrays.equals(key, asked.get(next))) {
                 next++;
+            }
+            if (next == rows.length) {
+                throw new KeyValueException(ApplyStatus.MALFORMED, "the answer has a key that was not asked for");
             }
             rows[next++] = new Row(key, answer.rowValue(bytes).toArray(), answer.rowExpiryMs());
         }

@@ -116,6 +116,17 @@ public class ReadOnlyTable implements KeyValueTable {
     }
 
     @Override
+    public final List<byte[]> scanKeys(final KeyRange range) {
+        return await(read(reads -> {
+            final List<byte[]> keys = new ArrayList<>();
+            try (RowIterator rows = VersionRows.ofKeys(reads, id, range)) {
+                rows.forEachRemaining(row -> keys.add(row.key()));
+            }
+            return keys;
+        }));
+    }
+
+    @Override
     public final KeyValueStore store() {
         return this instanceof KeyValueStore store ? store : new ReadOnlyStore(versions, null);
     }

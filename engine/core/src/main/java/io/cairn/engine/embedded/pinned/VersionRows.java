@@ -90,10 +90,19 @@ public final class VersionRows implements RowIterator {
 
     /** Creates an iterator that borrows a version. It starts with a small page, as a join needs, and can seek even after its last row. */
     public VersionRows(final PinnedReads reads, final int tableId, final KeyRange range) {
+        this(reads, range, part -> reads.page(tableId, part));
+    }
+
+    /** Returns an iterator that borrows a version, and whose rows have empty values. */
+    static VersionRows ofKeys(final PinnedReads reads, final int tableId, final KeyRange range) {
+        return new VersionRows(reads, range, part -> reads.pageKeys(tableId, part));
+    }
+
+    private VersionRows(final PinnedReads reads, final KeyRange range, final Function<KeyRange, KeyValueTable.Page> pages) {
         this.range = range;
+        this.pages = pages;
         index = reads.version().index();
         position = reads.version().position();
-        pages = part -> reads.page(tableId, part);
         release = () -> { };
         hasSought = true;
         pageRows = SEEK_ROWS;
@@ -158,16 +167,20 @@ public final class VersionRows implements RowIterator {
 
     @Override
     public boolean hasNext() {
-        if (isClosed || rowsLeft <= 0) {
-            return false;
+        requireOpen();
+        return rowsLeft > 0 && (page.hasNext() || remainingRange != null);
+    }
+
+    private void requireOpen() {
+        if (isClosed) {
+            throw new IllegalStateException("the iterator is closed");
         }
-        return page.hasNext() || remainingRange != null;
     }
 
     @Override
     public Row next() {
         if (!hasNext()) {
-            throw new NoSuchElementException(isClosed ? "the iterator is closed" : "there are no more rows");
+            throw new NoSuchElementException("there are no more rows");
         }
         if (!page.hasNext()) {
             fetch(remainingRange);
@@ -184,8 +197,9 @@ public final class VersionRows implements RowIterator {
     @Override
     public void seek(final byte[] key) {
         Objects.requireNonNull(key, "key");
-        if (isClosed || isReleased) {
-            throw new IllegalStateException(isClosed ? "the iterator is closed" :
+        requireOpen();
+        if (isReleased) {
+            throw new IllegalStateException(
                 "the iterator released its state at the last row: seek once before that to keep it until close(), or open a new iterator");
         }
         hasSought = true;
