@@ -2,7 +2,12 @@ package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.cli.command.Escapes;
 import io.cairn.engine.cli.store.KvTarget;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable.Page;
+import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.embedded.pinned.RowReplies;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
@@ -51,9 +56,9 @@ final class BatchLine {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream(64);
     private int requestLength;
     private byte[] prefix;
-    private long remainingRows;
-    private long rows;
-    private ByteArrayOutputStream rowFields;
+    private int rowsMax;
+    /** True if the line is a scan whose rows exceed one reply. */
+    private boolean isLongScan;
     private State state = State.QUEUED;
     private boolean isSequenceOnly;
     private boolean isInvalid;
@@ -93,8 +98,7 @@ final class BatchLine {
         }
         if (verb == Verb.SCAN) {
             prefix = fields.get(1);
-            remainingRows = arguments < 2 ? Long.MAX_VALUE : parseNumber(fields.get(2));
-            encodeScan(new byte[0]);
+            encodeScan(arguments < 2 ? Long.MAX_VALUE : parseNumber(fields.get(2)));
             return;
         }
         final UnsafeBuffer key = new UnsafeBuffer(fields.get(1));
@@ -131,17 +135,17 @@ final class BatchLine {
         }
     }
 
-    private void encodeScan(final byte[] startAfter) {
-        if (remainingRows < 1) {
+    private void encodeScan(final long limit) {
+        if (limit < 1) {
             throw new IllegalArgumentException("the scan limit must be at least 1");
         }
         if (prefix.length > io.cairn.fsm.Limits.KEY_BYTES_MAX) {
             error(ReplyStatus.name(ApplyStatus.KEY_TOO_LONG), ReplyStatus.explain(ApplyStatus.KEY_TOO_LONG));
             return;
         }
-        final ScanRange range = new ScanRange().rowsMax((int)Math.min(remainingRows, Integer.MAX_VALUE));
+        rowsMax = (int)Math.min(limit, Integer.MAX_VALUE);
+        final ScanRange range = new ScanRange().rowsMax(rowsMax);
         range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
-        range.startAfter().wrap(new UnsafeBuffer(startAfter), 0, startAfter.length);
         requestLength = ENCODER.encodeScan(request, 0, TABLE, range);
     }
 
@@ -182,7 +186,7 @@ final class BatchLine {
             case GET -> outputValue(status);
             case INCR -> output("VAL\t" + REPLIES.number());
             case CAS -> output((status == ApplyStatus.OK ? "OK\tindex=" : "NO\tindex=") + index);
-            case SCAN -> collectRows();
+            case SCAN -> onPage(RowReplies.page(REPLIES));
             default -> output("OK\tindex=" + index);
         }
     }
@@ -197,30 +201,35 @@ final class BatchLine {
         }
     }
 
-    /** Collects the rows of one scan reply. If more rows remain, queues the line again to fetch the next page. */
-    private void collectRows() {
-        if (rowFields == null) {
-            rowFields = new ByteArrayOutputStream(1024);
-        }
-        final Bytes field = new Bytes();
-        byte[] key = null;
-        while (REPLIES.nextRow()) {
-            key = REPLIES.rowKey(field).toArray();
-            final byte[] value = REPLIES.rowValue(field).toArray();
-            rowFields.write('\t');
-            Escapes.write(key, 0, key.length, rowFields);
-            rowFields.write('\t');
-            Escapes.write(value, 0, value.length, rowFields);
-            rows++;
-            remainingRows--;
-        }
-        if (REPLIES.hasMore() && remainingRows > 0 && key != null) {
-            encodeScan(key);
+    private void onPage(final Page page) {
+        isLongScan = page.hasMore() && page.rows().size() < rowsMax;
+        if (isLongScan) {
             state = State.QUEUED;
         } else {
-            output("ROWS\t" + rows);
-            output.writeBytes(rowFields.toByteArray());
-            rowFields = null;
+            outputRows(page.rows());
+        }
+    }
+
+    boolean isLongScan() {
+        return isLongScan;
+    }
+
+    /** Answers a long scan through a store, which reads all its rows from one state. It blocks. */
+    void scan(final KvTarget node) {
+        try (KeyValueStore store = node.keyValueStore()) {
+            outputRows(store.scan(prefix, rowsMax));
+        } catch (final KeyValueException ex) {
+            error(ReplyStatus.name(ex.status()), ex.getMessage());
+        }
+    }
+
+    private void outputRows(final List<Row> rows) {
+        output("ROWS\t" + rows.size());
+        for (final Row row : rows) {
+            output.write('\t');
+            Escapes.write(row.key(), 0, row.key().length, output);
+            output.write('\t');
+            Escapes.write(row.value(), 0, row.value().length, output);
         }
     }
 

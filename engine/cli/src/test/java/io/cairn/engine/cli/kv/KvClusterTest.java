@@ -2,7 +2,9 @@ package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.cli.CliRun;
+import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.SharedSecret;
+import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -14,6 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -90,6 +95,33 @@ final class KvClusterTest {
         final StorageEngine leader = members.engine(members.leader());
         final String digest = kv("digest");
         assertTrue(digest.endsWith(String.format(" digest=%016x%n", leader.digest(false).value())), digest);
+    }
+
+    @Test
+    @Tag("full")
+    void shouldAnswerALongScanOfABatchFromOneState() {
+        try (KeyValueStore store = members.engine(members.leader()).keyValueStore()) {
+            for (int i = 100; i < 400; i++) {
+                store.putAsync(("m" + i).getBytes(UTF_8), "v".repeat(10_000).getBytes(UTF_8));
+            }
+            final LongConsumer setEnds = number -> {
+                final byte[] value = Long.toString(number).getBytes(UTF_8);
+                store.write(new WriteBatch().put(new byte[] {'a'}, value).put(new byte[] {'z'}, value));
+            };
+            setEnds.accept(0);
+            final CompletableFuture<CliRun> batch = CompletableFuture.supplyAsync(
+                () -> CliRun.withInput("scan\t\n".repeat(3) + "del\tm100\n", arguments("batch", "--window", "4")));
+            for (long number = 1; !batch.isDone(); number++) {
+                setEnds.accept(number);
+            }
+
+            final List<String> lines = batch.join().out.lines().toList();
+            for (final String line : lines.subList(0, 3)) {
+                final String[] fields = line.split("\t");
+                assertEquals("302", fields[1]);
+                assertEquals(fields[3], fields[fields.length - 1]);
+            }
+        }
     }
 
     @Test
