@@ -7,6 +7,7 @@ import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.transaction.KeyBounds;
+import io.cairn.engine.versions.ReadPositions;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.Bytes;
@@ -214,6 +215,7 @@ public final class VersionRows implements RowIterator {
 
     @Override
     public long index() {
+        ReadPositions.add(position);
         return index;
     }
 
