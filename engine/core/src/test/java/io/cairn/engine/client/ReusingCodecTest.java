@@ -1,6 +1,7 @@
 package io.cairn.engine.client;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.fixture.UncheckedRows;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -138,7 +139,7 @@ final class ReusingCodecTest {
             case 0 -> table.put(cell(key), value);
             case 1 -> table.putIfAbsent(cell(key), value);
             case 2 -> map.merge(cell(key), value, (old, given) -> old);
-            default -> table.raw().put(keys.encode(cell(key)), cell(number).bytes);
+            default -> putRaw(cell(key), number);
         }
         model.put(key, number);
     }
@@ -166,7 +167,15 @@ final class ReusingCodecTest {
                 entries.forEachRemaining(Objects::requireNonNull);
                 entry.setValue(cell(number));
             }
-            default -> table.raw().put(keys.encode(key), cell(number).bytes);
+            default -> putRaw(key, number);
+        }
+    }
+
+    private void putRaw(final Cell key, final int number) {
+        if (table.indexNames().isEmpty()) {
+            table.raw().put(keys.encode(key), cell(number).bytes);
+        } else {
+            UncheckedRows.put(table.raw(), Map.of(keys.encode(key), cell(number).bytes));
         }
     }
 
@@ -244,7 +253,7 @@ final class ReusingCodecTest {
     void shouldLeaveTheWrittenValueInTheObjectAfterAUniqueCheckHasReadAnotherRow() {
         open(Reuse.OBJECT, true);
         table.put(cell(1), cell(1));
-        table.raw().put(keys.encode(cell(2)), cell(2).bytes);
+        putRaw(cell(2), 2);
 
         table.put(cell(3), reusedValue.set(3));
         assertEquals(3, reusedValue.get());
@@ -254,6 +263,7 @@ final class ReusingCodecTest {
     void shouldReturnASingleMatchThatALaterRowHasOverwritten() {
         open(Reuse.OBJECT, true);
         table.putAll(Map.of(cell(1), cell(4), cell(2), cell(8)));
+        table.dropIndex(NUMBER.name());
         cairn.runTransaction(tx -> {
             tx.table(table.raw()).put(keys.encode(cell(2)), cell(9).bytes);
             assertEquals(List.of(Map.entry(1, 4)), copy(table.by(GROUP).in(tx).findAll(0).stream()));
