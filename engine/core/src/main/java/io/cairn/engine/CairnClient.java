@@ -103,7 +103,7 @@ public final class CairnClient implements AutoCloseable {
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
         stores = StoreGroup.remote(() -> newLink(LinkKind.STORES), sessionTimeoutNs, isInvoker, agent.stateVersions(timeoutNs, this::doWork))
             .inCluster(agent::historyId);
-        urgentCalls = StoreGroup.remote(() -> newLink(LinkKind.URGENT), sessionTimeoutNs, isInvoker, null);
+        urgentCalls = StoreGroup.remote(() -> newLink(LinkKind.URGENT), sessionTimeoutNs, isInvoker, null).inCluster(agent::historyId);
         stores.waitingWith(SystemNanoClock.INSTANCE, timeoutNs, context.failsWhenFull(), agent::leaderContactCount);
         urgentCalls.waitingWith(stores);
         final IdleStrategy idle = context.idleStrategy() != null ? context.idleStrategy() : agent.newIdleStrategy();
@@ -409,7 +409,7 @@ public final class CairnClient implements AutoCloseable {
 
     private EmbeddedClient newLink(final LinkKind kind) {
         requireOpen();
-        return new EmbeddedClient(agent.newLink(kind, isInvoker ? this::doWork : CairnClient::noOp, isInvoker), null);
+        return new EmbeddedClient(agent.newLink(kind, isInvoker ? this::doWork : CairnClient::noOp, isInvoker), null).beside(stores);
     }
 
     private static void noOp() {

@@ -1,6 +1,5 @@
 package io.cairn.engine.client;
 
-import io.cairn.engine.client.attempt.TableView;
 
 import java.util.Comparator;
 import java.util.Iterator;
@@ -8,7 +7,6 @@ import java.util.Map;
 import java.util.NavigableSet;
 
 /** The keys of a {@link TableMap}. */
-@TableView
 final class TableKeySet<K, V> extends TableMapViews.SetView<K, V, K> implements NavigableSet<K> {
     TableKeySet(final TableMap<K, V> map) {
         super(map);

@@ -2,7 +2,6 @@ package io.cairn.engine.client;
 
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.attempt.AttemptTable;
-import io.cairn.engine.client.attempt.TableView;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 
@@ -24,7 +23,6 @@ import java.util.function.UnaryOperator;
  * Implements {@link TypedTable#asMap()}, and its views of a part of the keys. Immutable. An update of a key is a transaction, so that the
  * threads of one client take turns on a contended key.
  */
-@TableView
 final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNavigableMap<K, V> {
     private final TypedTable<K, V> table;
     /** The bounds in the table's order, whatever this view's direction; null for none. */

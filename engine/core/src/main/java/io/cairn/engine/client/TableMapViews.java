@@ -1,7 +1,6 @@
 package io.cairn.engine.client;
 
 import io.cairn.engine.client.KeyValueTable.Row;
-import io.cairn.engine.client.attempt.TableView;
 
 import java.util.AbstractCollection;
 import java.util.AbstractMap;
@@ -15,7 +14,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** The entries and the values of a {@link TableMap}. */
-@TableView
 final class TableMapViews {
     private TableMapViews() {
     }

@@ -32,6 +32,7 @@ public final class StoreLoader implements BulkLoader {
 
     private final KeyValueStore store;
     private final LoadTarget target;
+    private final Runnable beforeWrite;
     private final Consumer<BulkLoader> onClosed;
     /** The tables that have rows in this load, by id. */
     private final Map<Integer, KeyValueTable> tables = new ConcurrentHashMap<>();
@@ -52,12 +53,15 @@ public final class StoreLoader implements BulkLoader {
 
     /**
      * @param isInvoker true if only the caller's thread may use the store.
+     * @param beforeWrite throws if the caller's thread may not write to the store now.
      * @param onClosed told when the load has ended, at least once.
      */
     public StoreLoader(
-        final KeyValueStore store, final LoadTarget target, final Options options, final boolean isInvoker, final Consumer<BulkLoader> onClosed) {
+        final KeyValueStore store, final LoadTarget target, final Options options, final boolean isInvoker, final Runnable beforeWrite,
+        final Consumer<BulkLoader> onClosed) {
         this.store = store;
         this.target = target;
+        this.beforeWrite = beforeWrite;
         this.onClosed = onClosed;
         writer = new BatchWriter(store, tables, this::checkAndReport);
         sort = new ExternalSort(options.memoryBytes(), target.spillSpace(options.spillDirectory()), writer::write, !isInvoker);
@@ -141,6 +145,7 @@ public final class StoreLoader implements BulkLoader {
     }
 
     private void checkAcceptsCalls() {
+        beforeWrite.run();
         if (failure != null) {
             throw new IllegalStateException("the load has failed; repeat it with a new loader: " + failure.getMessage(), failure);
         }

@@ -77,8 +77,8 @@ final class OutsideWriteTest {
                 () -> writer.increment(A, 1), () -> writer.putIfAbsent(A, A), () -> writer.write(new WriteBatch().put(A, A)),
                 () -> writer.dropTable("typed"), () -> typed.delete("a"), () -> typed.deleteRange(KeyRange.all()),
                 () -> typed.putAll(Map.of("b", 2L)), () -> typed.asMap().merge("a", 1L, Long::sum), () -> typed.asMap().clear(),
-                () -> lease.put(writer, A, A), () -> lease.lock("lock"), () -> leases.revoke(lease.id()),
-                open::commit);
+                () -> lease.put(writer, A, A), () -> lease.lock("lock"), () -> leases.grant(HOUR), () -> leases.revoke(lease.id()),
+                () -> put(client, writer), () -> loader.put(writer, A, A), loader::finish, open::commit);
             store.runTransaction(tx -> {
                 for (int i = 0; i < writes.size(); i++) {
                     assertTrue(assertThrows(IllegalStateException.class, writes.get(i), "write " + i).getMessage().contains("changed nothing"));
