@@ -85,7 +85,7 @@ final class BatchWriter {
         } catch (final KeyValueException ex) {
             // A batch reserves pages for each of its rows, so fewer rows may still fit.
             final boolean mayFitInParts = ex.status() == ReplyStatus.NO_SPACE && count > 1;
-            if (!isBeyondLimit(ex) && !mayFitInParts) {
+            if (!concernsOneRow(ex) && !mayFitInParts) {
                 throw ex;
             }
             if (count > 1) {
@@ -97,8 +97,9 @@ final class BatchWriter {
         return true;
     }
 
-    private static boolean isBeyondLimit(final KeyValueException ex) {
-        return ex.status() == ReplyStatus.TOO_LARGE || ex.status() == ApplyStatus.VALUE_TOO_LONG || ex.status() == ApplyStatus.KEY_TOO_LONG;
+    private static boolean concernsOneRow(final KeyValueException ex) {
+        return ex.status() == ReplyStatus.TOO_LARGE || ex.status() == ApplyStatus.VALUE_TOO_LONG || ex.status() == ApplyStatus.KEY_TOO_LONG ||
+            ex.status() == ApplyStatus.UNIQUE_INDEX;
     }
 
     /** Writes a row that may fit into a put, although it does not fit into a batch, whose encoding is a few bytes longer. */
@@ -110,7 +111,7 @@ final class BatchWriter {
                 table.putAll(List.of(new Row(key, value, -tag)));
             }
         } catch (final KeyValueException ex) {
-            throw !isBeyondLimit(ex) ? ex : new KeyValueException(ex.status(), "table '" + table.name() + "', key 0x" +
+            throw !concernsOneRow(ex) ? ex : new KeyValueException(ex.status(), "table '" + table.name() + "', key 0x" +
                 HexFormat.of().formatHex(key, 0, Math.min(key.length, SHOWN_KEY_BYTES_MAX)) + " (" + key.length + " bytes) with a value of " +
                 value.length + " bytes: " + ReplyStatus.explain(ex.status()));
         }

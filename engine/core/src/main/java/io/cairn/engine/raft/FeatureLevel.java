@@ -23,7 +23,7 @@ public final class FeatureLevel {
     public static final int LARGE_BATCHES = 6;
     /** From this feature level on, {@code Timers} fire only in ticks without flags, which the leader can withhold for lack of room. */
     public static final int ADMITTED_TIMERS = 7;
-    /** From this feature level on, the key-value machine refuses a write that it cannot check against its table or a unique index. */
+    /** From this feature level on, a new table's id derives from its name, and a put that a unique index cannot check is refused. */
     public static final int CHECKED_WRITES = 8;
 
     /** The highest feature level that this program supports. It raises every store to this level. */
