@@ -56,7 +56,7 @@ final class RemoteCalls implements AutoCloseable {
         new Api(MachineClient.class, "command commandAsync query queryAsync", "await"),
         new Api(TypedTable.class, """
             count estimateSize put putAll putIfAbsent compareAndSet increment get containsKey first last floor ceiling getRow multiGet delete
-            deleteRange scan scanKeys stream streamKeys asMap indexNames dropIndex invalidateIndexes onImport iterate forEach""",
+            deleteRange scan scanKeys stream streamKeys asMap indexNames dropIndex invalidateIndexes onImport iterate forEach forEachWithPosition""",
             "raw keys values by in watch changes"),
         new Api(TableIndex.class, "get findAll scan count page deleteRange stream distinctKeys isComplete build rebuild check", "in"),
         new Api(OpenTransaction.class, "get getRow multiGet scan iterate putKeepingExpiry putWithExpiryOf increment commit",
@@ -162,8 +162,8 @@ final class RemoteCalls implements AutoCloseable {
         final FencedLock lock = lease.lock("held by " + lease.id());
         add(CairnClient.class, () -> client);
         add(MachineClient.class, () -> own(client.machineClient()));
-        add(ChangeStream.class, () -> own(client.subscribe(Integer.MAX_VALUE)));
-        add(EventStream.class, () -> own(client.subscribeEvents(Integer.MAX_VALUE, KEY)));
+        add(ChangeStream.class, () -> own(client.subscribe(Integer.MAX_VALUE).requireHistory(client.historyId())));
+        add(EventStream.class, () -> own(client.subscribeEvents(Integer.MAX_VALUE, KEY).requireHistory(client.historyId())));
         add(Leases.class, () -> leases);
         add(Lease.class, () -> lease);
         add(FencedLock.class, () -> lock);

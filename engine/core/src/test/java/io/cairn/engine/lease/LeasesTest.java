@@ -195,7 +195,7 @@ final class LeasesTest {
         final long index = cairn.engine().appliedIndex();
         final List<Long> deletes = new ArrayList<>();
         lease.locksTable().deleteOnceWritten(late);
-        try (ChangeStream commands = cairn.engine().subscribe(index + 1)) {
+        try (ChangeStream commands = cairn.engine().subscribe(index + 1).requireHistory(cairn.engine().historyId())) {
             while (deletes.isEmpty()) {
                 commands.poll((at, term, timeMs, command, offset, length) -> deletes.add(at), 10, Duration.ofSeconds(1));
             }
