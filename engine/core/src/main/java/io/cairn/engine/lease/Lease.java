@@ -105,8 +105,10 @@ public final class Lease implements AutoCloseable {
      * Sets a key that is removed when this lease ends.
      *
      * @throws LeaseLostException if the lease has ended.
+     * @throws KeyValueException with {@code UNKNOWN_TABLE} if the table was dropped or belongs to another store.
      */
     public void put(final KeyValueTable table, final byte[] key, final byte[] value) {
+        leases.requireOwn(table);
         if (!leases.backend().store().write(new WriteBatch().putLeased(table.id(), key, value, id)).isApplied()) {
             throw onLost();
         }

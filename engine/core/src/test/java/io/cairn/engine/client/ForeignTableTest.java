@@ -1,11 +1,14 @@
 package io.cairn.engine.client;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.lease.Lease;
+import io.cairn.engine.lease.Leases;
 import io.cairn.fsm.ApplyStatus;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.time.Duration;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,7 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Batches that are written to another store than the one whose table they were made for. */
+/** Writes that go to another store than the one whose table they were made for. */
 final class ForeignTableTest {
     private static final byte[] KEY = {1};
 
@@ -28,6 +31,20 @@ final class ForeignTableTest {
             assertEquals(ApplyStatus.UNKNOWN_TABLE, assertThrows(KeyValueException.class, () -> bank.write(batch)).status());
             assertNull(accounts.get(KEY));
             assertNull(bank.get(KEY));
+        }
+    }
+
+    @Test
+    void shouldRefuseALeasedPutWhenItsTableIsAnotherStoresWithAnIdOfThisOne() {
+        try (Cairn shop = Cairn.open(dir.resolve("shop")); Cairn bank = Cairn.open(dir.resolve("bank"))) {
+            final KeyValueTable orders = shop.createTable(RebuiltClusterTest.ORDERS);
+            final KeyValueTable audit = bank.createTable(RebuiltClusterTest.AUDIT);
+            assertEquals(orders.id(), audit.id());
+            try (Leases leases = Leases.of(bank.engine()); Lease lease = leases.grant(Duration.ofMinutes(1))) {
+                lease.put(audit, KEY, new byte[0]);
+                assertEquals(ApplyStatus.UNKNOWN_TABLE, assertThrows(KeyValueException.class, () -> lease.put(orders, KEY, KEY)).status());
+                assertArrayEquals(new byte[0], audit.get(KEY));
+            }
         }
     }
 

@@ -35,8 +35,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Timeout(180)
 final class RebuiltClusterTest {
     /** As the first table of a store, it gets the same id as {@link #ORDERS} does. Below feature level 8, any name would. */
-    private static final String AUDIT = "audit280408";
-    private static final String ORDERS = "orders";
+    static final String AUDIT = "audit280408";
+    static final String ORDERS = "orders";
+
     private static final byte[] KEY = {1};
     private static final byte[] ORDER = {2};
     private static final byte[] ENTRY = {3};
