@@ -22,12 +22,22 @@ public interface SnapshotSink {
     String scratchDirectory();
 
     /**
-     * Adds a file from the scratch directory, such as a database checkpoint file, to the snapshot without copying it.
+     * Adds a file from the scratch directory, such as a database checkpoint file, to the snapshot. It is copied after {@code writeTo} has returned.
      *
      * @param scratchPath the file's path relative to {@link #scratchDirectory()}.
      * @param name the file's name in the snapshot, without a directory.
      */
     void adopt(String scratchPath, String name);
+
+    /**
+     * Like {@link #adopt}, for a file that is never written again, which is moved instead of copied. If it is a hard link, it stays one, unless the
+     * node keeps a fallback snapshot.
+     *
+     * @hidden
+     */
+    default void adoptImmutable(final String scratchPath, final String name) {
+        adopt(scratchPath, name);
+    }
 
     /** Returns true if the snapshot has been cancelled. Its files will be discarded, and {@link #write} throws, so the machine should return. */
     boolean isCancelled();

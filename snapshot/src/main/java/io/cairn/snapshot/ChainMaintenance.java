@@ -14,6 +14,8 @@ import java.util.List;
  * first. Runs on the Snapshotter.
  */
 final class ChainMaintenance {
+    /** Beside machine files that are this many times as large, the pages are always written whole. */
+    private static final int MACHINE_BYTES_PER_PAGE_BYTE = 32;
     /** The size of one cleaning step, as a multiple of {@code smallStateBytes}. */
     private static final int STEP_FACTOR = 4;
     private static final int FILES_PER_STEP = 16;
@@ -49,6 +51,10 @@ final class ChainMaintenance {
         final boolean isInMemory) {
         final SnapshotManifest base = chain.get(0);
         final long unchangedBytes = estimatedBytes(base, livePages - changedPages);
+        // A base keeps its outdated machine files on disk, and cleaning it away would copy the new ones, even if they are linked.
+        if (base.machineBytes() > MACHINE_BYTES_PER_PAGE_BYTE * unchangedBytes || base.files().stream().anyMatch(SnapshotFile::linked)) {
+            return true;
+        }
         final long[] needed = new long[chain.size()];
         needed[0] = unchangedBytes;
         final CleaningPace pace = measure(chain, index, needed, changedPages);

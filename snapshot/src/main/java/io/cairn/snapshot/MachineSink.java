@@ -28,6 +28,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
     private final StorageIo io;
     private final Path dir;
     private final boolean linkAdopted;
+    private final boolean renewsFallback;
     private final MachineFileWriter writer;
     private final List<SnapshotFile> files = new ArrayList<>();
     private final Deque<Adoption> adoptions = new ArrayDeque<>();
@@ -39,6 +40,7 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
     MachineSink(final SnapshotContext context, final Path dir, final MachineFileWriter writer) {
         io = context.storageIo();
         linkAdopted = context.linkAdopted();
+        renewsFallback = context.fallback() && !context.fallbackUntilProtected();
         this.dir = dir;
         this.writer = writer;
     }
@@ -71,13 +73,30 @@ final class MachineSink implements SnapshotSink, AutoCloseable {
 
     @Override
     public void adopt(final String scratchPath, final String name) {
+        final Path path = offered(scratchPath, name);
+        adoptions.add(new Adoption(
+            name, linkAdopted, linkAdopted ? () -> writer.beginInPlace(path, name) : () -> writer.beginCopy(io.open(path, OpenMode.READ), name)));
+    }
+
+    /** A fallback must share no file with the newest snapshot. With links there would never be one, and the log would grow for ever. */
+    @Override
+    public void adoptImmutable(final String scratchPath, final String name) {
+        final Path path = offered(scratchPath, name);
+        final boolean isShared = io.hasOtherLinks(path);
+        if (isShared && renewsFallback) {
+            adopt(scratchPath, name);
+        } else {
+            adoptions.add(new Adoption(name, isShared, () -> writer.beginInPlace(path, name)));
+        }
+    }
+
+    private Path offered(final String scratchPath, final String name) {
         checkNew(name);
         final Path path = dir.resolve(SCRATCH).resolve(scratchPath).normalize();
         if (!path.startsWith(dir.resolve(SCRATCH)) || !io.exists(path)) {
             throw new SnapshotException("the machine offers " + scratchPath + " for its snapshot, which is not a file of its scratch directory");
         }
-        adoptions.add(new Adoption(
-            name, linkAdopted, linkAdopted ? () -> writer.beginInPlace(path, name) : () -> writer.beginCopy(io.open(path, OpenMode.READ), name)));
+        return path;
     }
 
     /** Queues a file of another snapshot for copying. */

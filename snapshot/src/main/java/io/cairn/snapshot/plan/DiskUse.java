@@ -48,6 +48,8 @@ public final class DiskUse {
     public long overheadBytes;
     /** What the running snapshot has written of the machine's files. It has come out of the reserve for them. */
     public long writtenMachineBytes;
+    /** What the next snapshot would free of the files of a machine that compacts them by itself. */
+    public long machineDeadBytes;
     /** The free space needed to clean the whole chain without keeping a fallback. */
     public long cleaningSpaceBytes;
 

@@ -59,7 +59,7 @@ final class SpaceTriggers {
     }
 
     private long snapshotContentBytes() {
-        return use.nextDirtyBytes + input.logBytes + (terms.isPinnedByViews ? 0 : use.shrunkBytes());
+        return use.machineDeadBytes + use.nextDirtyBytes + input.logBytes + (terms.isPinnedByViews ? 0 : use.shrunkBytes());
     }
 
     /** The more headroom is left, the more a compaction must free. An optional fallback is dropped first, because it doubles the cycles needed. */

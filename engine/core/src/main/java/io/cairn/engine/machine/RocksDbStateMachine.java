@@ -1,5 +1,6 @@
 package io.cairn.engine.machine;
 
+import io.cairn.engine.storage.MachineDirectory;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.CommandReader;
@@ -36,12 +37,15 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * and applies every later entry exactly once. The checkpoint records its index, and an entry at or below that index is rejected.
  *
  * <p>A snapshot is a RocksDB checkpoint: a memtable flush, followed by hard links to the immutable files. Only the flush delays the Applier, and
- * {@link RocksDbStore#WRITE_BUFFER_BYTES} bounds it regardless of the size of the state.
+ * {@link RocksDbStore#WRITE_BUFFER_BYTES} bounds it regardless of the size of the state. The files are copied instead if the snapshots are on
+ * another file system, or while {@code snapshot.fallback} keeps a snapshot that must share none.
+ *
+ * <p>The disk budget reserves room for RocksDB's compactions. On a full volume puts get {@code NO_SPACE}, and deletes free space.
  *
  * <p>The Applier owns this object, except that the admitting thread calls {@link #validate}. A database failure throws {@link RocksDbException},
  * which stops the node.
  */
-public final class RocksDbStateMachine implements StateMachine {
+public final class RocksDbStateMachine implements StateMachine, MachineDirectory.Owner {
     /** The name to pass to {@code EngineContext.stateMachine}. */
     public static final String NAME = "rocksdb";
     /** The status of an unsupported command, or of a put with a time to live. Such a command is rejected before it is logged. */
@@ -93,10 +97,11 @@ public final class RocksDbStateMachine implements StateMachine {
                 store.put(keyBytes, keyLength, valueBytes, value.length());
             } else if (templateId == DeleteDecoder.TEMPLATE_ID && isSupported(reader)) {
                 final int keyLength = copyKey(reader.key());
-                if (store.get(keyBytes, keyLength) == null) {
+                final byte[] value = store.get(keyBytes, keyLength);
+                if (value == null) {
                     reply.only(ApplyStatus.NOT_FOUND);
                 } else {
-                    store.delete(keyBytes, keyLength);
+                    store.delete(keyBytes, keyLength, value.length);
                 }
             } else {
                 reply.only(ApplyStatus.BAD_COMMAND);
@@ -223,10 +228,16 @@ public final class RocksDbStateMachine implements StateMachine {
         return store.checkpoint(appliedIndex);
     }
 
-    /** Returns 0, because this machine uses none of Cairn's pages. */
+    /** @hidden */
+    @Override
+    public MachineDirectory machineDirectory() {
+        return store.space();
+    }
+
+    /** This machine uses none of Cairn's pages. Only the sign matters, which tells a full volume whether the command adds data. */
     @Override
     public int pagesBound(final DirectBuffer command, final int offset, final int length) {
-        return 0;
+        return admissionReader.read(command, offset, length, context.valueBytesMax()) == DeleteDecoder.TEMPLATE_ID ? -1 : 1;
     }
 
     @Override

@@ -6,7 +6,6 @@ import io.cairn.wal.io.FileTrees;
 import io.cairn.wal.io.PrivateFiles;
 import io.cairn.wal.lock.LockFile;
 import org.agrona.CloseHelper;
-import org.rocksdb.Checkpoint;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -34,6 +33,8 @@ import java.util.stream.Stream;
 final class RocksDbStore implements AutoCloseable {
     /** The size of a memtable, which bounds the data that a checkpoint must flush. */
     static final long WRITE_BUFFER_BYTES = 8 << 20;
+    /** The file in a checkpoint that records its log index. */
+    static final String INDEX_FILE = "applied-index";
 
     private static final String LIVE = "live-";
     /** The databases open in this process. A directory has two while a peer's snapshot is being installed. */
@@ -43,15 +44,15 @@ final class RocksDbStore implements AutoCloseable {
     /** Earlier releases may have left an unfinished checkpoint with the suffix {@code .tmp}. */
     private static final Pattern CHECKPOINT_NAME = Pattern.compile(CHECKPOINT + "\\d+(\\.tmp)?");
     private static final String TABLE_SUFFIX = ".sst";
-    /** The file in a checkpoint that records its log index. */
-    private static final String INDEX_FILE = "applied-index";
 
     static {
         RocksDB.loadLibrary();
     }
 
     private final Path dir;
-    private final Options options = new Options().setCreateIfMissing(true).setWriteBufferSize(WRITE_BUFFER_BYTES).setMaxWriteBufferNumber(4);
+    private final RocksDbSpace space;
+    private final Options options = new Options().setCreateIfMissing(true).setWriteBufferSize(WRITE_BUFFER_BYTES).setMaxWriteBufferNumber(4)
+        .setDisableAutoCompactions(true);
     private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
     private final ReadOptions readOptions = new ReadOptions();
     private RocksDB database;
@@ -59,6 +60,11 @@ final class RocksDbStore implements AutoCloseable {
 
     RocksDbStore(final Path dir) {
         this.dir = dir;
+        space = new RocksDbSpace(dir);
+    }
+
+    RocksDbSpace space() {
+        return space;
     }
 
     Path dir() {
@@ -117,6 +123,7 @@ final class RocksDbStore implements AutoCloseable {
                 }
             }
             database = RocksDB.open(options, live.toString());
+            space.onOpened(database);
             return source.names().isEmpty() ? 0 : Long.parseLong(Files.readString(Path.of(source.path(INDEX_FILE))).strip());
         } catch (final IOException | RocksDBException | NumberFormatException ex) {
             throw new RocksDbException("the state cannot be restored", dir, ex);
@@ -140,9 +147,13 @@ final class RocksDbStore implements AutoCloseable {
         return Files.createDirectories(dir.resolve(LIVE + number), PrivateFiles.directoryAttributes(dir));
     }
 
+    static boolean isImmutable(final Path file) {
+        return file.toString().endsWith(TABLE_SUFFIX);
+    }
+
     /** Hard-links an immutable SST file if the file system allows. Copies all other files, because RocksDB modifies them. */
     private static void linkOrCopy(final Path source, final Path target) throws IOException {
-        if (source.toString().endsWith(TABLE_SUFFIX)) {
+        if (isImmutable(source)) {
             link(source, target);
         } else {
             Files.copy(source, target);
@@ -153,8 +164,9 @@ final class RocksDbStore implements AutoCloseable {
         database.put(writeOptions, key, 0, keyLength, value, 0, valueLength);
     }
 
-    void delete(final byte[] key, final int keyLength) throws RocksDBException {
+    void delete(final byte[] key, final int keyLength, final int valueLength) throws RocksDBException {
         database.delete(writeOptions, key, 0, keyLength);
+        space.onDeleted((long)keyLength + valueLength);
     }
 
     byte[] get(final byte[] key, final int keyLength) throws RocksDBException {
@@ -172,18 +184,17 @@ final class RocksDbStore implements AutoCloseable {
      */
     MachineSnapshot checkpoint(final long index) {
         final Path target = dir.resolve(CHECKPOINT + index);
-        try (Checkpoint checkpoint = Checkpoint.create(database)) {
+        try {
             FileTrees.delete(target);
-            final Path files = Files.createDirectory(target, PrivateFiles.directoryAttributes(target)).resolve(RocksDbSnapshot.FILES);
-            checkpoint.createCheckpoint(files.toString());
-            Files.writeString(files.resolve(INDEX_FILE), Long.toString(index));
+            return new RocksDbSnapshot(database, space, target, index);
         } catch (final IOException | RocksDBException ex) {
+            CloseHelper.quietClose(() -> FileTrees.delete(target));
             throw new RocksDbException("a checkpoint cannot be taken", dir, ex);
         }
-        return new RocksDbSnapshot(target);
     }
 
     private void closeDatabase() {
+        space.onClosing();
         CloseHelper.close(database);
         database = null;
         if (live != null) {

@@ -5,11 +5,13 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.report.EngineFailure;
 import io.cairn.engine.pipeline.space.DiskHolders;
 import io.cairn.engine.storage.DirectoryWatch;
+import io.cairn.engine.storage.MachineDirectory;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.threads.Threads;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -114,7 +116,12 @@ final class DiskSampler {
         if (usage == null) {
             final Path data = settings.dataDirectory();
             final Path scratch = settings.configuration().directory(ConfigKeys.STATE_DIR, data.resolve(NodeStorage.STATE_DIRECTORY));
-            usage = new DiskUsage(storage.snapshotDirectory(), NodeStorage.walDirectory(settings), List.of(data, scratch, countersFile));
+            final List<Path> others = new ArrayList<>(List.of(data, scratch, countersFile));
+            final MachineDirectory machine = storage.state().machineDirectory();
+            if (machine != null && !settings.storageIo().haveSeparateSpace(machine.path(), storage.snapshotDirectory())) {
+                others.add(machine.path());
+            }
+            usage = new DiskUsage(storage.snapshotDirectory(), NodeStorage.walDirectory(settings), others);
         }
         usage.measure(System.nanoTime());
         snapshotBytes = usage.snapshotBytes();

@@ -99,6 +99,11 @@ public final class NodeState implements AutoCloseable {
         return machine;
     }
 
+    /** Returns the directory of a machine that keeps its state in files of its own, or null. */
+    public MachineDirectory machineDirectory() {
+        return machine instanceof MachineDirectory.Owner owner ? owner.machineDirectory() : null;
+    }
+
     /** Returns the manifest of the snapshot that this state was restored from, or null if it started empty. */
     public SnapshotManifest manifest() {
         return manifest;

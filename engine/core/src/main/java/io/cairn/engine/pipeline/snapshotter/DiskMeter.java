@@ -40,6 +40,7 @@ final class DiskMeter {
     private static final long LINKS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     final NodeVolumes volumes;
+    final MachineSpace machineSpace;
 
     private final DiskUse use;
     private final Measurements input;
@@ -91,6 +92,7 @@ final class DiskMeter {
         maintenance = store.upkeep();
         log = storage.log();
         volumes = new NodeVolumes(settings, storage);
+        machineSpace = new MachineSpace(storage, planner.budget, limits.fallback().isRenewed());
         use.isLogOnOtherVolume = volumes.isLogOnOtherVolume;
         lastDeletionNs = settings.nanoClock().nanoTime() - FREEING_MAX_NS;
         lastPinnedNs = lastDeletionNs;
@@ -260,6 +262,7 @@ final class DiskMeter {
             holders.deletedOpenBytes = heldByBackupsBytes + maintenance.deletedOpenBytes(storage.state().tables().arena());
             volumes.sample(use, maintenance.unpublishedBytes() + store.incomingBytes() + holders.deletedOpenBytes + holders.unlistedBytes +
                 holders.spillBytes() + maintenance.roundingBytes());
+            machineSpace.correctSample();
         } catch (final StorageException unknown) {
             // The old values stay. On a broken volume the next write fails and reports it.
             return;

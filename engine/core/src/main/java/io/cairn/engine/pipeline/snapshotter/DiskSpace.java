@@ -180,7 +180,7 @@ final class DiskSpace {
 
     private void publishToWriters() {
         positions.headroomBytes.set(plan.growthHeadroomBytes);
-        final long roomBytes = Math.max(0, use.roomBytes());
+        final long roomBytes = Math.max(0, use.roomBytes() + meter.machineSpace.withheldBytes());
         final long freeBytes = use.isLogOnOtherVolume ? Math.min(roomBytes, use.logFreeBytes) : roomBytes;
         if (budget.state().refusesGrowth() != (positions.volumeFull.get() != 0)) {
             positions.volumeFull.set(budget.state().refusesGrowth() ? 1 : 0);
