@@ -92,7 +92,7 @@ final class ManyWatchesTest {
 
     /** Each value has the number of its write, so a gap, a repetition or another watch's key fails. */
     private void subscribe(final CairnClient client, final int watch, final long from) {
-        streams.add(watch < SLOW ? client.subscribe(from) : client.subscribe(from, KeyValueChanges.ALL_TABLES, key(watch)));
+        streams.add(client.subscribe(from, KeyValueChanges.ALL_TABLES, watch < SLOW ? new byte[0] : key(watch)).requireHistory(client.historyId()));
         handlers.add(new KeyValueChanges(change -> {
             final int count = counts[watch]++;
             assertEquals(watch < SLOW ? count : number(count, watch), ByteBuffer.wrap(change.value()).getInt());

@@ -56,7 +56,7 @@ final class WatchCommandTest {
         System.arraycopy(arguments, 0, all, 3, arguments.length);
         final CliRun run = CliRun.of(all);
         assertEquals(0, run.code, run.err);
-        return run.out.replaceAll("(?m)^\\d+\t", "").replaceAll("\"(index|timestampMs)\": \\d+, ", "");
+        return run.out.replaceAll("(?m)^\\d+-\\d+-\\w{16}\t", "").replaceAll("\"(index|timestampMs)\": \\d+, ", "");
     }
 
     @Test
@@ -67,7 +67,7 @@ final class WatchCommandTest {
         assertEquals("""
             {"change": "put", "table": "default", "key": "a\\tb", "value": "grün"}
             {"change": "increment", "table": "default", "key": "n", "delta": 3}
-            """, watch("--from=1", "--limit=2", "--json"));
+            """, watch("--from=1", "--limit=2", "--json").replaceAll(", \"history\".*}", "}"));
     }
 
     @Test
@@ -85,7 +85,8 @@ final class WatchCommandTest {
         final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), "--events", "--from=1", "--prefix=a", "--json");
         assertTrue(run.out.contains("\"change\": \"event\", \"key\": \"a\", \"value\": \"\", \"term\": "), run.out);
         assertTrue(run.out.contains("\"history\": "), run.out);
-        assertTrue(CliRun.of("watch", "--cluster", members.endpoint(0), "--events", "--from=2", "--term=99").err.contains("has undone"));
+        final String history = "--history=" + Long.toHexString(members.engine(0).historyId());
+        assertTrue(CliRun.of("watch", "--cluster", members.endpoint(0), "--events", "--from=2", history, "--term=99").err.contains("has undone"));
         assertEquals(2, CliRun.of("watch", "--cluster", members.endpoint(0), "--events", "--term=1").code);
         assertTrue(run.code == 1 && run.err.contains("exceeded the limit"), run.err);
     }
@@ -114,7 +115,7 @@ final class WatchCommandTest {
 
     @Test
     void shouldResumeOnlyInTheSameHistory() {
-        final String history = watch("--from=1", "--limit=1", "--all-events", "--json").replaceAll("(?s).*\"history\": \"(\\w+)\".*", "$1");
+        final String history = watch("--from=1", "--limit=1", "--json").replaceAll("(?s).*\"history\": \"(\\w+)\".*", "$1");
         assertTrue(watch("--from=1", "--limit=1", "--history", history).startsWith("put"));
         final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), "--from=1", "--history=abc");
         assertEquals(1, run.code);
@@ -138,6 +139,12 @@ final class WatchCommandTest {
     }
 
     @Test
+    void shouldResumeAfterThePositionOfALine() {
+        final String position = CliRun.of("watch", "--cluster", members.endpoint(0), "--from=1", "--limit=1").out.split("\t")[0];
+        assertEquals("increment\tdefault\tn\t3\n", watch("--after=" + position, "--limit=1"));
+    }
+
+    @Test
     void shouldStartNowInTheRequiredHistory() {
         final CompletableFuture<String> printed = CompletableFuture.supplyAsync(() -> watch("--limit=1"));
         try (KeyValueStore store = members.engine(members.leader()).keyValueStore()) {
@@ -153,7 +160,7 @@ final class WatchCommandTest {
 
     @Test
     void shouldRefuseWhatCannotBe() {
-        for (final String wrong : new String[] {"--from=0", "--limit=0", "--from=now"}) {
+        for (final String wrong : new String[] {"--from=0", "--from=2", "--limit=0", "--from=now"}) {
             final CliRun run = CliRun.of("watch", "--cluster", members.endpoint(0), wrong);
             assertEquals(2, run.code, run.err);
         }
