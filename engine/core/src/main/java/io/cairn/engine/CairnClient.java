@@ -330,7 +330,7 @@ public final class CairnClient implements AutoCloseable {
     /**
      * Returns a position that includes every write acknowledged before this call, so that a stream from it starts "now". It pins nothing.
      *
-     * @throws KeyValueException with {@code UNAVAILABLE} if no quorum confirms it in time, or {@code UNSUPPORTED} if the members are too old.
+     * @throws KeyValueException with {@code UNAVAILABLE} if no quorum confirms it in time.
      */
     public StreamPosition position() {
         requireOpen();
@@ -360,7 +360,8 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /**
-     * Subscribes to the committed log, which any reachable member may serve. The stream is for one thread at a time.
+     * Subscribes to the committed log, which any reachable member may serve. The stream is for one thread at a time. Polls refuse an index of unknown
+     * history; see {@link StorageEngine#subscribe(long)}.
      *
      * @param fromIndex the first index to deliver, at least 1; may be beyond the commit index.
      */
@@ -381,11 +382,11 @@ public final class CairnClient implements AutoCloseable {
             throw new IllegalArgumentException("entries are numbered from 1: " + fromIndex);
         }
         requireOpen();
-        return new ChangeStream(agent.watch(fromIndex, tableId, keyPrefix.clone(), this::doWork), stream -> { });
+        return new ChangeStream(agent.watch(fromIndex, tableId, keyPrefix.clone(), this::doWork), stream -> { }).afterRecentRead(historyId());
     }
 
     /**
-     * Subscribes to the events of a custom state machine, which any reachable member may serve.
+     * Like {@link #subscribe(long)}, but delivers the events of a custom state machine.
      *
      * @param fromIndex the first entry whose events are delivered, at least 1.
      * @param keyPrefix the prefix to match; empty for all events.

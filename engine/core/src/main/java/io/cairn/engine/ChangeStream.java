@@ -3,6 +3,7 @@ package io.cairn.engine;
 import io.cairn.engine.client.PositionLostException;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.node.changes.Changes;
+import io.cairn.engine.versions.ReadPositions;
 import org.agrona.DirectBuffer;
 
 import java.time.Duration;
@@ -48,11 +49,28 @@ public final class ChangeStream implements AutoCloseable {
     private boolean isClosed;
     /** True for a stream from a position, which throws where others return {@link #COMPACTED}. */
     private boolean throwsIfCompacted;
+    /** True while the stream starts after an entry whose history nobody has named. */
+    private boolean isStartAmbiguous;
+    /** The position of that entry, if this process has read the state at its index; otherwise null. */
+    private StreamPosition readPosition;
     private volatile Thread waiter;
 
     ChangeStream(final Changes changes, final Consumer<ChangeStream> onClose) {
         this.changes = changes;
         this.onClose = onClose;
+        isStartAmbiguous = changes.nextIndex() > 1;
+    }
+
+    /** Lets a new stream start after a state that this process has read in the store's current history. */
+    ChangeStream afterRecentRead(final long currentHistoryId) {
+        readPosition = ReadPositions.find(currentHistoryId, nextIndex() - 1);
+        return this;
+    }
+
+    /** Lets a new stream start at its index, whatever history that is from. */
+    ChangeStream inAnyHistory() {
+        isStartAmbiguous = false;
+        return this;
     }
 
     /** Binds a new stream, which starts after the position's index, to its history and term. */
@@ -103,12 +121,15 @@ public final class ChangeStream implements AutoCloseable {
      * @param to the handler, which may close the stream.
      * @param limit the maximum number of entries to read.
      * @return the number of entries consumed, 0 if there are no new ones, {@link #COMPACTED} or {@link #CLOSED}.
-     * @throws PositionLostException after a restore, or a power loss that has undone the last entry passed. A stream that was opened at a position
-     *     also throws this instead of returning {@link #COMPACTED}.
+     * @throws PositionLostException after a restore, or a power loss that has undone the last entry passed, and if the stream was opened at an index
+     *     of unknown history. A stream that was opened at a position also throws this instead of returning {@link #COMPACTED}.
      * @throws io.cairn.engine.client.EngineException if an entry fails its checksum, or the cluster permanently refuses this stream.
      * @throws io.cairn.wal.WalException if the log is damaged at the next entry.
      */
     public synchronized int poll(final Handler to, final int limit) {
+        if (isStartAmbiguous && !isClosed) {
+            bindToReadPosition();
+        }
         handler = to;
         final int passed = to.wantsEffectsOnly() || to.wantsDetails() ? changes.pollEffects(delivery, limit) : changes.poll(delivery, limit);
         if (passed == COMPACTED && throwsIfCompacted) {
@@ -116,6 +137,17 @@ public final class ChangeStream implements AutoCloseable {
                 "read the current state and start again from there; log.trailing.bytes keeps more of the log");
         }
         return passed;
+    }
+
+    private void bindToReadPosition() {
+        if (readPosition == null) {
+            throw new PositionLostException("a stream cannot start at the bare index " + nextIndex() + ", which a restore or a power loss may " +
+                "have given to another entry: subscribe from a StreamPosition, or call requireHistory with the id that was saved with the index");
+        }
+        requireHistory(readPosition.historyId());
+        if (term() == 0) {
+            requireTerm(readPosition.term());
+        }
     }
 
     /**
@@ -150,7 +182,7 @@ public final class ChangeStream implements AutoCloseable {
      * Makes polls throw {@link io.cairn.engine.client.HistoryChangedException} unless the store has the given history. A restore starts a new
      * history, in which a saved index refers to a different entry.
      *
-     * @param historyId the id that was saved with the index; 0 accepts any history.
+     * @param historyId the id that was saved with the index; 0 has no effect.
      * @throws IllegalStateException if called after the first poll.
      */
     public synchronized ChangeStream requireHistory(final long historyId) {
@@ -159,6 +191,7 @@ public final class ChangeStream implements AutoCloseable {
         }
         if (historyId != 0) {
             changes.requireHistory(historyId);
+            isStartAmbiguous = false;
         }
         return this;
     }
@@ -191,7 +224,7 @@ public final class ChangeStream implements AutoCloseable {
     /**
      * Returns the position from which to resume. Call it between polls.
      *
-     * @throws IllegalStateException if the stream was opened at an index, and has not advanced yet or reads from a member that tells no terms.
+     * @throws IllegalStateException if the stream was opened at an index, and has not advanced yet.
      */
     public StreamPosition position() {
         return positionOf(nextIndex() - 1);
@@ -202,7 +235,7 @@ public final class ChangeStream implements AutoCloseable {
         final boolean isTermKnown = term != 0 || index == 0;
         if (!isTermKnown || historyId() == 0) {
             throw new IllegalStateException("this stream was opened at an index and has no position yet; subscribe from a position, " +
-                "or poll until it advances on a member newer than release 0.3.0");
+                "or poll until it advances");
         }
         return new StreamPosition(historyId(), index, term);
     }

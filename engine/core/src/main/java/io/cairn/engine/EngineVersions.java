@@ -8,6 +8,7 @@ import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.ReadBarrier;
+import io.cairn.engine.versions.ReadPositions;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
@@ -55,6 +56,12 @@ final class EngineVersions implements Version.Source {
             awaitAcknowledgedWrites();
         }
         return pipeline.readView();
+    }
+
+    /** Notes a view's position, so that a stream may start after its index. Returns the view. */
+    ReadView remember(final ReadView view) {
+        ReadPositions.add(positionOf(view.index()));
+        return view;
     }
 
     private void awaitAcknowledgedWrites() {

@@ -55,6 +55,7 @@ public final class EventStream implements AutoCloseable {
      * @return a positive number if the stream has advanced, even without events; 0 if there is no new entry; or {@link #CLOSED}.
      * @throws EventGapException if the events of the next entry are not available, or a power loss has undone earlier ones.
      * @throws io.cairn.engine.client.HistoryChangedException if the store was restored or replaced.
+     * @throws io.cairn.engine.client.PositionLostException if the stream was opened at an index of unknown history.
      * @throws io.cairn.engine.client.EngineException if the log is damaged, or the cluster permanently refuses this stream.
      */
     public int poll(final Consumer<Event> consumer, final int limit) {
@@ -122,7 +123,7 @@ public final class EventStream implements AutoCloseable {
     /**
      * Makes polls throw {@link io.cairn.engine.client.HistoryChangedException} unless the store has the given history.
      *
-     * @param historyId the id that was saved with the index; 0 accepts any history.
+     * @param historyId the id that was saved with the index; 0 has no effect.
      * @throws IllegalStateException if called after the first poll.
      */
     public EventStream requireHistory(final long historyId) {

@@ -215,7 +215,7 @@ final class LockWaiter {
         }
         final long untilNs = scheduler.nanoTime() + waitNs;
         boolean isWatching = true;
-        try (Watch watch = backend.watch(fromIndex, 0, 0, entry.tableId(), predecessor, change -> hasPredecessorChanged = true)) {
+        try (Watch watch = backend.watch(fromIndex, backend.historyId(), 0, entry.tableId(), predecessor, change -> hasPredecessorChanged = true)) {
             while (isWatching && !hasPredecessorChanged && untilNs - scheduler.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
                 isWatching = watch.poll(untilNs - scheduler.nanoTime());
             }

@@ -76,7 +76,7 @@ final class SharedConnectionTest {
         members.launch(dir, false, 3);
         makeLeader(0);
         try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore();
-            ChangeStream watch = client.subscribe(store.put(KEY, KEY) + 1)) {
+            ChangeStream watch = client.subscribe(store.put(KEY, KEY) + 1).requireHistory(client.historyId())) {
             final List<KeyValueChange> changes = new ArrayList<>();
             final KeyValueChanges handler = new KeyValueChanges(changes::add);
             watch.poll(handler, 1);

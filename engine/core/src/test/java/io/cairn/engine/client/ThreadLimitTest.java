@@ -87,7 +87,7 @@ final class ThreadLimitTest {
             final long index = store.put(KEY, KEY);
 
             assertEquals(1, across(() -> {
-                try (ChangeStream stream = client.subscribe(index)) {
+                try (ChangeStream stream = client.subscribe(index).requireHistory(client.historyId())) {
                     final List<KeyValueChange> changes = new ArrayList<>();
                     stream.poll(new KeyValueChanges(changes::add), 10, Duration.ofSeconds(60));
                     return changes.size();

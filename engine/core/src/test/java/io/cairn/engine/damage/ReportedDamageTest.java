@@ -146,7 +146,7 @@ final class ReportedDamageTest {
             case CHECKPOINT -> EngineAccess.takeCheckpoint(store.engine(), copy, this::step);
             case DIRECTORY_CHECKPOINT -> new Checkpoint(copy).take(context());
             default -> {
-                try (ChangeStream stream = store.engine().subscribe(store.engine().appliedIndex() - 5)) {
+                try (ChangeStream stream = EngineAccess.subscribe(store.engine(), store.engine().appliedIndex() - 5)) {
                     stream.poll((index, term, timestampMs, buffer, offset, length) -> { }, 10);
                 }
             }

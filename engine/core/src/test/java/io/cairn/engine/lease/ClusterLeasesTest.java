@@ -236,7 +236,7 @@ final class ClusterLeasesTest {
             leases.backend().ordered().command(LeaseCommands.renew(lease.id()));
             final long index = store.put(bytes("k"), bytes(1));
             final List<Long> indices = new ArrayList<>();
-            try (ChangeStream stream = rig.client.subscribe(index - 2)) {
+            try (ChangeStream stream = rig.client.subscribe(index - 2).requireHistory(rig.client.historyId())) {
                 while (stream.nextIndex() <= index) {
                     stream.poll((at, term, timeMs, command, offset, length) -> indices.add(at), 10, Duration.ofSeconds(1));
                 }

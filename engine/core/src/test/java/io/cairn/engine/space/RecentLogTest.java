@@ -67,7 +67,7 @@ final class RecentLogTest {
         assertTrue(store.engine().firstIndex() > 1, "the older log is deleted");
         final List<KeyValueChange.Kind> kinds = new ArrayList<>();
         final KeyValueChanges handler = new KeyValueChanges(change -> kinds.add(change.kind()));
-        try (ChangeStream changes = store.engine().subscribe(resumeIndex)) {
+        try (ChangeStream changes = store.engine().subscribe(resumeIndex).requireHistory(store.engine().historyId())) {
             while (changes.nextIndex() <= store.engine().appliedIndex()) {
                 assertTrue(changes.poll(handler, 100, Duration.ofMillis(10)) >= 0, () -> "the log starts at " + store.engine().firstIndex());
             }

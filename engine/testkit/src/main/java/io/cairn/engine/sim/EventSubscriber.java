@@ -91,7 +91,7 @@ final class EventSubscriber {
         unsubscribe();
         final byte[] key = history.lastKey();
         prefix = Arrays.copyOf(key, random.nextInt(FILTER_ONE_IN) == 0 ? random.nextInt(key.length + 1) : 0);
-        stream = source.engine().subscribeEvents(nextIndex, prefix).requireTerm(term);
+        stream = EngineAccess.subscribeEvents(source.engine(), nextIndex, prefix).requireTerm(term);
         member = source;
         engine = source.engine();
     }

@@ -211,7 +211,7 @@ final class SickMinority {
         closeWatch();
         watchMember = member;
         watchEngine = member.engine();
-        watch = watchEngine.subscribe(watchedIndex + 1);
+        watch = EngineAccess.subscribe(watchEngine, watchedIndex + 1);
     }
 
     private void closeWatch() {

@@ -299,14 +299,14 @@ final class SimulatedMember {
             if (!history.follow(id, stream)) {
                 coverage.add(Coverage.Event.READER_LEFT_BEHIND);
                 stream.close();
-                stream = engine.subscribe(engine.firstIndex());
+                stream = EngineAccess.subscribe(engine, engine.firstIndex());
             }
         } catch (final WalException | EngineException ex) {
             requireExplained(ex);
             // The stream was the first to read a damaged entry. Resume after that entry.
             final long next = stream.nextIndex() + 1;
             stream.close();
-            stream = engine.subscribe(next);
+            stream = EngineAccess.subscribe(engine, next);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.engine.sim;
 
 import io.cairn.engine.ChangeStream;
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.lease.port.Watch;
@@ -54,7 +55,7 @@ final class SimulatedWatch implements Watch {
         if (!member.isAwake() || !member.hasState() || member.engine().appliedIndex() < nextIndex) {
             return false;
         }
-        try (ChangeStream stream = member.engine().subscribe(nextIndex)) {
+        try (ChangeStream stream = EngineAccess.subscribe(member.engine(), nextIndex)) {
             isCompacted = stream.poll(handler, 1 + random.nextInt(256)) < 0;
             nextIndex = stream.nextIndex();
         } catch (final SimulatedCrash | WalException | EngineException | StorageException ex) {

@@ -138,7 +138,7 @@ final class SlowSnapshotScenario implements SimulationHooks {
 
     private void serve(final int count) {
         deliveredCount = 0;
-        try (AsyncKeyValue client = engine.newClient(); EventStream events = engine.subscribeEvents(engine.appliedIndex() + 1, new byte[0])) {
+        try (AsyncKeyValue client = engine.newClient(); EventStream events = engine.subscribeEvents(engine.position(), new byte[0])) {
             for (int sent = 1; sent <= count; sent++) {
                 require(client.command(bytes, 0, load.commandBytes) >= 0, "a command is not accepted");
                 await("command " + sent, () -> hasReply(client), DELAY_MAX_NS);

@@ -48,7 +48,7 @@ public interface Backend extends AutoCloseable {
     /**
      * Follows all events of the keys with a prefix.
      *
-     * @param historyId the history that the index belongs to; 0 for any.
+     * @param historyId the history that the index belongs to.
      * @param term the term that the entry before the index must have; 0 for any.
      */
     Watch watch(long fromIndex, long historyId, long term, int tableId, byte[] prefix, Consumer<KeyValueChange> consumer);

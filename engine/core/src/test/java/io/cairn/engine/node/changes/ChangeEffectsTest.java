@@ -120,7 +120,7 @@ final class ChangeEffectsTest {
         final List<String> values = new ArrayList<>();
         final KeyValueChanges changes = new KeyValueChanges(change -> values.add(text(change.value())));
         try (StorageEngine engine = StorageEngine.launch(context()); ChangeStream early = engine.subscribe(1);
-            ChangeStream late = engine.subscribe(index)) {
+            ChangeStream late = engine.subscribe(index).requireHistory(engine.historyId())) {
             early.poll(changes, 100);
             assertEquals(ChangeStream.COMPACTED, early.poll(changes, 100));
             late.poll(changes, 100);

@@ -111,7 +111,7 @@ final class ChangeStreamTest {
         }
         try (StorageEngine engine = StorageEngine.launch(context().stateMachine(WordCountMachine.NAME, WordCountMachine::new));
              var client = engine.machineClient();
-             ChangeStream stream = engine.subscribe(last.get() + 1)) {
+             ChangeStream stream = engine.subscribe(last.get() + 1).requireHistory(engine.historyId())) {
             client.command(bytes("five"));
             while (stream.nextIndex() <= engine.committedIndex()) {
                 assertTrue(stream.poll(handler, 1) > 0);

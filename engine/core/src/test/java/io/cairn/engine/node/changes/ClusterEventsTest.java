@@ -67,7 +67,8 @@ final class ClusterEventsTest {
                 }
                 assertEquals(accepted, watched);
 
-                final ChangeStream byKey = client.subscribe(first.nextIndex(), KeyValueChanges.ALL_TABLES, "a".getBytes(UTF_8));
+                final ChangeStream byKey = client.subscribe(first.nextIndex(), KeyValueChanges.ALL_TABLES, "a".getBytes(UTF_8))
+                    .requireHistory(client.historyId());
                 assertThrows(EngineException.class, () -> byKey.poll(new KeyValueChanges(change -> fail()), 1, Duration.ofMinutes(1)));
                 final long index = machine.command(command("other", 2, 60_000)).index();
                 assertEquals(index, assertThrows(EventGapException.class, () -> take(first, 1)).index());
@@ -179,7 +180,7 @@ final class ClusterEventsTest {
             final long historyId = cluster.member(0).historyId();
             final long nextIndex = cluster.takeSnapshot(0).index() + 1;
             cluster.stop(0);
-            new Backup(dir.resolve("backup")).take(cluster.directory(0));
+            new Backup(dir.resolve("backup")).allowStale(true).take(cluster.directory(0));
             IoUtil.delete(cluster.directory(0).toFile(), false);
             cluster.restore(dir.resolve("backup"), 0);
             cluster.recover(0);
@@ -188,7 +189,7 @@ final class ClusterEventsTest {
             assertThrows(HistoryChangedException.class, () -> take(restored.subscribeEvents(nextIndex, ALL).requireHistory(historyId), 1));
             final EventGapException gap = assertThrows(EventGapException.class, () -> take(restored.subscribeEvents(1, ALL), 1));
             assertTrue(gap.getMessage().contains("log.trailing.bytes"), gap.getMessage());
-            assertEquals(List.of("d4"), take(restored.subscribeEvents(nextIndex, ALL), 1));
+            assertEquals(List.of("d4"), take(restored.subscribeEvents(nextIndex, ALL).requireHistory(restored.historyId()), 1));
         }
     }
 }

@@ -58,11 +58,11 @@ final class EventStreamTest {
             nextIndex = stream.nextIndex();
         }
         try (StorageEngine engine = StorageEngine.launch(context())) {
-            assertEquals(List.of("!5", "!6", "abc7", "abc8"), take(engine.subscribeEvents(nextIndex, ALL), 4));
+            assertEquals(List.of("!5", "!6", "abc7", "abc8"), take(from(engine, nextIndex), 4));
         }
         IoUtil.delete(dir.resolve("outcomes").toFile(), false);
         try (StorageEngine engine = StorageEngine.launch(context())) {
-            assertEquals(nextIndex, assertThrows(EventGapException.class, () -> take(engine.subscribeEvents(nextIndex, ALL), 1)).index());
+            assertEquals(nextIndex, assertThrows(EventGapException.class, () -> take(from(engine, nextIndex), 1)).index());
         }
     }
 
@@ -77,7 +77,7 @@ final class EventStreamTest {
             for (int i = 0; i < 2; i++) {
                 assertEquals(index, assertThrows(EventGapException.class, () -> take(stream, 1)).index());
             }
-            assertEquals(List.of("a3"), take(engine.subscribeEvents(index + 1, ALL), 1));
+            assertEquals(List.of("a3"), take(from(engine, index + 1), 1));
         }
     }
 
@@ -98,7 +98,7 @@ final class EventStreamTest {
             engine.takeSnapshot().join();
             assertTrue(Stream.of(dir.resolve("outcomes").toFile().listFiles()).mapToLong(File::length).sum() < 48 << 20);
             assertThrows(EventGapException.class, () -> take(engine.subscribeEvents(1, ALL), 1));
-            assertEquals(List.of("z2001"), take(engine.subscribeEvents(index, ALL), 1));
+            assertEquals(List.of("z2001"), take(from(engine, index), 1));
         }
     }
 
@@ -111,5 +111,9 @@ final class EventStreamTest {
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small"))) {
             assertTrue(assertThrows(EngineException.class, () -> engine.subscribeEvents(1, ALL)).getMessage().contains("emits no events"));
         }
+    }
+
+    private static EventStream from(final StorageEngine engine, final long index) {
+        return engine.subscribeEvents(index, ALL).requireHistory(engine.historyId());
     }
 }

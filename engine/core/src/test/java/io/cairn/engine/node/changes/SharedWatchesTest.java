@@ -116,8 +116,9 @@ final class SharedWatchesTest {
                     final String prefix = i >= 350 ? "" : Integer.toString(random.nextInt(20));
                     final long from = 1 + random.nextLong(engine.appliedIndex() + 20);
                     final boolean hasDetails = random.nextBoolean();
-                    remote.add(Watch.of(client.subscribe(from, tableId, bytes(prefix)), tableId, prefix, hasDetails));
-                    local.add(Watch.of(engine.subscribe(from), tableId, prefix, hasDetails));
+                    remote.add(Watch.of(
+                        client.subscribe(from, tableId, bytes(prefix)).requireHistory(engine.historyId()), tableId, prefix, hasDetails));
+                    local.add(Watch.of(engine.subscribe(from).requireHistory(engine.historyId()), tableId, prefix, hasDetails));
                 }
                 write(store, tables.get(random.nextInt(2)), random);
                 remote.get(random.nextInt(remote.size())).hasPassed(0);
@@ -176,7 +177,7 @@ final class SharedWatchesTest {
             });
             final long index = store.put(bytes("kept"), bytes("1"));
             final ChangeStream gone = client.subscribe(1);
-            final Watch kept = Watch.of(client.subscribe(index), KeyValueChanges.ALL_TABLES, "", false);
+            final Watch kept = Watch.of(client.subscribe(index).requireHistory(client.historyId()), KeyValueChanges.ALL_TABLES, "", false);
             gone.poll(IGNORE, 1);
             Members.await(() -> kept.hasPassed(index) && gone.poll(IGNORE, 1) == ChangeStream.COMPACTED);
             final long later = store.put(bytes("later"), bytes("1"));
@@ -204,7 +205,7 @@ final class SharedWatchesTest {
             });
             final long index = store.put(bytes("before"), bytes("1"));
             final Watch paused = Watch.of(client.subscribe(1), KeyValueChanges.ALL_TABLES, "", false);
-            final Watch active = Watch.of(client.subscribe(index), KeyValueChanges.ALL_TABLES, "", false);
+            final Watch active = Watch.of(client.subscribe(index).requireHistory(client.historyId()), KeyValueChanges.ALL_TABLES, "", false);
             Members.await(() -> active.hasPassed(index));
             members.stop(0);
             final long later = store.put(bytes("after"), bytes("1"));

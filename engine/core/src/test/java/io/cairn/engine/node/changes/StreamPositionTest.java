@@ -76,7 +76,7 @@ final class StreamPositionTest {
                 assertEquals(position, store.engine().positionOf(view));
                 assertEquals(position, copy(pinned));
             }
-            final ChangeStream stream = store.engine().subscribe(index);
+            final ChangeStream stream = store.engine().subscribe(index).requireHistory(store.engine().historyId());
             assertThrows(IllegalStateException.class, stream::position);
             take(stream, 1);
             assertEquals(position, stream.position());
