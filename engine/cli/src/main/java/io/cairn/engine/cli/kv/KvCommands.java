@@ -168,6 +168,10 @@ final class KvCommands implements ReplyHandler {
             }
             rows[0]++;
             if (json == null) {
+                if (!format.isEscaped() && !fitsOneLine(key, value)) {
+                    throw new CliFailure("the row '" + Escapes.abbreviate(key, 0, key.length) + "' has a line break, or a tab in its key, so its " +
+                        "line would be read as other rows; use --escaped or --json");
+                }
                 append(lines, key);
                 lines.write('\t');
                 append(lines, value);
@@ -191,6 +195,20 @@ final class KvCommands implements ReplyHandler {
             console.printLine(json.put("index", state.index()).endObject().toString());
         }
         print(lines);
+    }
+
+    /** A carriage return at the end of a value would be taken for part of the line ending. */
+    private static boolean fitsOneLine(final byte[] key, final byte[] value) {
+        return !contains(key, '\t') && !contains(key, '\n') && !contains(value, '\n') && (value.length == 0 || value[value.length - 1] != '\r');
+    }
+
+    private static boolean contains(final byte[] field, final char wanted) {
+        for (final byte each : field) {
+            if (each == wanted) {
+                return true;
+            }
+        }
+        return false;
     }
 
     void digest(final boolean all) {

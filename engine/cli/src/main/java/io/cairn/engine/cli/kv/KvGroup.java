@@ -104,7 +104,8 @@ public final class KvGroup extends Subcommand {
         }
     }
 
-    @Command(name = "scan", description = "Prints keys and values in byte order, one pair per line, separated by a tab.")
+    @Command(name = "scan", description = "Prints keys and values in byte order, one pair per line, separated by a tab. Rows with a line break, or " +
+        "a tab in the key, need --escaped or --json.")
     void scan(
         @Option(names = "--prefix", paramLabel = "PREFIX", description = "Only keys with this prefix.") final String prefix,
         @Option(names = "--limit", paramLabel = "N", description = "At most N rows.") final Long limit,

@@ -38,6 +38,16 @@ final class KvLoadTest {
         assertEquals("a\t2\nb\t4\nc\t3\n", kv("sorted", "", "scan --table t").out);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"a\\tb\t1\n", "a\\nb\t1\n", "a\t1\\n2\n", "a\t1\\x0d\n"})
+    void shouldScanARowThatALoadWouldMisreadOnlyWithEscapes(final String line) {
+        assertEquals(0, kv("data", line, "load - --escaped").code);
+        final CliRun plain = kv("data", "", "scan");
+        assertTrue(plain.code == 1 && plain.err.contains("use --escaped"), plain.err);
+        assertEquals(0, kv("copy", kv("data", "", "scan --escaped").out, "load - --escaped").code);
+        assertEquals(line, kv("copy", "", "scan --escaped").out);
+    }
+
     @Test
     void shouldRefuseASpillDirectoryThatCannotBeUsed() {
         assertTrue(kv("data", "", "load - --spill-dir " + dir).err.contains("--spill-dir needs --sort"));
