@@ -2,7 +2,6 @@ package io.cairn.engine;
 
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.net.driver.HostAddresses;
-import io.cairn.engine.node.backup.CopyPermissions;
 import io.cairn.engine.node.backup.source.NodeSource;
 import io.cairn.engine.node.backup.write.CommittedLog;
 import io.cairn.engine.node.backup.write.LogFollower;
@@ -76,7 +75,7 @@ public final class EngineInternals {
     /** Starts a follower whose threads are replaced by calls of {@link #pollLog} and {@link #maintain}. */
     public static BackupFollower follow(
         final Backup backup, final CommittedLog log, final Consumer<Backup> take, final long historyId, final long snapshotBytesMin) {
-        return backup.newFollower(log, take, () -> true, CopyPermissions.OWNER_ONLY, snapshotBytesMin).start(historyId, thread -> { });
+        return backup.newFollower(log, take, () -> true, snapshotBytesMin).start(historyId, thread -> { });
     }
 
     public static boolean pollLog(final BackupFollower follower) {

@@ -1,14 +1,12 @@
 package io.cairn.wal.io;
 
 import io.cairn.wal.platform.OperatingSystem;
-import io.cairn.wal.platform.UnixPermissions;
 import io.cairn.wal.platform.Volumes;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -22,7 +20,6 @@ public final class MappedStorageIo extends ForwardingStorageIo {
     /** The name of the lock file in a locked directory. */
     public static final String LOCK_FILE_NAME = "lock";
 
-    private static final int MODE_BITS = 07777;
     private static final StorageIo SYSTEM = new SystemStorageIo();
     /** Shared by all instances, because on Windows it must track every file that the process has open. */
     private static final StorageIo FILES = OperatingSystem.CURRENT.renamesFilesInUse() ? SYSTEM : new WindowsStorageIo(SYSTEM);
@@ -164,28 +161,5 @@ public final class MappedStorageIo extends ForwardingStorageIo {
     @Override
     public boolean haveSeparateSpace(final Path one, final Path other) {
         return Volumes.differ(one, other);
-    }
-
-    /** @hidden */
-    @Override
-    public UnixPermissions unixPermissions(final Path path) {
-        try {
-            final Map<String, Object> attributes = Files.readAttributes(path, "unix:mode,gid");
-            return new UnixPermissions((int)attributes.get("mode") & MODE_BITS, (int)attributes.get("gid"));
-        } catch (final UnsupportedOperationException none) {
-            return null;
-        } catch (final IOException failure) {
-            throw FileRefusal.of(path, "the permissions cannot be read", failure);
-        }
-    }
-
-    /** @hidden */
-    @Override
-    public void setUnixMode(final Path path, final int mode) {
-        try {
-            Files.setAttribute(path, "unix:mode", mode);
-        } catch (final IOException failure) {
-            throw FileRefusal.of(path, "the permissions cannot be changed", failure);
-        }
     }
 }

@@ -1,6 +1,5 @@
 package io.cairn.wal.io;
 
-import io.cairn.wal.platform.UnixPermissions;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -190,23 +189,5 @@ public interface StorageIo {
      */
     default boolean haveSeparateSpace(final Path one, final Path other) {
         return false;
-    }
-
-    /**
-     * Returns the mode and the group of an existing file or directory, or null if the file system has none.
-     *
-     * @hidden
-     */
-    default UnixPermissions unixPermissions(final Path path) {
-        return null;
-    }
-
-    /**
-     * Sets the mode of a file or directory that has {@link #unixPermissions}.
-     *
-     * @hidden
-     */
-    default void setUnixMode(final Path path, final int mode) {
-        throw new StorageException(StorageException.Kind.UNSUPPORTED, path, "the file system has no Unix permissions");
     }
 }

@@ -97,10 +97,10 @@ final class FileModesTest {
             cairn.put(KEY, KEY);
             cairn.engine().takeSnapshot().join();
             cairn.put(KEY, KEY);
-            cairn.engine().checkpoint(missing("checkpoint")).join();
-            cairn.engine().backup(missing("backup")).join();
+            cairn.engine().checkpoint(existing("checkpoint")).join();
+            cairn.engine().backup(existing("backup")).join();
         }
-        CliRun.success("restore", missing("backup").toString(), "--to", missing("restored").toString(), "--profile", "small");
+        CliRun.success("restore", missing("backup").toString(), "--to", existing("restored").toString(), "--profile", "small");
         CliRun.success("export", missing("rows").toString(), "--data-dir", missing("restored").toString());
         CliRun.success("import", missing("rows").toString(), "--data-dir", missing("imported").toString(), "--profile", "small");
         for (final Path directory : List.of(existing("outbox"), missing("inbox"))) {

@@ -10,13 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -112,23 +109,6 @@ final class BackupCatalogCommandTest {
         assertEquals("token\tabc\n", CliRun.success("kv", "scan", "--data-dir", path("backup"), "--as-of", "" + index).out);
         assertEquals("token\tabc\n", CliRun.success("kv", "scan", "--data-dir", path("backup"), "--as-of", "1410 minutes ago").out);
         assertEquals("", CliRun.success("kv", "scan", "--data-dir", path("backup"), "--as-of", "22 hours ago").out);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"data, rwx------, rwx------", "data, rwxr-x---, rwxr-x---", "data/machine, rw-------, rwx------", "., rwx------, rwx------"})
-    void shouldGiveCopiesNoWiderPermissionsThanTheirSource(final String restricted, final String mode, final String allowed) throws IOException {
-        try (Cairn cairn = open()) {
-            cairn.put(bytes("city"), bytes("Turin"));
-            Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxr-xr-x"));
-            Files.setPosixFilePermissions(dir.resolve(restricted), PosixFilePermissions.fromString(mode));
-            new Backup(dir.resolve("followed")).follow(cairn.engine()).close();
-            cairn.engine().checkpoint(Files.createDirectory(dir.resolve("checkpoint"))).join();
-        }
-        CliRun.success("backup", path("data"), "--to", path("backup"));
-        CliRun.success("restore", path("backup"), "--to", path("restored"), "--profile", "small", "--set", "wal.dir=" + path("log"));
-        for (final String copy : List.of("followed", "checkpoint", "backup", "restored", "log")) {
-            assertTrue(PosixFilePermissions.fromString(allowed).containsAll(Files.getPosixFilePermissions(dir.resolve(copy))), copy);
-        }
     }
 
     @Test

@@ -11,7 +11,6 @@ import io.cairn.wal.io.StorageIo;
 import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -34,8 +33,8 @@ public final class BackupLock implements AutoCloseable {
         lock = io.lock(dir);
     }
 
-    /** Creates the backup directory if it is missing, and locks it. Only a directory that is still empty gets the given permissions. */
-    public static BackupLock forWriter(final BackupOptions options, final CopyPermissions permissions) {
+    /** Creates the backup directory if it is missing, and locks it. */
+    public static BackupLock forWriter(final BackupOptions options) {
         final StorageIo io = options.io();
         final Path dir = options.directory();
         BackupDirectory.checkOutsideOfNode(io, dir);
@@ -43,9 +42,6 @@ public final class BackupLock implements AutoCloseable {
             ForeignFiles.checkNewLine(dir.resolve(BackupInfo.FILE_NAME));
         }
         io.createDirectories(dir);
-        if (io.list(dir).stream().allMatch(name -> name.startsWith(".") || Set.of("lost+found", MappedStorageIo.LOCK_FILE_NAME).contains(name))) {
-            permissions.restrict(io, dir, options.onWarning());
-        }
         return new BackupLock(io, dir);
     }
 

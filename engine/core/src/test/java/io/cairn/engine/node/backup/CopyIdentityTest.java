@@ -16,14 +16,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 
 import static io.cairn.engine.node.backup.BackupRig.DATA;
 import static io.cairn.engine.node.backup.BackupRig.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.fail;
 
 /** A copy is refused the directories of its source, and a store that was moved still opens. */
 final class CopyIdentityTest {
@@ -136,16 +134,6 @@ final class CopyIdentityTest {
         }
         rig.io.rename(COPY, Path.of("/moved"));
         assertEquals(copiedDigest, rig.digestOf(rig.io, Path.of("/moved")));
-    }
-
-    @Test
-    void shouldNotGiveThePermissionsOfTheSourcesGroupToAnother(@TempDir final Path dir) throws IOException {
-        Files.setAttribute(dir, "unix:mode", 0775);
-        final int group = (int)Files.getAttribute(dir, "unix:gid");
-        new CopyPermissions(0750, group).restrict(new MappedStorageIo(), dir, warning -> fail(warning));
-        assertEquals("rwxr-x---", PosixFilePermissions.toString(Files.getPosixFilePermissions(dir)));
-        new CopyPermissions(0750, group + 1).restrict(new MappedStorageIo(), dir, warning -> fail(warning));
-        assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(dir)));
     }
 
     @Test

@@ -15,7 +15,6 @@ import io.cairn.wal.io.StorageIo;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -34,11 +33,10 @@ public record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal,
      * Creates the directory.
      *
      * @param historyId the id of the new history that begins with its state.
-     * @param restriction sets the permissions of a directory that is still empty.
      * @param content writes the snapshots and the log, durably.
      * @param clockOffsetMs supplies log time minus wall-clock time, after the content is written.
      */
-    public <T> T create(final long historyId, final Consumer<Path> restriction, final Supplier<T> content, final LongSupplier clockOffsetMs) {
+    public <T> T create(final long historyId, final Supplier<T> content, final LongSupplier clockOffsetMs) {
         final List<Path> elsewhere = Stream.of(snapshots, wal).filter(location -> !isDefaultLocation(location) && !location.equals(dir)).toList();
         io.createDirectories(dir);
         // Checked before the lock too, so that a mistaken name leaves no lock file in another program's directory.
@@ -48,11 +46,9 @@ public record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal,
         final DirectoryLock lock = io.lock(dir);
         try (lock) {
             checkEmpty();
-            restriction.accept(dir);
             RestoreMarker.create(io, dir);
             for (final Path location : elsewhere) {
                 io.createDirectories(location);
-                restriction.accept(location);
                 RestoreMarker.create(io, location);
             }
             clear();

@@ -5,7 +5,6 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.node.backup.ArchiveCursor;
 import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.node.backup.BackupOptions;
-import io.cairn.engine.node.backup.CopyPermissions;
 import io.cairn.engine.node.backup.LogPoint;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
@@ -39,9 +38,7 @@ public final class RestoreWriter {
 
     /** @param historyId the id of the new history that begins with the restored state. */
     public void run(final BackupCatalog.Plan plan, final long historyId) {
-        final CopyPermissions permissions = CopyPermissions.of(options.io(), options.directory(), options.directory());
-        target.create(historyId, dir -> permissions.restrict(target.io(), dir, options.onWarning()),
-            () -> write(plan, historyId), catalog::clockOffsetMs);
+        target.create(historyId, () -> write(plan, historyId), catalog::clockOffsetMs);
     }
 
     private LogPoint write(final BackupCatalog.Plan plan, final long historyId) {

@@ -1,6 +1,5 @@
 package io.cairn.engine.node.backup.source;
 
-import io.cairn.engine.node.backup.CopyPermissions;
 import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.snapshot.SnapshotCopy;
@@ -18,7 +17,7 @@ import java.util.function.Consumer;
  * @param clockOffsetMs log time minus wall-clock time, or {@link ClockFile#UNKNOWN}.
  * @param holds tells a source in this process which files are open.
  * @param onSuspect tells a running source the name of a snapshot that seems damaged, or {@code SuspectMarkers.LOG}.
- * @param home the directory whose permissions a new copy must not exceed, or null if it is on another machine.
+ * @param home the source's directory, or null if it is on another machine.
  * @param id its {@code SourceId}.
  */
 public record BackupSource(
@@ -51,9 +50,5 @@ public record BackupSource(
     /** Returns the clock offset to record in the backup, or {@code previousMs} if the source's offset is unknown. */
     public long clockOffsetMsOr(final long previousMs) {
         return clockOffsetMs == ClockFile.UNKNOWN ? previousMs : Math.abs(clockOffsetMs) < OFFSET_MIN_MS ? 0 : clockOffsetMs;
-    }
-
-    public CopyPermissions permissions() {
-        return CopyPermissions.of(io, home, snapshots);
     }
 }

@@ -104,7 +104,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
             // A source without a snapshot is refused before the directory is created.
             copyFrom(source.io(), source.snapshots()).find(null);
         }
-        final BackupLock lock = follower == null ? BackupLock.forWriter(options, source.permissions()) : null;
+        final BackupLock lock = follower == null ? BackupLock.forWriter(options) : null;
         try (lock) {
             final Outcome outcome = copyMakingRoom();
             try {

@@ -65,8 +65,7 @@ public final class CheckpointWriter {
                 throw new EngineException(target.dir() + ": a node keeps its own files in " + own + "; name a directory outside of it");
             }
         }
-        return target.create(historyId, dir -> source.permissions().restrict(io, dir, options.onWarning()),
-            this::writeWithRetries, () -> source.clockOffsetMsOr(0));
+        return target.create(historyId, this::writeWithRetries, () -> source.clockOffsetMsOr(0));
     }
 
     private Outcome writeWithRetries() {
