@@ -18,7 +18,7 @@ import java.util.List;
 final class LogJudgement {
     private static final String RESTORE_FILE = "restore the file from a copy";
     /** An older copy of the last segment would lack its newest entries. */
-    private static final String RESTORE_BACKUP = "restore a backup";
+    private static final String RESTORE_LAST_FILE = RESTORE_FILE + " made after its last write, or restore a backup";
 
     private final LogMetadata metadata;
     private final SegmentDirectory directory;
@@ -289,7 +289,7 @@ final class LogJudgement {
         if (isScanned && evidence.hasLostMarks(scan)) {
             refused = new WalFinding(tail.path(), SegmentDescriptor.MARKS_OFFSET, missing,
                 "the page of marks is overwritten, so entries that were acknowledged may be missing, and nothing was changed");
-            return new WalException(WalException.Kind.CORRUPT, refused.toString(), RESTORE_BACKUP);
+            return WalException.endUnknown(refused.toString(), RESTORE_LAST_FILE);
         }
         final Verdict verdict = evidence.verdict(missing, evidence.durableIndex());
         final Verdict.RecoveryAction done = verdict.action(isSingleNode);
@@ -302,7 +302,7 @@ final class LogJudgement {
         } else if (done != Verdict.RecoveryAction.CUT) {
             return corruptException(tail.path(), end, missing, scan.intactEndReason() +
                 (verdict == Verdict.CORRUPT ? ", and index " + evidence.durableIndex() + " was fsynced" : ", and an fsync had begun to cover it"),
-                RESTORE_BACKUP);
+                RESTORE_LAST_FILE);
         } else if (isDirty && !isTruncating) {
             report.recordTorn(missing);
             report.addFinding(new WalFinding(tail.path(), end, missing, "torn by a crash and never fsynced: " + scan.intactEndReason() + "; zeroed"));

@@ -33,6 +33,7 @@ public final class WalException extends RuntimeException {
 
     private final Kind kind;
     private final String finding;
+    private boolean isEndUnknown;
 
     /** Creates an exception whose message states the problem, its location and the remedy. */
     public WalException(final Kind kind, final String message) {
@@ -56,6 +57,22 @@ public final class WalException extends RuntimeException {
         super(message, cause);
         this.kind = kind;
         finding = message;
+    }
+
+    /** Creates the refusal of a log whose damage hides which entries were acknowledged. */
+    static WalException endUnknown(final String finding, final String remedy) {
+        final WalException refusal = new WalException(Kind.CORRUPT, finding, remedy);
+        refusal.isEndUnknown = true;
+        return refusal;
+    }
+
+    /**
+     * Returns true if the log cannot tell which entries were acknowledged, because its marks are lost.
+     *
+     * @hidden
+     */
+    public boolean isEndUnknown() {
+        return isEndUnknown;
     }
 
     /** Returns this failure with another remedy if it reports a damaged or missing file, and otherwise unchanged. */

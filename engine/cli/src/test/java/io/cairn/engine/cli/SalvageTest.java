@@ -2,7 +2,9 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.status.EngineCounter;
+import io.cairn.wal.WalException;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.io.FileTrees;
 import io.cairn.wal.io.MappedStorageIo;
@@ -32,6 +34,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** The commands that read a directory whose log has a damaged entry, without and with {@code --salvage}. */
@@ -78,7 +82,10 @@ final class SalvageTest {
         FileTrees.delete(data);
         Files.move(killed, data);
         final Path segment = new WalInspector(new MappedStorageIo(), data.resolve("wal")).segments().get(0).file();
-        Files.writeString(segment, Files.readString(segment, ISO_8859_1).replace("to be damaged", "to be damagee"), ISO_8859_1);
+        final String sound = Files.readString(segment, ISO_8859_1);
+        Files.writeString(segment, sound.substring(0, 4096) + "?".repeat(8192) + sound.substring(12_288), ISO_8859_1);
+        assertInstanceOf(WalException.class, assertThrows(EngineException.class, () -> Cairn.open(data)).getCause());
+        Files.writeString(segment, sound.replace("to be damaged", "to be damagee"), ISO_8859_1);
 
         final String refusal = CliRun.refusal(1, "kv", "--data-dir", data.toString(), "put", "k", "v");
         assertTrue(refusal.contains(segment + ": ") && refusal.contains("cairn checkpoint --allow-stale"), refusal);

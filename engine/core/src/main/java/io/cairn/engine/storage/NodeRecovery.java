@@ -103,7 +103,7 @@ final class NodeRecovery {
             final List<String> taken = mayTakeBack && !settings.member() && snapshots != null && log == null ?
                 snapshots.damage().takeBack(manifest -> true) : List.of();
             if (taken.isEmpty()) {
-                throw ex.kind() == WalException.Kind.CORRUPT ? new WalException(ex.kind(), ex.getMessage() + SALVAGE_REMEDY, ex) : ex;
+                throw refusalOfStart(ex);
             }
             return taken;
         }
@@ -112,6 +112,15 @@ final class NodeRecovery {
         }
         // Reinstate only snapshots that match the log, because a member may have set aside a received snapshot that it never installed.
         return mayTakeBack ? snapshots.damage().takeBack(this::matchesLog) : List.of();
+    }
+
+    /** Adds the way out of damage. A node that cannot tell what it has acknowledged is refused like one whose log is missing. */
+    private static RuntimeException refusalOfStart(final WalException refusal) {
+        if (refusal.kind() != WalException.Kind.CORRUPT) {
+            return refusal;
+        }
+        final String message = refusal.getMessage() + SALVAGE_REMEDY;
+        return refusal.isEndUnknown() ? new EngineException(message, refusal) : new WalException(refusal.kind(), message, refusal);
     }
 
     private boolean matchesLog(final SnapshotManifest manifest) {

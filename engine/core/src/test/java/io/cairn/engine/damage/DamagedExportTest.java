@@ -261,7 +261,7 @@ final class DamagedExportTest {
         }
         assertArrayEquals(Arrays.copyOf(whole, salvaged.length), salvaged);
         assertEquals(1, warnings.size());
-        assertTrue(warnings.get(0).contains("entries from " + base + " on may be missing"), warnings::toString);
+        assertTrue(warnings.get(0).matches(".*entries " + base + " to \\d+ are missing.*"), warnings::toString);
 
         final Backup backup = new Backup(root.resolve("stale")).allowStale(true);
         backup.take(dir);
