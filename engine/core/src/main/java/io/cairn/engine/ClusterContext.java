@@ -99,7 +99,7 @@ public final class ClusterContext {
 
     /**
      * Sets how clients are authenticated. A {@link SharedSecret} also authenticates members to each other. Use the same secret on all members and
-     * clients. Without an authenticator or TLS anyone may connect, so a member that other machines can reach refuses to start unless
+     * clients. Without one or TLS anyone may connect as a member, so a member that other machines can reach refuses to start unless
      * {@code cluster.insecure} is set.
      */
     public ClusterContext authenticator(final Authenticator value) {

@@ -49,8 +49,9 @@ import java.util.regex.Pattern;
  *
  * @param addresses null unless the transport is Aeron.
  */
-record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, HostAddresses addresses, MemberTls tls, MemberSettings member)
-    implements AutoCloseable {
+record ClusterNetwork(
+    AeronNetwork network, DriverDirectory driverDirectory, HostAddresses addresses, ProofMarkerWrite markerWrite, MemberTls tls,
+    MemberSettings member) implements AutoCloseable {
     /** Appending and applying a byte of log costs a member about this many times as much as installing a byte of snapshot. */
     private static final long CATCH_UP_SHARE = 4;
     private static final Pattern ENDPOINT = Pattern.compile("endpoint=([^|,\\s]+)");
@@ -58,7 +59,7 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
     /** Returns the settings of a single node, which runs as a one-member cluster without a network. */
     static ClusterNetwork singleNode() {
         return new ClusterNetwork(
-            null, null, null, MemberTls.disabled(),
+            null, null, null, null, MemberTls.disabled(),
             new MemberSettings(0, ClusterConfiguration.of(Membership.of(0)), null, 0, new RaftSettings(), null, null, null,
                 FeatureLevel.BASE));
     }
@@ -85,7 +86,7 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
             .seed(cluster.electionSeed());
         if (cluster.transports() != null) {
             return new ClusterNetwork(
-                null, null, null, MemberTls.disabled(),
+                null, null, null, null, MemberTls.disabled(),
                 newMember(cluster, storage, settings, cluster.transports().apply(storage.log().clusterId()), null));
         }
         final HostAddresses addresses = new HostAddresses(cluster.hostLookup(), SystemNanoClock.INSTANCE);
@@ -104,8 +105,9 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
             // Every version that supports TLS also supports MACs, so it is safe to keep requiring MACs if TLS is turned off later.
             storage.macMarker().require();
         }
+        final ProofMarkerWrite markerWrite = new ProofMarkerWrite(storage.macMarker(), errorHandler);
         final PeerAuthenticator guard = tls.isRequired() ? null : MemberSecrets.peerAuthenticator(
-            cluster, authenticator, configuration, storage, isNew);
+            cluster, authenticator, configuration, storage, isNew, markerWrite);
         final AdmissionControl gate = tls.isRequired() ? AdmissionControl.ofTlsMember(authenticator) : AdmissionControl.ofMember(
             authenticator, guard != null && guard.isRequired());
         final DriverDirectory own = cluster.aeronDirectory() == null && mode != DriverMode.EXTERNAL ? DriverDirectory.ofMember(dataDirectory) : null;
@@ -128,7 +130,7 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
             if (tls.service() != null) {
                 tls.service().start();
             }
-            return new ClusterNetwork(network, own, addresses, tls, member);
+            return new ClusterNetwork(network, own, addresses, markerWrite, tls, member);
         } catch (final RegistrationException ex) {
             CloseHelper.quietCloseAll(network, own);
             throw new EngineException(
@@ -201,7 +203,7 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
     /** Requires a secret for a member that accepts clear text, unless it is reachable only from this machine. */
     private static void requireProtection(final ClusterContext cluster, final EffectiveConfiguration configuration) {
         final String endpoint = localEndpoint(cluster, configuration);
-        if (cluster.isSharedMemory() || cluster.authenticator() != null || configuration.bool(ConfigKeys.CLUSTER_INSECURE)) {
+        if (cluster.isSharedMemory() || cluster.authenticator() instanceof SharedSecret || configuration.bool(ConfigKeys.CLUSTER_INSECURE)) {
             return;
         }
         // Check the advertised address too: port forwarding can expose a member that is bound to loopback.
@@ -214,8 +216,8 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
             final InetAddress[] found = Endpoints.isAddress(host) ? InetAddress.getAllByName(host) : cluster.hostLookup().find(host);
             if (!found[0].isLoopbackAddress()) {
                 throw new EngineException("member " + cluster.memberId() + " listens on " + host +
-                    ", which other machines reach, without a secret: give members and clients the same one, or require TLS, or set " +
-                    "cluster.insecure=true");
+                    ", which other machines reach, without a secret" + (cluster.authenticator() == null ? ": give members and clients the same one" :
+                    ", and its Authenticator checks only clients: use a SharedSecret") + ", or require TLS, or set cluster.insecure=true");
             }
         } catch (final UnknownHostException ex) {
             throw new EngineException("member " + cluster.memberId() + " is configured to listen on '" + host +
@@ -335,6 +337,6 @@ record ClusterNetwork(AeronNetwork network, DriverDirectory driverDirectory, Hos
         if (addresses != null) {
             addresses.close();
         }
-        CloseHelper.closeAll(tls, network, driverDirectory);
+        CloseHelper.closeAll(markerWrite, tls, network, driverDirectory);
     }
 }

@@ -18,19 +18,18 @@ import java.util.List;
 /**
  * Decides how a member authenticates clients and peers, from its secret, {@code cluster.secrets.accepted} and {@code cluster.members.proof}.
  *
- * <p>{@code auto} depends on the data directory, because releases without peer authentication neither send MACs nor accept messages that have one.
- * Neither fixed default would work:
+ * <p>{@code auto} depends on the data directory, because a member without the secret neither sends MACs nor accepts messages that have one. Neither
+ * fixed default would work:
  * <ul>
- * <li>With {@code require}, an upgraded member would be isolated from the others. A cluster of two or four would lose its majority halfway through a
- * rolling upgrade.
- * <li>With {@code accept}, every new cluster would stay open to anyone who can reach its ports.
+ * <li>With {@code require}, the first member to get a secret would be isolated from the others. A cluster of two or four would lose its majority
+ * halfway through the rolling restart.
+ * <li>With {@code accept}, every cluster would stay open to anyone who can reach its ports.
  * </ul>
  *
- * <p>So a directory that belongs to no cluster yet gets a marker when it is first used with a secret, and requires MACs from then on. An unmarked
- * directory was used by an older release or without a secret. Its member accepts all peers, adds MACs for peers that support them, and warns at every
- * start. This preserves the quorum during a rolling upgrade in any order. Starting with {@code require} writes the marker. One case remains: a member
- * that joins with an empty directory during the upgrade is marked, and so ignores peers on the older release. It reports this and the remedy in
- * {@link PeerAuthenticator#notice}, and the other members keep running.
+ * <p>So a directory that belongs to no cluster yet gets a marker when it is first used with a secret, and requires MACs from then on. The member of
+ * an unmarked directory accepts all peers, and adds MACs for those that support them, which preserves the quorum in any order of restarts. Once all
+ * members authenticate, it requires that and writes the marker. One case remains: a member that joins with an empty directory meanwhile is marked,
+ * and so ignores peers without the secret. It reports this and the remedy in {@link PeerAuthenticator#notice}, and the other members keep running.
  *
  * <p>Only a {@link SharedSecret} provides MAC keys. With any other {@link Authenticator}, peers are not authenticated.
  */
@@ -75,7 +74,8 @@ final class MemberSecrets {
         final Authenticator authenticator,
         final EffectiveConfiguration configuration,
         final NodeStorage storage,
-        final boolean isNew) {
+        final boolean isNew,
+        final ProofMarkerWrite markerWrite) {
         final MembersProof proof = configuration.choice(ConfigKeys.CLUSTER_MEMBERS_PROOF, MembersProof.class);
         if (!(authenticator instanceof SharedSecret secret) || proof == MembersProof.OFF) {
             return null;
@@ -85,12 +85,13 @@ final class MemberSecrets {
             mark.require();
         }
         final boolean isRequired = proof == MembersProof.REQUIRE || proof == MembersProof.AUTO && mark.isRequired();
-        if (!isRequired && proof == MembersProof.AUTO) {
-            storage.warn("unauthenticated members are accepted, because this directory was used by an older version or without a secret: when all "
-                + "members run this version and have the secret, start each once with cluster.members.proof=require");
-        }
         final int id = cluster.memberId();
-        return new PeerAuthenticator(
+        final PeerAuthenticator peers = new PeerAuthenticator(
             id, cluster.initialConfiguration().endpoint(id), secret.keysFor(PURPOSE), isRequired, SystemNanoClock.INSTANCE.nanoTime());
+        if (!isRequired && proof == MembersProof.AUTO) {
+            storage.warn("this directory was used without a secret, so unauthenticated members are accepted until all members run with it");
+            peers.requireLater(markerWrite::start);
+        }
+        return peers;
     }
 }

@@ -425,8 +425,8 @@ public final class ConfigKeys {
     /** Whether members authenticate each other; see {@link MembersProof}. */
     public static final ConfigKey CLUSTER_MEMBERS_PROOF = register(ConfigKey.choice("cluster.members.proof", MembersProof.class, MembersProof.AUTO)
         .doc("Whether members with a secret authenticate each other. require ignores unauthenticated peers, accept allows them too (for a rolling "
-            + "upgrade), off disables authentication. auto means require, or accept if an older version created the data directory. A member that "
-            + "was once started with require keeps it under auto.")
+            + "upgrade), off disables authentication. auto means require, but a data directory that was created without a secret accepts all "
+            + "peers until every member authenticates. A member that was once started with require keeps it under auto.")
         .cost("A MAC on each message; without it, anyone who can reach a member's ports can impersonate another member."));
 
     /** Files with additional secrets that are accepted while the cluster's secret is being rotated. */

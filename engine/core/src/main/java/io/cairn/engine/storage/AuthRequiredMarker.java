@@ -13,7 +13,8 @@ import java.nio.file.Path;
  * </pre>
  *
  * <p>Crash safety: the file is written or deleted before the member sends any message. After an earlier crash, either the directory belongs to no
- * cluster yet, or the start is repeated with the same setting.
+ * cluster yet, or the start is repeated with the same setting. A member that finds all its peers authenticated writes {@code proof}
+ * while it runs.
  */
 public final class AuthRequiredMarker {
     private static final String REQUIRED = "required";

@@ -2,9 +2,12 @@ package io.cairn.engine.security;
 
 import io.cairn.engine.Backup;
 import io.cairn.engine.CairnClient;
+import io.cairn.engine.ClusterContext;
 import io.cairn.engine.ClusterRecovery;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
+import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.Authenticator;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -20,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -157,6 +161,18 @@ final class MembersProofTest {
         assertFalse(Files.exists(dir.resolve("member-0")), "a file was touched");
     }
 
+    @Test
+    void shouldRefuseToListenToOtherMachinesIfOnlyClientsAreAuthenticated() {
+        final Authenticator own = (Authenticator)Proxy.newProxyInstance(
+            getClass().getClassLoader(), new Class<?>[] {Authenticator.class}, (proxy, method, arguments) -> method.invoke(secret(FIRST), arguments));
+        final ClusterContext cluster = new ClusterContext().memberId(0).member(0, "0.0.0.0:21000").authenticator(own);
+
+        final EngineException refused = assertThrows(EngineException.class, () ->
+            StorageEngine.launch(new EngineContext().dataDirectory(dir.resolve("open")).profile("small").cluster(cluster)));
+
+        assertTrue(refused.getMessage().contains("its Authenticator checks only clients"), refused.getMessage());
+    }
+
     /** Writes one key after the other, for as long as it lives, and each until it is acknowledged. */
     private final class Writer extends Thread {
         private volatile boolean isOver;
@@ -234,26 +250,16 @@ final class MembersProofTest {
         members.awaitEqualStates();
     }
 
-    /** With {@code off} the bytes are those of a version that knows no proofs; its directories have no mark. */
+    /** With {@code off} the bytes are those of a member without a secret; its directory has no mark. */
     @Test
-    void shouldComeFromAVersionWithoutProofsMemberByMember() throws InterruptedException {
+    void shouldRequireProofsOnceEveryMemberGivesThem() throws InterruptedException {
         launch("off");
         final Writer writer = new Writer();
         writer.start();
         writer.awaitMore();
         Arrays.fill(proofs, "auto");
         restartAll(writer);
-        for (int id = 0; id < MEMBERS; id++) {
-            assertTrue(members.engine(id).warnings().stream().anyMatch(line -> line.contains("cluster.members.proof=require")));
-        }
-        Arrays.fill(proofs, "require");
-        restartAll(writer);
-        // It is remembered.
-        Arrays.fill(proofs, "auto");
-        restartAll(writer);
-        for (int id = 0; id < MEMBERS; id++) {
-            assertEquals(List.of(), members.engine(id).warnings());
-        }
+        Members.await(() -> IntStream.range(0, MEMBERS).allMatch(id -> Files.exists(members.directory(id).resolve("proof"))));
         // One that proves nothing is not heard any more, and whoever asks is told why.
         final int alone = (members.leader() + 1) % MEMBERS;
         proofs[alone] = "off";
@@ -263,6 +269,8 @@ final class MembersProofTest {
         writer.awaitMore();
         proofs[alone] = "auto";
         members.restart(alone);
+        // It is remembered.
+        assertEquals(List.of(), members.engine(alone).warnings());
         writer.awaitMore();
         writer.finish();
         members.awaitEqualStates();

@@ -80,7 +80,6 @@ public final class PeerAuthenticator {
 
     private final int selfId;
     private final byte[] endpoint;
-    private final boolean isRequired;
     private final MacKeys keys = new MacKeys();
     private final AuthenticatedStream control;
     private final AuthenticatedStream log;
@@ -88,6 +87,9 @@ public final class PeerAuthenticator {
     private final HandshakeCodec codec;
     private final SecureRandom random = new SecureRandom();
     private final Peer[] peers = new Peer[Membership.MEMBERS_MAX];
+    private volatile boolean isRequired;
+    /** Null unless authentication is yet to become required. */
+    private Runnable onRequired;
 
     /**
      * @param endpoint this member's HOST:PORT, or null over shared memory.
@@ -111,6 +113,31 @@ public final class PeerAuthenticator {
     /** Returns true if messages from unauthenticated members are dropped. */
     public boolean isRequired() {
         return isRequired;
+    }
+
+    /** Makes {@link #requireIfAllAuthenticate} take effect, and then tell the listener once. Call it before the Sequencer starts. */
+    public void requireLater(final Runnable listener) {
+        onRequired = listener;
+    }
+
+    /**
+     * Begins to drop unauthenticated messages, after {@link #requireLater}, if this member now exchanges MACs with every other. That isolates nobody.
+     *
+     * @param members the mask of the members in the configuration, or 0 if there is none yet.
+     */
+    public void requireIfAllAuthenticate(final long members, final long nowNs) {
+        if (onRequired == null || members == 0) {
+            return;
+        }
+        for (long rest = members & ~(1L << selfId); rest != 0; rest &= rest - 1) {
+            final int id = Long.numberOfTrailingZeros(rest);
+            if (keys.sendKey(id) == null || !hasRecentMessage(id, nowNs)) {
+                return;
+            }
+        }
+        isRequired = true;
+        onRequired.run();
+        onRequired = null;
     }
 
     /** Returns the stream of control messages, which the Sequencer thread owns. */
