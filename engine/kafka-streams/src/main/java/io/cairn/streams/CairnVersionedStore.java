@@ -260,25 +260,41 @@ final class CairnVersionedStore extends PagedStore implements VersionedKeyValueS
             final MultiVersionedKeyQuery<Bytes, byte[]> asked = (MultiVersionedKeyQuery<Bytes, byte[]>)query;
             final long from = asked.fromTime().map(Instant::toEpochMilli).orElse(0L);
             final long to = asked.toTime().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
-            return (R)new Records(read(isCommitted(config), cursor -> find(cursor, asked.key(), from, to, asked.resultOrder())).iterator());
+            return (R)new Records(name(), read(isCommitted(config), cursor -> find(cursor, asked.key(), from, to, asked.resultOrder())).iterator());
         });
     }
 
     /** Iterates over copies of the records, so it holds no pages and need not be closed. */
-    private record Records(Iterator<VersionedRecord<byte[]>> records) implements VersionedRecordIterator<byte[]> {
+    private static final class Records implements VersionedRecordIterator<byte[]> {
+        private final String store;
+        /** Null once the iterator is closed. */
+        private Iterator<VersionedRecord<byte[]>> records;
+
+        Records(final String store, final Iterator<VersionedRecord<byte[]>> records) {
+            this.store = store;
+            this.records = records;
+        }
+
+        private Iterator<VersionedRecord<byte[]>> records() {
+            if (records == null) {
+                throw StoreIterator.closedError(store);
+            }
+            return records;
+        }
+
         @Override
         public void close() {
-            // There is nothing to release.
+            records = null;
         }
 
         @Override
         public boolean hasNext() {
-            return records.hasNext();
+            return records().hasNext();
         }
 
         @Override
         public VersionedRecord<byte[]> next() {
-            return records.next();
+            return records().next();
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Limits how many iterators of one store pin a version of it. Iterators that the application never closes would retain an old copy of every modified
- * page, so the least recently used ones are unpinned. Guarded by the lock of the {@link StorePages}.
+ * page, so the least recently used ones lose theirs. Guarded by the lock of the {@link StorePages}.
  */
 final class PinnedIterators {
     static final int COUNT_MAX = 256;
@@ -42,10 +42,10 @@ final class PinnedIterators {
             }
             if (!hasWarned) {
                 hasWarned = true;
-                LOG.warn("Store {} has {} unfinished iterators, and the oldest will see later writes from now on: close iterators after use",
+                LOG.warn("Store {} has {} unfinished iterators, and the oldest will fail if it is used again: close iterators after use",
                     store, iterators.size());
             }
-            oldest.getKey().unpin();
+            oldest.getKey().loseVersion();
         }
     }
 
@@ -54,6 +54,6 @@ final class PinnedIterators {
     }
 
     void releaseAll() {
-        List.copyOf(iterators.keySet()).forEach(StoreIterator::unpin);
+        List.copyOf(iterators.keySet()).forEach(StoreIterator::loseVersion);
     }
 }

@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
  * Iterates over a key range in a sequence of tables. Like Kafka's RocksDB iterators, it sees each table as it was when the iterator reached it.
  *
  * <p>Rows are copied in batches under the store's lock. A range that fits in one batch pins no pages. A longer range pins the version that it started
- * on.
+ * on. If {@link PinnedIterators} takes that version away, the iterator throws at its next batch.
  *
  * <p>Used by one reader at a time. The store's lock guards the pin and the cursor.
  *
@@ -45,7 +45,8 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
     private BTreeCursor pinnedCursor;
     private int batchRows = BATCH_ROWS_MIN;
     private boolean isClosed;
-    private boolean isFailingWhenClosed;
+    private boolean isVersionLost;
+    private boolean isFailingWhenStoreCloses;
 
     /**
      * One table for the iterator to scan.
@@ -59,7 +60,7 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         }
     }
 
-    /** Creates an iterator that reads lazily. After it or its store is closed it has no more rows, as Kafka requires of window and session stores. */
+    /** Creates an iterator that reads lazily. After its store is closed it has no more rows, as Kafka requires of window and session stores. */
     StoreIterator(
         final StorePages pages, final List<Source> sources, final KeyRange range, final boolean isCommitted, final Function<byte[], K> keys) {
         this.pages = pages;
@@ -69,17 +70,13 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         this.keys = keys;
     }
 
-    /** Returns an iterator over the current contents of one table. The iterator throws if it is used after it or its store is closed. */
+    /** Returns an iterator over the current contents of one table. The iterator throws if it is used after its store is closed. */
     static <K> StoreIterator<K> ofTable(
         final StorePages pages, final Table table, final KeyRange range, final boolean isCommitted, final Function<byte[], K> keys) {
         final StoreIterator<K> iterator = new StoreIterator<>(pages, List.of(new Source(table)), range, isCommitted, keys);
-        iterator.isFailingWhenClosed = true;
+        iterator.isFailingWhenStoreCloses = true;
         iterator.fill();
         return iterator;
-    }
-
-    private boolean isOpen() {
-        return !isClosed && pages.isOpen();
     }
 
     private boolean hasMoreSources() {
@@ -88,16 +85,23 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
 
     @Override
     public boolean hasNext() {
-        while (isOpen() && rows.isEmpty() && hasMoreSources()) {
+        if (isClosed) {
+            throw closedError(pages.name());
+        }
+        while (pages.isOpen() && rows.isEmpty() && hasMoreSources()) {
             fill();
         }
-        if (!isOpen()) {
-            if (isFailingWhenClosed) {
-                throw new InvalidStateStoreException("An iterator of store " + pages.name() + " was used after it or the store was closed");
+        if (!pages.isOpen()) {
+            if (isFailingWhenStoreCloses) {
+                throw new InvalidStateStoreException("An iterator of store " + pages.name() + " was used after the store was closed");
             }
             return false;
         }
         return !rows.isEmpty();
+    }
+
+    static InvalidStateStoreException closedError(final String store) {
+        return new InvalidStateStoreException("An iterator of store " + store + " was used after it was closed");
     }
 
     private void fill() {
@@ -106,6 +110,10 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
                 return;
             }
             pages.checkReadable();
+            if (isVersionLost) {
+                throw new InvalidStateStoreException("An iterator of store " + pages.name() +
+                    " lost its version, because too many others were open: close iterators after use, and read the range again");
+            }
             if (source == null) {
                 source = sources.next();
                 lastKey = null;
@@ -164,8 +172,13 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
         return key.length + value.length;
     }
 
-    /** Releases the pinned version, so that the next batch reads the latest state. The caller holds the store's lock. */
-    void unpin() {
+    /** Takes the pinned version away before the iterator has finished with it. The caller holds the store's lock. */
+    void loseVersion() {
+        isVersionLost = true;
+        unpin();
+    }
+
+    private void unpin() {
         if (pin != null) {
             pin.release();
             pin = null;

@@ -5,14 +5,19 @@ import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.InvalidStateStoreException;
+import org.apache.kafka.streams.query.MultiVersionedKeyQuery;
 import org.apache.kafka.streams.query.Position;
+import org.apache.kafka.streams.query.PositionBound;
+import org.apache.kafka.streams.query.QueryConfig;
 import org.apache.kafka.streams.state.KeyValueIterator;
 import org.apache.kafka.streams.state.KeyValueStore;
+import org.apache.kafka.streams.state.VersionedRecordIterator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -223,12 +228,32 @@ class KeyValuePersistenceTest {
     }
 
     @Test
-    void shouldFinishAnIteratorThatLostItsVersionToOthersThatWereNeverClosed() {
+    void shouldThrowFromEveryKindOfIteratorAfterItsClose() {
+        final StoreBench bench = bench(Map.of());
+        final KeyValueStore<Bytes, byte[]> rows = filled(2);
+        final var windows = bench.open(CairnStores.windowStore("windows", Duration.ofHours(1), Duration.ofSeconds(1), false).get());
+        final var sessions = bench.open(CairnStores.sessionStore("sessions", Duration.ofHours(1)).get());
+        final var versions = bench.open(CairnStores.versionedKeyValueStore("versions", Duration.ofHours(1)).get());
+        final VersionedRecordIterator<Object> history =
+            versions.query(MultiVersionedKeyQuery.withKey(key("a")), PositionBound.unbounded(), new QueryConfig(false)).getResult();
+        history.close();
+        assertThrows(InvalidStateStoreException.class, history::hasNext);
+        for (final var iterator : List.of(rows.all(), windows.all(), windows.fetch(key("a"), 0, 1), sessions.fetch(key("a")))) {
+            iterator.close();
+            assertThrows(InvalidStateStoreException.class, iterator::hasNext);
+        }
+        List.of(rows, windows, sessions, versions).forEach(store -> store.close());
+    }
+
+    @Test
+    void shouldThrowFromAnIteratorThatLostItsVersionToOthersThatWereNeverClosed() {
         final KeyValueStore<Bytes, byte[]> store = filled(1_000);
         final KeyValueIterator<Bytes, byte[]> oldest = store.all();
         IntStream.range(0, PinnedIterators.COUNT_MAX).forEach(i -> store.all());
+        final KeyValueIterator<Bytes, byte[]> newest = store.all();
         store.put(key("later"), "later".getBytes());
-        assertEquals(1_001, keys(oldest).size());
+        assertThrows(InvalidStateStoreException.class, () -> keys(oldest));
+        assertEquals(1_000, keys(newest).size());
         store.close();
     }
 
