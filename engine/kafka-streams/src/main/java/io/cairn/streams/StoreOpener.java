@@ -30,7 +30,7 @@ record StoreOpener(PagedStore store, StoreDirectory directory, StreamsSettings s
         StoreSnapshots snapshots = StoreSnapshots.open(store.name(), directory, settings, changelogTopic != null);
         try {
             if (changelogTopic == null && !rocksDbFiles.isEmpty()) {
-                checkWithoutChangelog(snapshots.pages(), rocksDbFiles.get(0));
+                throw refusalWithoutChangelog(snapshots.pages(), rocksDbFiles.get(0));
             }
             final String reason = reasonToDiscard(snapshots.pages());
             if (reason != null) {
@@ -47,12 +47,13 @@ record StoreOpener(PagedStore store, StoreDirectory directory, StreamsSettings s
         }
     }
 
-    private void checkWithoutChangelog(final StorePages pages, final Path rocksDb) {
+    private static IllegalStateException refusalWithoutChangelog(final StorePages pages, final Path rocksDb) {
         if (pages.isNeverWritten()) {
-            throw new IllegalStateException("it has no changelog, so its data in " + rocksDb +
+            return new IllegalStateException("it has no changelog, so its data in " + rocksDb +
                 " cannot be carried over: keep this store in RocksDB, or delete that directory to start empty");
         }
-        LOG.warn("Store {} has no changelog, and does not see the data that RocksDB has in {}", store.name(), rocksDb);
+        return new IllegalStateException("it has no changelog, and RocksDB has run on it since Cairn did: keep this store in RocksDB, or delete " +
+            rocksDb + " to go back to Cairn's older data");
     }
 
     /** Returns why the local state must be discarded, or null if it can be used. */

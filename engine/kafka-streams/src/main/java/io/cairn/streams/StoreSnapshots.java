@@ -14,6 +14,7 @@ import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -86,8 +87,11 @@ final class StoreSnapshots {
             store.damage().reportRepairsTo(
                 finding -> LOG.warn("Store {}: {}; check the disk", name, finding), text -> LOG.info("Store {}: {}", name, text));
             tables = report.loaded().map(LoadedSnapshot::tables).orElseGet(() -> new Tables(SharedCache.newArena()));
-            final StoreSnapshots snapshots =
-                new StoreSnapshots(store, new StorePages(name, settings, tables, report.loaded().isEmpty()), settings.snapshotBytesPerSecond());
+            final StorePages pages = new StorePages(name, settings, tables, report.loaded().isEmpty());
+            if (!hasChangelog && pages.offsets().isEmpty()) {
+                report.loaded().ifPresent(loaded -> checkNoLaterState(directory, loaded.manifest().name()));
+            }
+            final StoreSnapshots snapshots = new StoreSnapshots(store, pages, settings.snapshotBytesPerSecond());
             SnapshotThread.add(snapshots);
             return snapshots;
         } catch (final RuntimeException ex) {
@@ -107,6 +111,16 @@ final class StoreSnapshots {
             throw new IllegalStateException("its snapshots are damaged (" + damage +
                 "), and it has no changelog to restore from: bring back a copy, or delete " + directory.snapshots() + " to start empty");
         });
+    }
+
+    /** Throws if a later state was set aside as damaged. A store that has no topic to replay would otherwise lose the writes in between. */
+    private static void checkNoLaterState(final StoreDirectory directory, final String loaded) {
+        final List<Path> later = directory.io().list(directory.snapshots()).stream()
+            .filter(entry -> entry.endsWith(".damaged") && entry.compareTo(loaded) > 0).map(directory.snapshots()::resolve).toList();
+        if (!later.isEmpty()) {
+            throw new IllegalStateException("its newest snapshot is damaged, and it has no changelog to restore from: bring back a copy, or delete " +
+                later + " to go back to the earlier snapshot");
+        }
     }
 
     StorePages pages() {

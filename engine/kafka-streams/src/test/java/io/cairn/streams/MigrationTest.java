@@ -156,6 +156,19 @@ class MigrationTest {
         store.close();
     }
 
+    @Test
+    void shouldNotHideWhatRocksDbWroteSinceCairnRanWithoutAChangelog() throws IOException {
+        final KeyValueStore<Bytes, byte[]> store = bench.open(CairnStores.keyValueStore("store").get());
+        store.put(KEY, VALUE);
+        close(store);
+        final Path table = Files.createDirectories(directory.resolve("rocksdb/store"));
+        final String refusal = assertThrows(ProcessorStateException.class, () -> bench.open(store)).getMessage();
+        assertTrue(refusal.contains("delete " + table + " to go back"), refusal);
+        Files.delete(table);
+        assertArrayEquals(VALUE, bench.open(store).get(KEY));
+        store.close();
+    }
+
     private static String evidence(final ValueFormat format, final byte[] value) {
         final FormatEvidence evidence = new FormatEvidence(Layout.entries(format));
         evidence.add(value);

@@ -2,6 +2,7 @@ package io.cairn.streams;
 
 import io.cairn.snapshot.parity.ParityLayout;
 import org.apache.kafka.common.utils.Bytes;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.junit.jupiter.api.BeforeEach;
@@ -11,6 +12,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -28,7 +31,11 @@ class OnlyCopyTest {
     private Path pageFile;
 
     private KeyValueStore<Bytes, byte[]> open() {
-        return new StoreBench(directory, Map.of()).open(CairnStores.keyValueStore("store").get());
+        return open("store");
+    }
+
+    private KeyValueStore<Bytes, byte[]> open(final String name) {
+        return new StoreBench(directory, Map.of()).open(CairnStores.keyValueStore(name).get());
     }
 
     @BeforeEach
@@ -60,6 +67,32 @@ class OnlyCopyTest {
 
         Files.write(pageFile, intact);
         assertIntact();
+    }
+
+    @Test
+    void shouldGoBackToAnEarlierSnapshotOnlyOnceTheDamagedOneIsDeleted() throws IOException {
+        for (final byte[] value : List.of(VALUE, new byte[] {3})) {
+            final KeyValueStore<Bytes, byte[]> store = open("unlogged");
+            store.put(KEY, value);
+            store.commit(Map.of());
+            store.close();
+        }
+        final Path newest;
+        try (Stream<Path> snapshots = Files.list(directory.resolve("cairn/unlogged/snapshots"))) {
+            newest = snapshots.filter(Files::isDirectory).max(Comparator.naturalOrder()).orElseThrow();
+        }
+        Files.delete(newest.resolve(ParityLayout.FILE_NAME));
+        Files.write(newest.resolve("pages.dat"), new byte[(int)Files.size(newest.resolve("pages.dat"))]);
+        final Path aside = newest.resolveSibling(newest.getFileName() + ".damaged");
+        for (int start = 0; start < 2; start++) {
+            final String message = assertThrows(ProcessorStateException.class, () -> open("unlogged")).getMessage();
+            assertTrue(message.contains(aside.toString()), message);
+        }
+
+        Utils.delete(aside.toFile());
+        final KeyValueStore<Bytes, byte[]> store = open("unlogged");
+        assertArrayEquals(VALUE, store.get(KEY));
+        store.close();
     }
 
     @Test
