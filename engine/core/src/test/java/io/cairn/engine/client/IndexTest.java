@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -190,9 +191,10 @@ final class IndexTest {
         users.put(1L, ADA);
         try (Cairn copy = Cairn.temporary()) {
             final TypedTable<Long, User> others = copy.table("others", LONG, USERS);
-            assertEquals(users.raw().id(), others.raw().id());
             others.put(2L, BOB);
-            copy.createTable(KeyValueStore.INDEXES_TABLE).putAll(cairn.table(KeyValueStore.INDEXES_TABLE).scan(KeyRange.all()));
+            final KeyValueTable imported = copy.createTable(KeyValueStore.INDEXES_TABLE);
+            cairn.table(KeyValueStore.INDEXES_TABLE).scan(KeyRange.all())
+                .forEach(row -> imported.put(ByteBuffer.wrap(row.key().clone()).putInt(0, others.raw().id()).array(), row.value()));
             assertEquals(List.of(), others.indexNames());
             IndexModel.assertMatches(new TreeMap<>(Map.of(2L, BOB)), copy.table("others", LONG, USERS, List.of(EMAIL, AGE)));
             assertEquals(ROWS_WITHOUT_ENTRIES + 2, copy.table(KeyValueStore.INDEXES_TABLE).count());

@@ -232,6 +232,21 @@ final class LostPagesTest {
         }
     }
 
+    /** The feature level is among the sessions' rows, and decides which id the log's commands use for the table. */
+    @Test
+    void shouldNotCallANewTableEmptyWhenItsIdIsUnknown() throws IOException {
+        fill(smallCache());
+        try (Cairn store = Cairn.open(smallCache())) {
+            store.createTable("new").put(key(1), value(-1));
+        }
+        try (ChainDamage damage = new ChainDamage(dir, 0)) {
+            damage.hitRoot(dir, "$sessions");
+            try (Cairn store = Cairn.open(smallCache())) {
+                isAnswered(() -> assertArrayEquals(value(-1), store.table("new").get(key(1))));
+            }
+        }
+    }
+
     /** A client that resumed at too low a number would have its next commands taken for retries, and acknowledged without effect. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
