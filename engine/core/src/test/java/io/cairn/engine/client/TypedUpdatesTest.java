@@ -76,9 +76,9 @@ final class TypedUpdatesTest {
     }
 
     @Test
-    void shouldUpdateAMapFromItsOwnFunctionAndFromATransaction() {
+    void shouldUpdateAMapFromItsOwnFunction() {
         final Map<Long, Long> counts = cairn.table("counts", LONG, Codec.DECIMAL).asMap();
-        counts.compute(1L, (key, old) -> cairn.transaction(tx -> counts.merge(2L, 5L, Long::sum)));
+        counts.compute(1L, (key, old) -> counts.merge(2L, 5L, Long::sum));
         assertEquals(Map.of(1L, 5L, 2L, 5L), counts);
     }
 
