@@ -1,6 +1,7 @@
 package io.cairn.wal.io;
 
 import io.cairn.wal.platform.OperatingSystem;
+import io.cairn.wal.platform.PrivateFiles;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,7 +4,7 @@ import io.aeron.CommonContext;
 import io.aeron.driver.MediaDriver;
 import io.cairn.engine.client.EngineException;
 import io.cairn.wal.io.FileRefusal;
-import io.cairn.wal.io.PrivateFiles;
+import io.cairn.wal.platform.PrivateFiles;
 
 import java.io.File;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.cairn.wal.io;
+package io.cairn.wal.platform;
 
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
@@ -9,8 +9,6 @@ import java.nio.file.attribute.PosixFilePermissions;
  * another user opened before a later {@code chmod} would stay valid.
  *
  * <p>There are none on Windows, where a new file inherits the access list of its directory. A Unix file system without modes ignores them.
- *
- * @hidden
  */
 public final class PrivateFiles {
     private static final FileAttribute<?> FILE = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
