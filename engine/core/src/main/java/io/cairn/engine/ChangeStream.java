@@ -46,6 +46,8 @@ public final class ChangeStream implements AutoCloseable {
     private final Consumer<ChangeStream> onClose;
     private final Changes.Handler delivery = new Delivery();
     private Handler handler;
+    /** Null for an embedded engine's stream. */
+    private WatchedTables watchedTables;
     private boolean isClosed;
     /** True for a stream from a position, which throws where others return {@link #COMPACTED}. */
     private boolean throwsIfCompacted;
@@ -70,6 +72,11 @@ public final class ChangeStream implements AutoCloseable {
     /** Lets a new stream start at its index, whatever history that is from. */
     ChangeStream inAnyHistory() {
         isStartAmbiguous = false;
+        return this;
+    }
+
+    ChangeStream checking(final WatchedTables tables) {
+        watchedTables = tables;
         return this;
     }
 
@@ -123,6 +130,8 @@ public final class ChangeStream implements AutoCloseable {
      * @return the number of entries consumed, 0 if there are no new ones, {@link #COMPACTED} or {@link #CLOSED}.
      * @throws PositionLostException after a restore, or a power loss that has undone the last entry passed, and if the stream was opened at an index
      *     of unknown history. A stream that was opened at a position also throws this instead of returning {@link #COMPACTED}.
+     * @throws io.cairn.engine.client.KeyValueException with {@code UNKNOWN_TABLE} if the stream or handler is filtered by the id that a table had
+     *     before its cluster was restored or rebuilt. The first poll with an id from that time waits for a lookup.
      * @throws io.cairn.engine.client.EngineException if an entry fails its checksum, or the cluster permanently refuses this stream.
      * @throws io.cairn.wal.WalException if the log is damaged at the next entry.
      */
@@ -131,12 +140,20 @@ public final class ChangeStream implements AutoCloseable {
             bindToReadPosition();
         }
         handler = to;
+        checkTables();
         final int passed = to.wantsEffectsOnly() || to.wantsDetails() ? changes.pollEffects(delivery, limit) : changes.poll(delivery, limit);
         if (passed == COMPACTED && throwsIfCompacted) {
             throw new PositionLostException("entry " + nextIndex() + " is no longer in the log, or its outcome is not: " +
                 "read the current state and start again from there; log.trailing.bytes keeps more of the log");
         }
         return passed;
+    }
+
+    /** Also runs before each delivery, because a stream may learn its history with its first entry. */
+    private void checkTables() {
+        if (watchedTables != null && !isClosed) {
+            watchedTables.check(handler, changes.historyId());
+        }
     }
 
     private void bindToReadPosition() {
@@ -277,6 +294,7 @@ public final class ChangeStream implements AutoCloseable {
         @Override
         public void onCommand(
             final long index, final long term, final long timestampMs, final DirectBuffer command, final int offset, final int length) {
+            checkTables();
             handler.onChange(index, term, timestampMs, command, offset, length);
         }
 
@@ -287,6 +305,7 @@ public final class ChangeStream implements AutoCloseable {
 
         @Override
         public void onDetails(final long index, final long timestampMs, final DirectBuffer details, final int offset, final int length) {
+            checkTables();
             handler.onDetails(index, timestampMs, details, offset, length);
         }
     }

@@ -100,6 +100,10 @@ public final class KeyValueChanges implements ChangeStream.Handler {
         return this;
     }
 
+    int tableId() {
+        return tableId;
+    }
+
     @Override
     public boolean wantsDetails() {
         return true;

@@ -2,8 +2,10 @@ package io.cairn.engine.client;
 
 import io.cairn.engine.Backup;
 import io.cairn.engine.CairnClient;
+import io.cairn.engine.ChangeStream;
 import io.cairn.engine.ClusterRecovery;
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.raft.FeatureLevel;
@@ -156,6 +158,27 @@ final class RebuiltClusterTest {
     }
 
     @Test
+    void shouldFailAWatchWhenItIsFilteredByAnIdThatIsAnotherTables() {
+        launch(1);
+        rebuildWithAuditInPlaceOfOrders();
+        final List<KeyValueChange> seen = new ArrayList<>();
+        final StreamPosition start = client.position();
+        onLeader(local -> local.table(AUDIT).put(KEY, ENTRY));
+        try (ChangeStream atMember = client.subscribe(start, orders.id(), new byte[0]); ChangeStream inHandler = client.subscribe(start);
+            ChangeStream fromFirstEntry = client.subscribe(1, orders.id(), new byte[0])) {
+            assertFails(ApplyStatus.UNKNOWN_TABLE, () -> pollUntilSeen(atMember, KeyValueChanges.ALL_TABLES, seen));
+            assertFails(ApplyStatus.UNKNOWN_TABLE, () -> pollUntilSeen(inHandler, orders.id(), seen));
+            assertFails(ApplyStatus.UNKNOWN_TABLE, () -> pollUntilSeen(fromFirstEntry, KeyValueChanges.ALL_TABLES, seen));
+        }
+        assertEquals(List.of(), seen);
+    }
+
+    private static void pollUntilSeen(final ChangeStream stream, final int tableId, final List<KeyValueChange> seen) {
+        final KeyValueChanges handler = new KeyValueChanges(tableId, new byte[0], seen::add);
+        Members.await(() -> stream.poll(handler, 100) >= 0 && !seen.isEmpty());
+    }
+
+    @Test
     void shouldRefuseWaitingRequestsWhenTheTableOfTheirIdIsCreatedLater() {
         launch(1);
         final UnsafeBuffer key = new UnsafeBuffer(KEY);
@@ -209,6 +232,7 @@ final class RebuiltClusterTest {
     void shouldKeepTablesAndBatchesWorkingAfterARestartAndARestore() {
         launch(1);
         final KeyValueTable pinnedFirst = store.createTable("pinned");
+        final KeyValueTable watchedFirst = store.createTable("watched");
         final WriteBatch batch = new WriteBatch().increment(orders.id(), ENTRY, 1);
         members.restart(0);
         assertTrue(store.write(batch).isApplied());
@@ -223,6 +247,12 @@ final class RebuiltClusterTest {
         assertArrayEquals(new byte[]{'2'}, orders.get(ENTRY));
         try (OpenTransaction transaction = store.begin()) {
             assertNull(transaction.table(pinnedFirst).get(KEY));
+        }
+        try (ChangeStream stream = client.subscribe(client.position(), watchedFirst.id(), new byte[0])) {
+            onLeader(local -> local.table("watched").put(KEY, ENTRY));
+            final List<KeyValueChange> seen = new ArrayList<>();
+            pollUntilSeen(stream, watchedFirst.id(), seen);
+            assertArrayEquals(ENTRY, seen.get(0).value());
         }
     }
 }
