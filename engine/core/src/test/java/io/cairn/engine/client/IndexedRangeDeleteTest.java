@@ -49,7 +49,7 @@ final class IndexedRangeDeleteTest {
         assertEquals(model.size() + count, before);
         final Set<Long> indexes = new HashSet<>();
         final KeyValueChanges handler = new KeyValueChanges(users.raw().id(), new byte[0], change -> indexes.add(change.index()));
-        try (ChangeStream stream = cairn.engine().subscribe(first)) {
+        try (ChangeStream stream = cairn.engine().subscribe(first).requireHistory(cairn.engine().historyId())) {
             while (stream.nextIndex() <= last) {
                 assertTrue(stream.poll(handler, 1, Duration.ofSeconds(1)) >= 0);
             }

@@ -108,7 +108,7 @@ final class UniqueIndexTest {
             assertRefused(() -> cairn.table("users").put(KEY, VALUE));
             final long index = cairn.put(KEY, VALUE);
             final List<Long> changed = new ArrayList<>();
-            try (ChangeStream stream = cairn.engine().subscribe(index - 1)) {
+            try (ChangeStream stream = cairn.engine().subscribe(index - 1).requireHistory(cairn.engine().historyId())) {
                 while (stream.nextIndex() <= index) {
                     assertTrue(stream.poll(new KeyValueChanges(change -> changed.add(change.index())), 1, Duration.ofSeconds(1)) >= 0);
                 }

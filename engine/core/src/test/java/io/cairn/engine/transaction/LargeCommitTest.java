@@ -148,7 +148,7 @@ final class LargeCommitTest {
             index = store.write(batch(ROWS, 1)).index();
             final WriteBatch failing = new WriteBatch().ifAbsent(bytes(ROWS - 1));
             IntStream.range(0, ROWS).forEach(i -> failing.delete(bytes(i)));
-            assertEquals(List.of(ROWS), changeCounts(store.engine().subscribe(first), store.write(failing).index()));
+            assertEquals(List.of(ROWS), changeCounts(EngineAccess.subscribe(store.engine(), first), store.write(failing).index()));
         }
         backup.take(dir.resolve("data"));
         assertEquals(List.of(), backup.verify());
@@ -206,7 +206,7 @@ final class LargeCommitTest {
             final long first = store.put(bytes(0), bytes(0));
             table.putAll(rows);
             assertEquals(rows.size(), table.deleteRange(KeyRange.all()));
-            final List<Integer> counts = changeCounts(store.engine().subscribe(first), store.put(bytes(0), bytes(0)));
+            final List<Integer> counts = changeCounts(EngineAccess.subscribe(store.engine(), first), store.put(bytes(0), bytes(0)));
             assertTrue(counts.stream().allMatch(count -> count <= Limits.BATCH_OPERATIONS_MAX), counts::toString);
         }
     }
@@ -307,7 +307,7 @@ final class LargeCommitTest {
                 assertRefused(store, batch(rows + 1, 1), "a cluster allows 16384 operations and conditions");
                 assertRefused(store, batch(60_000, 1), "in 1740016 bytes, and wal.record.max is 1607680");
                 final long index = store.write(batch(rows, 1)).index();
-                assertEquals(List.of(rows), changeCounts(client.subscribe(index), index));
+                assertEquals(List.of(rows), changeCounts(client.subscribe(index).requireHistory(client.historyId()), index));
             }
         }
     }
