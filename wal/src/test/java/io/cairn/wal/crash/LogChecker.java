@@ -66,6 +66,7 @@ final class LogChecker {
             .segmentsAhead(1 + draw(3, 0))
             .recycledMax(draw(4, 2))
             .prepareInline(draw(2, inline ? 1 : 0) == 1)
+            .acknowledgesUnforced(draw(3, 0) == 1)
             .singleMember(!member)
             .epochClockMs(() -> 1_700_000_000_000L)
             .conclude());
