@@ -202,12 +202,7 @@ final class ReportedDamageTest {
     @CsvSource({"CHANGE_STREAM, 2", "DIRECTORY_BACKUP, 2", "DIRECTORY_CHECKPOINT, 2", "DIRECTORY_BACKUP, 0", "DIRECTORY_CHECKPOINT, 0"})
     void shouldCoverADamagedEntryWithASnapshot(final Reader reader, final int laterRows) throws IOException {
         damageEntry(laterRows);
-        if (laterRows == 0) {
-            // No later record proves that the entry was durable, so the reader only warns.
-            read(reader);
-        } else {
-            assertThrows(EngineException.class, () -> read(reader));
-        }
+        assertThrows(EngineException.class, () -> read(reader));
         closeAndReadAgain();
     }
 
