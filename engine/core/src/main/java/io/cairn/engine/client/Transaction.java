@@ -68,8 +68,8 @@ public interface Transaction {
 
     /**
      * Returns a view of this table, and through {@link #table} of the others, whose reads cause no conflict and are not kept in memory. They see the
-     * transaction's own writes, and otherwise committed data that is no older than the transaction. Two reads, or two rows of a range, may be from
-     * different states. Writes through the view are ordinary writes: what they read, to keep an expiry or an index, is checked. So are a
+     * transaction's own writes, and otherwise committed data that is no older than the transaction. Two calls, or two rows of an iterator, may be
+     * from different states. Writes through the view are ordinary writes: what they read, to keep an expiry or an index, is checked. So are a
      * lock's fence, and the range that an index deletes.
      *
      * <p>These reads may miss a row that another writer adds to a range whose rows this transaction has all deleted.

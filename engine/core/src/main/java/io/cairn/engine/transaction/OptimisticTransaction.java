@@ -190,7 +190,7 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
         return use(own == null ? findWrappedTable(table) : own);
     }
 
-    private TransactionTable use(final Table table) {
+    TransactionTable use(final Table table) {
         checkActive();
         TransactionTable used = tables.get(table.id());
         if (used == null) {

@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
+import io.cairn.engine.transaction.port.Reads;
 import io.cairn.engine.transaction.port.Table;
 
 import java.util.ArrayList;
@@ -38,6 +39,8 @@ final class TransactionRows implements RowIterator {
     /** True for a scan, which wants all rows and no expiries. */
     private boolean isScan;
     private boolean isClosed;
+    /** The one source of all unchecked pages; null if each takes its own. */
+    private Reads uncheckedSource;
 
     /** The keys after the last returned row. */
     private KeyBounds unreturned;
@@ -77,6 +80,12 @@ final class TransactionRows implements RowIterator {
         rowsLeft = range.limit() == KeyRange.UNLIMITED ? Long.MAX_VALUE : range.limit();
         unreturned = requested;
         beginSection(requested);
+    }
+
+    /** Reads all unchecked pages through one source, which can then tell whether they were of one state. */
+    TransactionRows from(final Reads source) {
+        uncheckedSource = source;
+        return this;
     }
 
     /** Reads all rows, and closes the iterator. */
@@ -193,11 +202,18 @@ final class TransactionRows implements RowIterator {
             final long grown = isVoid ? Math.min(rowsLeft, FIRST_PAGE_ROWS) : Math.min((long)PAGE_GROWTH * pageRows, PAGE_ROWS_MAX);
             pageRows = (int)Math.min(isScan ? Math.max(grown, rowsLeft) : grown, Integer.MAX_VALUE);
             final KeyRange part = rest.toRange(isReversed).atMost(pageRows);
-            page = reads == null ? transaction.source().unchecked().page(table, part) : transaction.source().page(table, part);
+            page = source().page(table, part);
             pageOffset = 0;
             pageMoveCount = moveCount();
         }
         return pageOffset < page.rows().size() ? page.rows().get(pageOffset) : null;
+    }
+
+    private Reads source() {
+        if (reads != null) {
+            return transaction.source();
+        }
+        return uncheckedSource != null ? uncheckedSource : transaction.source().unchecked();
     }
 
     private long moveCount() {

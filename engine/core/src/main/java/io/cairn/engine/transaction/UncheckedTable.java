@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.attempt.UncheckedView;
+import io.cairn.engine.transaction.port.Reads;
 import io.cairn.engine.transaction.port.Table;
 
 import java.util.ArrayList;
@@ -54,9 +55,12 @@ final class UncheckedTable implements TransactionView, UncheckedView<Transaction
 
     @Override
     public List<byte[]> multiGet(final List<byte[]> keys) {
+        return readOneState(state -> multiGet(state, keys), own -> own.multiGet(keys));
+    }
+
+    private List<byte[]> multiGet(final Reads state, final List<byte[]> keys) {
         final List<byte[]> stored = keys.stream().filter(key -> !isWritten(key)).toList();
-        final Iterator<Row> rows =
-            stored.size() > 1 ? transaction.source().unchecked().rows(table, stored).iterator() : Collections.emptyIterator();
+        final Iterator<Row> rows = stored.size() > 1 ? state.rows(table, stored).iterator() : Collections.emptyIterator();
         final List<byte[]> values = new ArrayList<>(keys.size());
         keys.forEach(key -> values.add(rows.hasNext() && !isWritten(key) ? valueOf(rows.next()) : get(key)));
         return values;
@@ -69,7 +73,18 @@ final class UncheckedTable implements TransactionView, UncheckedView<Transaction
 
     @Override
     public List<Entry> scan(final KeyRange range) {
-        return iterate(range).toEntries();
+        return readOneState(state -> iterate(range).from(state).toEntries(), own -> own.scan(range));
+    }
+
+    /** If a write comes between the parts of a read, it is repeated in a transaction of its own. */
+    private <T> T readOneState(final Function<Reads, T> read, final Function<Transaction, T> readAgain) {
+        transaction.checkActive();
+        final Reads state = transaction.source().unchecked();
+        final T result = read.apply(state);
+        if (state instanceof LiveReads live && !live.span().isOneVersion()) {
+            return readTogether(own -> readAgain.apply(((TransactionTable)own).transaction().use(table)), () -> true);
+        }
+        return result;
     }
 
     @Override

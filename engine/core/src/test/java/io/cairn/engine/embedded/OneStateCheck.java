@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 
@@ -119,6 +120,12 @@ final class OneStateCheck {
         assertValues(ROWS - 4, typed.multiGet(lastingKeys()));
         assertKeys(typed.scanKeys(KeyRange.all()));
         assertEquals(ROWS - 2, table.count());
+        table.store().runTransaction(tx -> {
+            final Transaction unchecked = tx.table(table).unchecked();
+            assertValues(ROWS - 2, unchecked.scan(KeyRange.all()).stream().map(Transaction.Entry::value).toList());
+            assertValues(ROWS - 4, unchecked.multiGet(lastingKeys()));
+        });
+        assertValues(ROWS - 2, table.store().transaction(tx -> typed.in(tx).scan(KeyRange.all())).stream().map(Map.Entry::getValue).toList());
         final List<Row> iterated = new ArrayList<>();
         final RowIterator rows = table.iterate(KeyRange.all());
         try (rows) {
