@@ -58,7 +58,7 @@ final class LostMemberTest {
     private static final Pattern HOLDS_VERSION = Pattern.compile("RowIterator\\..*|pinned\\..*");
     /** These pin a version and read it, so they wait only if the loss comes between. */
     private static final Pattern PINS_VERSION =
-        Pattern.compile("KeyValueStore\\.(iterate|exportTo)|TypedTable\\.(iterate|forEach)|Backup\\.take");
+        Pattern.compile("KeyValueStore\\.(iterate|exportTo)|TypedTable\\.(iterate|forEach.*)|Backup\\.take");
     /** These end with {@link #GIVEN_WAIT}, fail if a busy machine breaks their connection, or are refused by the key-value machine. */
     private static final Pattern MAY_FAIL = Pattern.compile("Lease\\.tryLock|CairnClient\\.admin.*|EventStream\\.poll");
     /** These may hold a version for a moment, so they are repeated until the loss. */
@@ -150,6 +150,8 @@ final class LostMemberTest {
         WIDE_KEYS.forEach(key -> wide.put(key, new byte[8 << 10]));
         calls.add(new Call("multiGet of several replies", () -> wide.multiGet(WIDE_KEYS)));
         calls.add(new Call("multiGetAsync of several replies", () -> wide.multiGetAsync(WIDE_KEYS)));
+        calls.add(new Call("scan of several replies", () -> wide.scan(KeyRange.all())));
+        calls.add(new Call("scanAsync of several replies", () -> wide.scanAsync(KeyRange.all())));
         final ChangeStream changes = client.subscribe(client.position(), wide.id(), RemoteCalls.KEY);
         calls.add(new Call("a change reaches a watch", () -> {
             final long index = wide.put(RemoteCalls.KEY, RemoteCalls.KEY);
