@@ -288,7 +288,8 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * transactions. A write that timed out may still take effect, but not after a later write of its thread. The limit is for each request, of which
      * a scan or transaction makes several. On a remote store it also covers pins and iterators; an embedded store reads those on the caller's thread.
      * On a single node, reads of what is in memory run on the caller's thread too. Other calls pass through the engine's threads, which costs some
-     * latency. Closing either the view or this store closes both.
+     * latency. A large read that is repeated on a pinned version counts as one request, unless it is remote and blocking. Closing either the view or
+     * this store closes both.
      */
     default KeyValueStore withTimeout(final Duration timeout) {
         throw new UnsupportedOperationException("this store has no timeouts");
