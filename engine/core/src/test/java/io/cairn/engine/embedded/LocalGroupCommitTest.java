@@ -184,7 +184,7 @@ final class LocalGroupCommitTest {
         final WriteBatch large = new WriteBatch();
         IntStream.range(0, 300).forEach(number -> large.delete(other.id(), key(2)));
         switch (write) {
-            case "range" -> other.deleteRangeAsync(key(0), key(5), 0);
+            case "range" -> other.deleteRangeAsync(key(0), key(5), Integer.MAX_VALUE);
             case "range in a batch" -> store.writeAsync(new WriteBatch().deleteRange(other.id(), key(0), key(5)));
             case "large batch" -> store.writeAsync(large.delete(other.id(), key(1)));
             default -> store.dropTableAsync("other");
