@@ -4,7 +4,6 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
-import io.cairn.fsm.TableReferences;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.Int2ObjectHashMap;
 import org.agrona.concurrent.UnsafeBuffer;
