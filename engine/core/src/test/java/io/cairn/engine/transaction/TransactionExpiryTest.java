@@ -39,7 +39,7 @@ final class TransactionExpiryTest {
     void shouldKeepAnExpiryExactlyInTheStoreAndItsChangeStream() {
         final long expiryMs;
         try (StoreRig rig = StoreRig.embedded(dir, "auto"); KeyValueStore store = rig.store()) {
-            expiryMs = checkKept(store, rig.engine::subscribe);
+            expiryMs = checkKept(store, index -> rig.engine.subscribe(index).requireHistory(rig.engine.historyId()));
         }
         try (StoreRig rig = StoreRig.embedded(dir, "auto"); KeyValueStore store = rig.store()) {
             assertEquals(expiryMs, store.getRow(KEY).expiryMs());
@@ -50,7 +50,7 @@ final class TransactionExpiryTest {
     @Tag("full")
     void shouldKeepAnExpiryWhenTheClientIsRemote() {
         try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store()) {
-            checkKept(store, rig.client::subscribe);
+            checkKept(store, index -> rig.client.subscribe(index).requireHistory(rig.client.historyId()));
         }
     }
 

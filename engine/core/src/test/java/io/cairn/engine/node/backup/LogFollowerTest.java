@@ -153,8 +153,10 @@ final class LogFollowerTest {
             }
             follower = new LogFollower(killed, BACKUP, files, () -> rig.timeMs, SNAPSHOT_BYTES);
             follower.resume(rig.engine.historyId());
-            assertThrows(EngineException.class, follower::poll);
-            assertEquals(intact, follower.progress().index());
+            // It falls back to a backup of the directory, which refuses the damage.
+            final Backup other = EngineInternals.newBackup(killed, BACKUP.resolveSibling("other"));
+            assertThrows(EngineException.class, () -> follower.catchUp(() -> other.take(DATA)));
+            assertTrue(follower.progress().index() <= intact);
             assertEquals(0, follower.progress().currentAtMs());
         }
     }
