@@ -8,6 +8,8 @@ import io.cairn.engine.pipeline.local.LocalWrites;
 import io.cairn.engine.pipeline.local.StackGuard;
 import io.cairn.engine.pipeline.local.WriteWindow;
 import io.cairn.engine.pipeline.local.WriterLock;
+import io.cairn.engine.pipeline.signal.Backoff;
+import io.cairn.threads.VirtualThreads;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -49,7 +51,9 @@ public final class LocalWriter implements StoreWriter {
     private static final long WINDOW_POLL_NS = TimeUnit.MILLISECONDS.toNanos(2);
     /** About as long as it takes to park a virtual thread and to schedule it again. */
     private static final int HANDOVER_SPINS = 400;
+    private static final int SPINS_PER_YIELD = 100;
 
+    private final Backoff backoff = new Backoff();
     private final DutyCycle cycle;
     private final CycleArbiter arbiter;
     private final LocalWrites writes;
@@ -104,6 +108,10 @@ public final class LocalWriter implements StoreWriter {
     private void spinIfAlone(final LocalWrite write) {
         arbiter.afterCaller(true);
         for (int spins = writes.unfinishedCount() > 1 ? 0 : HANDOVER_SPINS; spins > 0 && !write.isDone(); spins--) {
+            // The scheduler often wakes the engine's thread on this core, where spinning only delays it. A virtual thread would lose its carrier.
+            if (spins % SPINS_PER_YIELD == 1 && !VirtualThreads.isCurrent() && !backoff.tryYield()) {
+                return;
+            }
             Thread.onSpinWait();
         }
     }
