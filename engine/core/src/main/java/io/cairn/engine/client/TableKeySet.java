@@ -3,6 +3,7 @@ package io.cairn.engine.client;
 
 import java.util.Comparator;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 
@@ -19,6 +20,11 @@ final class TableKeySet<K, V> extends TableMapViews.SetView<K, V, K> implements 
     @Override
     public Iterator<K> iterator() {
         return map.keyIterator();
+    }
+
+    @Override
+    List<K> toList() {
+        return map.keyList();
     }
 
     @Override

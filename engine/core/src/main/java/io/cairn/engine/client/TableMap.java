@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -324,6 +325,16 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
 
     Iterator<Row> rowIterator() {
         return PagedIterator.ofRows(range(), table.raw()::page);
+    }
+
+    /** Returns the keys of one state. */
+    List<K> keyList() {
+        return table.raw().scanKeys(range()).stream().map(table::decodeKey).toList();
+    }
+
+    /** Returns the rows of one state. */
+    List<Row> rowList() {
+        return table.raw().scan(range());
     }
 
     Map.Entry<K, V> decode(final Row row) {

@@ -6,6 +6,7 @@ import java.util.AbstractCollection;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Spliterator;
@@ -82,6 +83,19 @@ final class TableMapViews {
             this.map = map;
         }
 
+        /** Returns the elements of one state, which the iterator does not. */
+        abstract List<E> toList();
+
+        @Override
+        public Object[] toArray() {
+            return toList().toArray();
+        }
+
+        @Override
+        public <T> T[] toArray(final T[] array) {
+            return toList().toArray(array);
+        }
+
         @Override
         public Spliterator<E> spliterator() {
             return PagedIterator.spliteratorOf(iterator(), Spliterator.DISTINCT);
@@ -111,6 +125,11 @@ final class TableMapViews {
         @Override
         public Iterator<Map.Entry<K, V>> iterator() {
             return new ViewIterator<>(map.rowIterator(), row -> new WritingEntry<>(map, row, map.decode(row)), map::deleteRow);
+        }
+
+        @Override
+        List<Map.Entry<K, V>> toList() {
+            return map.rowList().stream().<Map.Entry<K, V>>map(row -> new WritingEntry<>(map, row, map.decode(row))).toList();
         }
 
         @Override
@@ -148,6 +167,20 @@ final class TableMapViews {
         @Override
         public Iterator<V> iterator() {
             return new ViewIterator<>(map.rowIterator(), row -> map.decode(row).getValue(), map::deleteRow);
+        }
+
+        private List<V> toList() {
+            return map.rowList().stream().map(row -> map.decode(row).getValue()).toList();
+        }
+
+        @Override
+        public Object[] toArray() {
+            return toList().toArray();
+        }
+
+        @Override
+        public <T> T[] toArray(final T[] array) {
+            return toList().toArray(array);
         }
 
         @Override

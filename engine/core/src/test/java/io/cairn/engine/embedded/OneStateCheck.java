@@ -119,6 +119,9 @@ final class OneStateCheck {
         assertValues(ROWS - 2, typed.scan(KeyRange.all()).stream().map(Map.Entry::getValue).toList());
         assertValues(ROWS - 4, typed.multiGet(lastingKeys()));
         assertKeys(typed.scanKeys(KeyRange.all()));
+        assertKeys(new ArrayList<>(typed.asMap().keySet()));
+        assertValues(ROWS - 2, new ArrayList<>(typed.asMap().values()));
+        assertValues(ROWS - 2, List.copyOf(typed.asMap().entrySet()).stream().map(Map.Entry::getValue).toList());
         assertEquals(ROWS - 2, table.count());
         table.store().runTransaction(tx -> {
             final Transaction unchecked = tx.table(table).unchecked();
