@@ -52,7 +52,8 @@ public final class CountersView implements AutoCloseable {
      * @throws StatusException if the file is missing, or is not a counters file of a supported version.
      */
     public static CountersView open(final Path file) {
-        if (!Files.isRegularFile(file)) {
+        // Behind a directory that this user may not enter, the file is neither known to exist nor to be missing.
+        if (Files.exists(file) ? !Files.isRegularFile(file) : Files.notExists(file)) {
             throw new StatusException(
                 "no counters file " + file + "; name the data directory of a node, or the directory that its counters.dir names");
         }

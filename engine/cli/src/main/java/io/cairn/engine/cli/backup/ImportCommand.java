@@ -12,6 +12,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.export.ExportReader;
 import io.cairn.engine.export.Importer;
 import io.cairn.engine.export.InvalidExportException;
+import io.cairn.fsm.ApplyStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -109,8 +110,10 @@ public final class ImportCommand extends Subcommand implements Runnable {
             try {
                 root.console().printLine(ExportCommand.describe(importer.run(reader), isSalvaged, root.isJson()));
             } catch (final IOException | KeyValueException | IllegalArgumentException | CliFailure ex) {
+                final boolean isRepeatable = !(ex instanceof KeyValueException refusal && refusal.status() == ApplyStatus.UNIQUE_INDEX);
                 throw new CliFailure(name + ": the import stopped after " + importer.writtenRows() + (rows < 0 ? "" : " of " + rows) +
-                    " rows, and can be repeated with --merge: " + (target.isServing() ? ex.getMessage() : target.stopReason()));
+                    (isRepeatable ? " rows, and can be repeated with --merge: " : " rows, and needs an empty store or a table without the index: ") +
+                    (target.isServing() ? ex.getMessage() : target.stopReason()));
             }
         }
     }
