@@ -78,6 +78,23 @@ final class LastSyncDamageTest {
         assertRefusedByEveryReader(MARKS_LOST);
     }
 
+    @Test
+    void shouldRefuseTheMarksOfALaterSegmentWhichNoRecyclingExplains() {
+        fillAndKill(ForceMethod.MSYNC_RANGE, true);
+        LogFixture.loseNoteOfFsyncs(disk, DIR);
+        try (SimulatedStorageIo copy = disk.afterProcessCrash()) {
+            final LogFixture later = new LogFixture(DIR, copy);
+            later.open();
+            for (long index = lastIndex + 1; index <= 3 * lastIndex; index++) {
+                later.appendAll(index, index, 1);
+                later.log.force();
+            }
+            final Path newest = copy.files().stream().filter(file -> SegmentNames.isActive(file.getFileName().toString())).max(Path::compareTo).get();
+            overwrite(MARKS_OFFSET, Arrays.copyOf(Arrays.copyOfRange(copy.bytesOf(newest), MARKS_OFFSET, RECORDS_OFFSET), 2 * PAGE_LENGTH));
+        }
+        assertRefusedByEveryReader(MARKS_LOST);
+    }
+
     /** An earlier version left this if the power failed after it had named a recycled segment, and before the first fsync of its entries. */
     @Test
     void shouldOpenANamedSegmentThatStillHasTheMarksOfItsEarlierUse() {
