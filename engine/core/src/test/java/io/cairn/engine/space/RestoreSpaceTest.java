@@ -120,7 +120,7 @@ final class RestoreSpaceTest {
             }
             origin.overwrite(300, 50);
             final Backup copy = EngineInternals.newBackup(origin.disks[leader], Path.of("/backup"));
-            copy.take(VolumeRig.DATA);
+            copy.allowStale(memberCount > 1).take(VolumeRig.DATA);
 
             final Backup.Restored restored = copy.restore(target.context(target.disks[0]));
             final EngineContext context = target.context(target.disks[0]);
