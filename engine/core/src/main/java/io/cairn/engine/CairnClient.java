@@ -411,7 +411,7 @@ public final class CairnClient implements AutoCloseable {
 
     private EmbeddedClient newLink(final LinkKind kind) {
         requireOpen();
-        return new EmbeddedClient(agent.newLink(kind, isInvoker ? this::doWork : CairnClient::noOp, isInvoker), null).beside(stores);
+        return stores.guard(new EmbeddedClient(agent.newLink(kind, isInvoker ? this::doWork : CairnClient::noOp, isInvoker), null));
     }
 
     private static void noOp() {
