@@ -173,8 +173,9 @@ final class IndexApiTest {
         final KeyValueException refusal = assertThrows(KeyValueException.class, () -> blobs.by(bySize).deleteRange(KeyRange.all()));
         assertTrue(refusal.getMessage().contains("atMost"), refusal.getMessage());
         assertEquals(500, blobs.count());
-        assertEquals(2, blobs.by(bySize).deleteRange(KeyRange.all().reversed().atMost(2)));
-        assertEquals(498, blobs.deleteRange(KeyRange.all()));
+        assertEquals(1, blobs.by(bySize).deleteRange(KeyRange.all().reversed().atMost(1)));
+        assertEquals(2, blobs.by(bySize).deleteRange(KeyRange.all().atMost(2)));
+        assertEquals(497, blobs.deleteRange(KeyRange.all()));
     }
 
     @Test

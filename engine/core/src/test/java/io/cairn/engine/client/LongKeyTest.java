@@ -62,7 +62,7 @@ final class LongKeyTest {
         }
         try (StorageEngine engine = launch(); KeyValueStore store = engine.keyValueStore()) {
             read(store);
-            removeAndExpire(store, engine::subscribe);
+            removeAndExpire(store, index -> engine.subscribe(index).requireHistory(engine.historyId()));
         }
     }
 
@@ -74,7 +74,7 @@ final class LongKeyTest {
                 awaitFeatureLevel(store);
                 write(store);
                 read(store);
-                removeAndExpire(store, client::subscribe);
+                removeAndExpire(store, index -> client.subscribe(index).requireHistory(client.historyId()));
             }
         }
     }

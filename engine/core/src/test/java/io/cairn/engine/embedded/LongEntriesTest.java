@@ -216,12 +216,14 @@ final class LongEntriesTest {
     }
 
     @Test
-    void shouldFailACountAtItsTimeoutWhileAnotherLongReadRuns() {
+    void shouldFailACountAtItsTimeoutWhileOtherLongReadsTakeAllThreads() {
         open();
         final CompletableFuture<Void> finished = new CompletableFuture<>();
         final StoreGroup group = ((EmbeddedTable)store).group();
         final StoreCalls limited = group.connections.newStoreCalls().withTimeout(TimeUnit.MILLISECONDS.toNanos(20));
-        group.connections.longReads.trySubmit(finished::join);
+        for (int i = 0; i < 16; i++) {
+            group.connections.longReads.trySubmit(finished::join);
+        }
         try {
             final CompletableFuture<Long> count =
                 limited.readBeside(true, CompletableFuture.completedFuture(new StoreCalls.FirstReply<Long>(1, null)), index -> index, null);
