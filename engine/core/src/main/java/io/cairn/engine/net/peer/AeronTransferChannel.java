@@ -2,11 +2,11 @@ package io.cairn.engine.net.peer;
 
 import io.aeron.Aeron;
 import io.aeron.ExclusivePublication;
-import io.aeron.FragmentAssembler;
 import io.aeron.Image;
 import io.aeron.Publication;
 import io.aeron.Subscription;
 import io.aeron.driver.Receiver;
+import io.aeron.logbuffer.ControlledFragmentHandler.Action;
 import io.aeron.logbuffer.FragmentHandler;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
@@ -35,14 +35,13 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * A message of a session that the Sequencer has not seen yet is dropped, and the transfer resends it.
  */
 final class AeronTransferChannel implements TransferChannel, AutoCloseable {
-    private static final int ASSEMBLED_LENGTH_MIN = 1 << 16;
     private static final int ENDED = 1;
     /** Maximum length of the header that precedes a transfer message's data. */
     private static final int PREFIX_LENGTH_MAX = 1_024;
 
     private final TransportChannels channels;
     private final int selfId;
-    private final FragmentAssembler assembler;
+    private final ImageAssemblers assemblers = new ImageAssemblers(this::onMessage);
     private final FragmentHandler handler;
     /** Null if members do not authenticate with a shared secret. */
     private final PeerAuthenticator authenticator;
@@ -68,8 +67,6 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         this.channels = channels;
         this.selfId = selfId;
         this.authenticator = authenticator;
-        final FragmentHandler whole = authenticator == null ? this::onMessage : this::verifyAndDeliver;
-        assembler = new FragmentAssembler(whole, ASSEMBLED_LENGTH_MIN, true);
         handler = this::onFragment;
     }
 
@@ -122,9 +119,10 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     public int poll(final Receiver to, final int limit) {
         final Subscription from = subscription;
         if (from != polledSubscription) {
-            assembler.clear();
+            assemblers.clear();
             polledSubscription = from;
         }
+        assemblers.freeClosed();
         receiver = to;
         final int work = tls == null ? 0 : tls.transfers().doWork(publications, to, System.nanoTime());
         return work + (from == null ? 0 : from.poll(handler, limit));
@@ -143,24 +141,29 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
             (AuthenticatedStream.hasMacHeader(buffer, offset, length) ? authenticator.snapshots().verifyFirstFragment(buffer, offset, length) :
                 authenticator.acceptsWithoutMac(authenticator.snapshots()));
         if (isKept && !isTlsRequired) {
-            assembler.onFragment(buffer, offset, length, header);
+            assemblers.onFragment(buffer, offset, length, header);
         }
     }
 
-    private void verifyAndDeliver(final DirectBuffer buffer, final int offset, final int length, final Header header) {
+    private Action onMessage(final DirectBuffer buffer, final int offset, final int length, final Header header) {
+        if (authenticator == null) {
+            receiver.onTransfer(buffer, offset, length);
+        } else {
+            verifyAndDeliver(buffer, offset, length);
+        }
+        return Action.CONTINUE;
+    }
+
+    private void verifyAndDeliver(final DirectBuffer buffer, final int offset, final int length) {
         final AuthenticatedStream stream = authenticator.snapshots();
         if (!AuthenticatedStream.hasMacHeader(buffer, offset, length)) {
             if (authenticator.acceptsWithoutMac(stream)) {
-                onMessage(buffer, offset, length, header);
+                receiver.onTransfer(buffer, offset, length);
             }
         } else if (stream.verify(buffer, offset, length, null, 0)) {
             stream.accept();
-            onMessage(buffer, offset + AuthenticatedStream.MAC_HEADER_LENGTH, length - AuthenticatedStream.MAC_HEADER_LENGTH, header);
+            receiver.onTransfer(buffer, offset + AuthenticatedStream.MAC_HEADER_LENGTH, length - AuthenticatedStream.MAC_HEADER_LENGTH);
         }
-    }
-
-    private void onMessage(final DirectBuffer buffer, final int offset, final int length, final Header header) {
-        receiver.onTransfer(buffer, offset, length);
     }
 
     @Override
@@ -221,6 +224,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     @Override
     public void close() {
         closeLinks();
+        assemblers.clear();
         CloseHelper.close(subscription);
     }
 

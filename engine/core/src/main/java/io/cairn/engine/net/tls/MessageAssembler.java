@@ -1,7 +1,7 @@
 package io.cairn.engine.net.tls;
 
+import io.cairn.wal.io.NativeMemory;
 import org.agrona.BitUtil;
-import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -37,7 +37,8 @@ final class MessageAssembler {
             throw new SSLException("a message of " + length + " bytes exceeds the limit of " + lengthMax);
         }
         if (length > buffer.capacity()) {
-            buffer.wrap(BufferUtil.allocateDirectAligned(Math.max(CAPACITY_MIN, BitUtil.findNextPositivePowerOfTwo(length)), Long.BYTES));
+            free();
+            buffer.wrap(NativeMemory.allocate(Math.max(CAPACITY_MIN, BitUtil.findNextPositivePowerOfTwo(length))));
         }
         final int count = Math.min(length - filled, plaintext.remaining());
         buffer.putBytes(filled, plaintext.array(), plaintext.position(), count);
@@ -61,5 +62,10 @@ final class MessageAssembler {
         lengthBytes = 0;
         length = 0;
         filled = 0;
+    }
+
+    /** Returns the buffer's memory to the system, which erases the message in it. */
+    void free() {
+        NativeMemory.release(buffer.byteBuffer());
     }
 }

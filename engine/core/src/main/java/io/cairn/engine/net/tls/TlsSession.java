@@ -58,6 +58,8 @@ public final class TlsSession implements AutoCloseable {
     private int handshakeBytes;
     private boolean needsStep;
     private boolean isOpen;
+    private boolean isClosed;
+    private boolean isDelivering;
     private int sentFrames;
     private int receivedFrames;
     private long deliveredCount;
@@ -102,12 +104,25 @@ public final class TlsSession implements AutoCloseable {
     /** Advances the handshake and passes complete messages to the handler. Returns the amount of work done. */
     public int poll(final Handler handler) {
         int work = isOpen ? 0 : advanceHandshake();
-        while (isOpen() && assemble() && handler.onMessage(message.buffer(), message.length())) {
+        while (isOpen() && !isClosed && assemble() && deliver(handler)) {
             message.clear();
             deliveredCount++;
             work++;
         }
         return work;
+    }
+
+    /** The handler may close the session and go on reading its message, so the buffer is freed only afterwards. */
+    private boolean deliver(final Handler handler) {
+        isDelivering = true;
+        try {
+            return handler.onMessage(message.buffer(), message.length());
+        } finally {
+            isDelivering = false;
+            if (isClosed) {
+                message.free();
+            }
+        }
     }
 
     private int advanceHandshake() {
@@ -299,9 +314,13 @@ public final class TlsSession implements AutoCloseable {
         return handshake.peerSubject();
     }
 
-    /** Makes the service forget this session. */
+    /** Makes the service forget this session, and frees the buffer of received messages. No more are delivered. */
     @Override
     public void close() {
         handshake.abandon();
+        isClosed = true;
+        if (!isDelivering) {
+            message.free();
+        }
     }
 }

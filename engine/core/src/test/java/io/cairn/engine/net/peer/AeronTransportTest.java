@@ -16,6 +16,7 @@ import io.cairn.engine.net.tls.TlsService;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Message;
+import io.cairn.wal.io.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -40,6 +41,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * Real drivers, invoked by the test's thread, over shared memory and over UDP on the loopback.
@@ -92,6 +94,8 @@ final class AeronTransportTest {
             .clientLivenessTimeoutNs(60_000_000_000L)
             .publicationUnblockTimeoutNs(120_000_000_000L)
             .imageLivenessTimeoutNs(60_000_000_000L)
+            .publicationLingerTimeoutNs(100_000_000L)
+            .timerIntervalNs(50_000_000L)
             .publicationConnectionTimeoutNs(connectionTimeoutNs)
             .dirDeleteOnStart(true)
             .dirDeleteOnShutdown(true));
@@ -332,6 +336,69 @@ final class AeronTransportTest {
                 return true;
             }, 10);
         }
+    }
+
+    /** A freed buffer stays readable, and holds zeros. */
+    @ParameterizedTest
+    @EnumSource(Way.class)
+    void shouldFreeTheBuffersOfLongMessagesWhenTheirSenderHasGone(final Way way) {
+        assumeTrue(NativeMemory.hasNativeCode());
+        launch(way, 2);
+        final AeronTransport leader = transports.get(0);
+        final AeronTransport follower = transports.get(1);
+        final RecordRun run = new Records().add(1, 3, 100_000).run();
+        final UnsafeBuffer entries = new UnsafeBuffer(0, 0);
+        final UnsafeBuffer chunk = new UnsafeBuffer(0, 0);
+        final Runnable poll = () -> {
+            assertFalse(Thread.currentThread().isInterrupted(), "timed out");
+            work();
+            follower.transferChannel().poll((buffer, offset, length) -> chunk.wrap(buffer, offset + Long.BYTES, length - Long.BYTES), 10);
+            follower.poll((message, records) -> {
+                entries.wrap(records.buffer());
+                return true;
+            }, 10);
+        };
+        boolean isAppendSent = false;
+        boolean isChunkSent = false;
+        while (entries.capacity() == 0 || chunk.capacity() == 0) {
+            isAppendSent = isAppendSent || leader.send(message(Message.APPEND, 0, 1, 3), run);
+            isChunkSent = isChunkSent || leader.transferChannel().send(1, new UnsafeBuffer(new byte[8]), Long.BYTES, run.buffer(), 0, run.length());
+            leader.poll((message, records) -> true, 10);
+            leader.transferChannel().poll((buffer, offset, length) -> { }, 10);
+            poll.run();
+        }
+        poll.run();
+        assertEquals(run.buffer(), entries);
+        assertEquals(run.buffer(), chunk);
+        transports.remove(0).close();
+        clients.remove(0).close();
+        while (entries.getLong(run.length() / 2) != 0 || chunk.getLong(run.length() / 2) != 0) {
+            poll.run();
+        }
+    }
+
+    @Test
+    void shouldFreeTheBuffersOfLongMessagesOverTls() {
+        ca = new TestCa("ca");
+        shouldFreeTheBuffersOfLongMessagesWhenTheirSenderHasGone(Way.UDP);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Way.class)
+    void shouldGiveALongMessageAgainThatWasNotTaken(final Way way) {
+        launch(way, 2);
+        final RecordRun run = new Records().add(1, 3, 100_000).run();
+        send(transports.get(0), message(Message.APPEND, 0, 1, 7), run);
+        send(transports.get(0), message(Message.APPEND, 0, 1, 8), run);
+        final List<String> seen = new ArrayList<>();
+        while (seen.size() < 4) {
+            work();
+            transports.get(1).poll((message, records) -> {
+                seen.add(message.term + (run.buffer().equals(records.buffer()) ? "" : " differs"));
+                return seen.size() > 2;
+            }, 10);
+        }
+        assertEquals(List.of("7", "7", "7", "8"), seen);
     }
 
     /** What cannot be appended, say, must stop the member. */
