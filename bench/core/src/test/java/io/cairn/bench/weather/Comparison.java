@@ -58,6 +58,9 @@ final class Comparison {
     }
 
     private Verdict compare(final Scenario scenario) throws IOException {
+        if (scenario.condition() == Condition.CPU_LIMIT) {
+            return judgeAlone(scenario);
+        }
         final List<Outcome> outcomes = new ArrayList<>();
         for (final Build release : releases) {
             outcomes.add(measure(scenario, release, release.name()));
@@ -65,7 +68,7 @@ final class Comparison {
         final List<String> cells = new ArrayList<>(outcomes.stream().map(Comparison::cell).toList());
         final List<Verdict> verdicts;
         if (scenario.condition() == Condition.ROLLING_UPGRADE) {
-            verdicts = outcomes.stream().map(Verdict::ofUpgrade).toList();
+            verdicts = outcomes.stream().map(Verdict::alone).toList();
             cells.add("");
         } else {
             final Outcome current = measure(scenario, today, "today");
@@ -74,6 +77,14 @@ final class Comparison {
         }
         printRow(scenario.label(), cells, verdicts.stream().map(Comparison::words).collect(Collectors.joining(", ")));
         return Collections.max(verdicts);
+    }
+
+    /** For a condition that today's jars must pass whatever the releases do. */
+    private Verdict judgeAlone(final Scenario scenario) throws IOException {
+        final Outcome outcome = measure(scenario, today, "today");
+        final Verdict verdict = Verdict.alone(outcome);
+        printRow(scenario.label(), Stream.concat(releases.stream().map(release -> ""), Stream.of(cell(outcome))).toList(), words(verdict));
+        return verdict;
     }
 
     private Outcome measure(final Scenario scenario, final Build build, final String name) throws IOException {

@@ -18,6 +18,7 @@ enum Condition {
     PAUSES(Pauses::new, Topology.values()),
     SMALL_VOLUME(SmallVolume::new, Topology.values()),
     SMALL_SHM(SmallSharedMemory::new, Topology.CLUSTER),
+    CPU_LIMIT(CpuLimit::new, Topology.CLUSTER),
     ROLLING_UPGRADE(RollingUpgrade::new, Topology.CLUSTER);
 
     private final Supplier<Fault> fault;

@@ -9,12 +9,12 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 /**
  * One kind of bad weather. Its methods are called in this order. An {@link IOException} means that the fault could not be set up. It need not clean
- * up, because {@link TrialProcess} does.
+ * up within the trial's namespaces, because {@link TrialProcess} does.
  */
 interface Fault {
     long DURATION_NS = SECONDS.toNanos(8);
 
-    /** Changes how the trial's JVM is started. Only this method runs in the comparison's process. */
+    /** Changes how the trial's JVM is started. Only this method and {@link #cleanUp} run in the comparison's process. */
     default void wrap(final ProcessBuilder trial, final Path directory) throws IOException {
     }
 
@@ -41,5 +41,9 @@ interface Fault {
     /** Returns true if a correct store may fail calls during the fault, or stop so that it gets restarted. */
     default boolean allowsOutage() {
         return false;
+    }
+
+    /** Removes what {@link #wrap} has made outside the trial's directory, once the trial's processes have ended. */
+    default void cleanUp(final Path directory) throws IOException {
     }
 }

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /** What a trial deploys, and where. A {@link Fault} changes it before the store starts. Owned by the trial's main thread. */
@@ -28,6 +29,10 @@ final class Setup {
     final Map<String, String> settings = new TreeMap<>();
     /** What carries the members' traffic, or null if they talk directly. */
     Relay relay;
+    /** For each member, the words before its command. */
+    IntFunction<List<String>> launcher = id -> List.of();
+    /** The members' JVM flag that selects the compilers, or nothing for the default ones. */
+    String compilers = "-XX:TieredStopAtLevel=1";
 
     Setup(final Topology topology, final Build build, final Build today, final Path directory, final Path logs) {
         this.topology = topology;

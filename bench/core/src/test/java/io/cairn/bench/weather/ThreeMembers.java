@@ -39,7 +39,7 @@ final class ThreeMembers implements Deployment {
     ThreeMembers(final Setup setup) throws IOException {
         this.setup = setup;
         addresses = setup.ids().mapToObj(id -> "127.0.0.1:" + (FIRST_PORT + 10 * id)).toList();
-        final CairnClientContext client = new CairnClientContext().cluster(String.join(",", addresses));
+        final CairnClientContext client = new CairnClientContext().cluster(cluster());
         boundAddresses = setup.relay == null ? addresses : addresses.stream().map(setup.relay::addMember).toList();
         for (int id = 0; id < members.length; id++) {
             start(id, setup.build);
@@ -56,15 +56,24 @@ final class ThreeMembers implements Deployment {
             command.addAll(List.of("--bind", boundAddresses.get(id), "--mtu", Integer.toString(NetworkPath.MTU)));
         }
         setup.settings.forEach((key, value) -> command.addAll(List.of("--set", key + '=' + value)));
+        command.addAll(0, setup.launcher.apply(id));
         members[id] = new MemberProcess("member", id, command, setup.logs);
         members[id].start();
     }
 
-    private static List<String> cairn(final Build build, final String... arguments) throws IOException {
+    private List<String> cairn(final Build build, final String... arguments) throws IOException {
         final List<String> command = new ArrayList<>(List.of("env", "CAIRN_CLASSPATH=" + build.classPath(),
-            "CAIRN_JVM_OPTS=-XX:TieredStopAtLevel=1 -Xmx256m -Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"), build.launcher()));
+            "CAIRN_JVM_OPTS=" + setup.compilers + " -Xmx256m -Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"), build.launcher()));
         command.addAll(List.of(arguments));
         return command;
+    }
+
+    String cluster() {
+        return String.join(",", addresses);
+    }
+
+    MemberProcess member(final int id) {
+        return members[id];
     }
 
     /** Restarts the members on today's jars, each when the one before has caught up, and the leader last. */
@@ -96,7 +105,7 @@ final class ThreeMembers implements Deployment {
 
     @Override
     public void compact() throws IOException {
-        Programs.require(cairn(setup.build, "compact", "--cluster", String.join(",", addresses)).toArray(String[]::new));
+        Programs.require(cairn(setup.build, "compact", "--cluster", cluster()).toArray(String[]::new));
     }
 
     @Override

@@ -30,7 +30,8 @@ final class TrialProcess {
     static Outcome run(final Scenario scenario, final Build build, final Build today, final Path logs) throws IOException {
         final Path directory = Files.createTempDirectory("cairn-weather").toRealPath();
         final Path log = Files.createDirectories(logs).resolve("trial.log");
-        final Thread hook = new Thread(() -> cleanUp(directory));
+        final Fault fault = scenario.condition().newFault();
+        final Thread hook = new Thread(() -> cleanUp(fault, directory));
         Runtime.getRuntime().addShutdownHook(hook);
         try {
             final Path temporary = Files.createDirectory(directory.resolve(Setup.TEMPORARY));
@@ -40,7 +41,7 @@ final class TrialProcess {
             Stream.of(scenario.label(), build.checkout(), today.checkout(), directory, logs).map(Object::toString).forEach(command::add);
             final ProcessBuilder trial = new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-            scenario.condition().newFault().wrap(trial, directory);
+            fault.wrap(trial, directory);
             trial.command().addAll(0, ISOLATION);
             final int code = Programs.await(trial.start(), TIMEOUT.plusMinutes(1));
             final String output = new String(Files.readAllBytes(log), StandardCharsets.UTF_8);
@@ -49,17 +50,22 @@ final class TrialProcess {
         } catch (final IOException ex) {
             return Outcome.notRun("it cannot be set up: " + ex.getMessage());
         } finally {
-            cleanUp(directory);
+            cleanUp(fault, directory);
             Runtime.getRuntime().removeShutdownHook(hook);
         }
     }
 
     /** {@code unshare} must end last. If a FUSE server were the last user of the mounts, it would wait for itself to unmount them. */
-    private static void cleanUp(final Path directory) {
+    private static void cleanUp(final Fault fault, final Path directory) {
         ProcessHandle.current().children().forEach(unshare -> {
             unshare.children().forEach(ProcessHandle::destroyForcibly);
             unshare.onExit().completeOnTimeout(unshare, 30, SECONDS).join();
         });
+        try {
+            fault.cleanUp(directory);
+        } catch (final IOException ex) {
+            System.err.println(".ci/compat: a trial could not be cleaned up: " + ex);
+        }
         if (!Programs.succeeds(TIMEOUT, List.of("rm", "-rf", directory.toString()))) {
             System.err.println(".ci/compat: " + directory + " could not be removed");
         }

@@ -23,9 +23,9 @@ enum Verdict {
         return today.status() == Outcome.Status.OK ? PASSED : BOTH_FAIL;
     }
 
-    /** An upgrade runs both builds at once, so it is compared with a store that completes all that is offered. */
-    static Verdict ofUpgrade(final Outcome upgrade) {
-        return of(new Outcome(Outcome.Status.OK, upgrade.offered(), upgrade.offered(), 0, 0, ""), upgrade);
+    /** Compares an outcome that has no counterpart, such as that of an upgrade, with a store that completes all that is offered. */
+    static Verdict alone(final Outcome outcome) {
+        return of(new Outcome(Outcome.Status.OK, outcome.offered(), outcome.offered(), 0, 0, ""), outcome);
     }
 
     boolean isAccepted() {

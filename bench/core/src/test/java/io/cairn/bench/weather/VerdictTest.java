@@ -51,8 +51,8 @@ final class VerdictTest {
 
     @Test
     void shouldJudgeAnUpgradeByWhatWasOffered() {
-        assertEquals(Verdict.PASSED, Verdict.ofUpgrade(ok(1_000)));
-        assertEquals(Verdict.UNDER_HALF, Verdict.ofUpgrade(ok(999)));
-        assertEquals(Verdict.FAILED, Verdict.ofUpgrade(outcome(Outcome.Status.ERRORS, 1_999)));
+        assertEquals(Verdict.PASSED, Verdict.alone(ok(1_000)));
+        assertEquals(Verdict.UNDER_HALF, Verdict.alone(ok(999)));
+        assertEquals(Verdict.FAILED, Verdict.alone(outcome(Outcome.Status.ERRORS, 1_999)));
     }
 }
