@@ -20,6 +20,17 @@ package io.cairn.engine.raft;
  * to date, it is <i>drafted</i>: it campaigns, replicates its log, and transfers leadership ({@link SickMember}). This is safe because, as with a
  * removed member, its own vote is not counted in the quorum that elects it. A drafted member always starts with PreVote, which a majority grants only
  * for a term that its former incarnation cannot have won.
+ *
+ * <p>A member that is not a voter in its own configuration is drafted too, if it must refuse a candidate that counts it as one. Otherwise a majority
+ * could be up and elect nobody:
+ * <ol>
+ * <li>Leader A of voters A, B and C appends the entry that makes learner D a voter. The entry reaches nobody.</li>
+ * <li>B elects C, whose first entry reaches only D. C fails.</li>
+ * <li>A needs D's vote, but D's log is newer. B needs A's vote, but A's log is newer. Only D can win.</li>
+ * </ol>
+ *
+ * <p>Drafting changes who may ask for votes, not whose votes count. The winner's log is as up to date as those of a quorum of its configuration, so
+ * it has every committed entry. A leader that is not a voter hands over once an entry of its term is committed ({@link Leader#isRemoved}).
  */
 final class Elections {
     private static final int CAMPAIGN_DELAY_TIMEOUTS = 4;
@@ -53,10 +64,10 @@ final class Elections {
     /** True if the current round is a PreVote round. Meaningful only for a candidate. */
     private boolean isPreVoting;
     /**
-     * True if this member has no vote, but must campaign because a candidate that needs every voter has an older log. Cleared when it starts an
+     * True if a candidate with an older log has needed this member, which must then campaign even if it has no vote. Cleared when it starts an
      * election or hears from a leader.
      */
-    private boolean mustCampaignWithoutVote;
+    private boolean isDrafted;
 
     Elections(final RaftState state, final Outbox outbox) {
         this.state = state;
@@ -110,14 +121,12 @@ final class Elections {
         if (state.isHardStatePending || state.isLeader()) {
             return false;
         }
-        if (!state.hasHardState() && !mustCampaignWithoutVote) {
-            return false;
-        }
-        return state.isElectable() && state.log.isConfigurationKnown() && !state.isRetiring();
+        final boolean isEligible = state.hasHardState() && state.isElectable() || isDrafted && !state.isRemovalCommitted();
+        return isEligible && state.log.isConfigurationKnown() && !state.isRetiring();
     }
 
     void onLeaderContact() {
-        mustCampaignWithoutVote = false;
+        isDrafted = false;
         state.needsAllVoters = false;
         leaderContactNs = state.nowNs;
         restartTimer();
@@ -145,7 +154,8 @@ final class Elections {
     void campaign() {
         restartTimer();
         state.needsAllVoters = state.role == Role.CANDIDATE && Quorum.isQuorum(state.membership, grantedVoters);
-        if (state.hasHardState() && (isQuorumAlone() || !state.settings.isPreVote)) {
+        final boolean hasVote = state.hasHardState() && state.membership.isVoter(state.selfId);
+        if (hasVote && (isQuorumAlone() || !state.settings.isPreVote)) {
             startElection(false);
             return;
         }
@@ -172,7 +182,7 @@ final class Elections {
         votedNs = state.nowNs;
         isPreVoting = false;
         isTransferElection = isTransfer;
-        mustCampaignWithoutVote = false;
+        isDrafted = false;
         clearVotes();
         if (!isVoteRequestDeferred) {
             requestVotes();
@@ -216,14 +226,13 @@ final class Elections {
      * date.
      */
     private long abstentionTerm(final Message request) {
-        if (mayVoteFor(request)) {
-            return 0;
-        }
-        if (state.isUpToDate(request.logIndex, request.logTerm)) {
-            return request.term;
-        }
-        mustCampaignWithoutVote |= request.needsAllVoters;
-        return 0;
+        return !mayVoteFor(request) && state.isUpToDate(request.logIndex, request.logTerm) ? request.term : 0;
+    }
+
+    /** Drafts this member if its log is newer than that of a candidate which would count its vote or needs its abstention. */
+    private void draftIfNewer(final Message request) {
+        final boolean isNeeded = mayVoteFor(request) || request.needsAllVoters;
+        isDrafted |= isNeeded && !state.isUpToDate(request.logIndex, request.logTerm);
     }
 
     /** Records a granted vote and returns true if the election is won. */
@@ -287,6 +296,7 @@ final class Elections {
         }
         final boolean grants =
             message.term > state.term && mayVoteFor(message) && state.isUpToDate(message.logIndex, message.logTerm);
+        draftIfNewer(message);
         outbox.preVoteResponse(message.from, grants ? message.term : state.term, grants, abstentionTerm(message));
     }
 
@@ -317,6 +327,7 @@ final class Elections {
             votedNs = state.nowNs;
             restartTimer();
         }
+        draftIfNewer(message);
         outbox.voteResponse(message.from, grants, abstentionTerm(message));
     }
 

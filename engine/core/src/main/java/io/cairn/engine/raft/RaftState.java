@@ -202,6 +202,11 @@ final class RaftState {
         return membership.isVoter(selfId) || voterRemovedIndex > commitIndex;
     }
 
+    /** Returns true if a committed configuration leaves this member out. A quorum of its voters has that entry, so no election needs this log. */
+    boolean isRemovalCommitted() {
+        return !membership.isMember(selfId) && configurationIndex <= commitIndex;
+    }
+
     void becomeFollower(final int leader) {
         role = membership.isVoter(selfId) ? Role.FOLLOWER : Role.LEARNER;
         leaderId = leader;

@@ -2,6 +2,8 @@ package io.cairn.engine.raft;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -481,6 +483,71 @@ final class MembershipTest {
         cluster.run(2_000);
         assertEquals(Membership.of(1), cluster.member(1).core.membership());
         assertEquals(1, cluster.elect().id);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void shouldElectALeaderWhenOnlyALearnerHasALogThatCanWin(final boolean isPreVote, final boolean isDiskLost) {
+        final Cluster cluster = clusterWhoseLearnerHasTheNewestLog(isPreVote);
+        if (isDiskLost) {
+            final Member empty = new Member(2, Membership.of(0, 1, 2), Cluster.settings(2), cluster.nowNs);
+            empty.incarnation = 7;
+            empty.core.mayVote(false);
+            cluster.members.set(2, empty);
+        }
+        cluster.run(2_000);
+        final Member leader = cluster.elect();
+        assertTrue(leader.core.membership().isVoter(leader.id));
+        final long index = leader.propose(1);
+        cluster.run(100);
+        assertEquals(index, cluster.member(3).core.commitIndex());
+        assertEquals(Membership.of(0, 1, 2, 3), leader.core.membership());
+    }
+
+    @Test
+    void shouldNotCountTheVoteOfALearnerThatCampaigns() {
+        final Cluster cluster = clusterWhoseLearnerHasTheNewestLog(true);
+        cluster.isolate(1);
+        final long term = cluster.member(3).core.term();
+        cluster.run(2_000);
+        assertEquals(Role.CANDIDATE, cluster.member(3).core.role());
+        assertEquals(term, cluster.member(3).core.term());
+        assertNull(cluster.leader());
+    }
+
+    @Test
+    void shouldNotLetAMemberCampaignThatKnowsItsRemovalToBeCommitted() {
+        final Cluster cluster = Cluster.of(4);
+        final Member removed = cluster.elect(0);
+        cluster.isolate(3);
+        removed.proposeChange(0b1110, NO_LEARNERS);
+        cluster.run(100);
+        cluster.heal();
+        cluster.isolate(1);
+        cluster.isolate(2);
+        cluster.run(1_000);
+        assertEquals(Role.CANDIDATE, cluster.member(3).core.role());
+        assertEquals(Role.LEARNER, removed.core.role());
+    }
+
+    /** Only member 0 has the entry that gives learner 3 a vote. Only member 3 has an entry of the next leader, 2, which is down. */
+    private static Cluster clusterWhoseLearnerHasTheNewestLog(final boolean isPreVote) {
+        final Cluster cluster = Cluster.of(3, settings -> settings.preVote(isPreVote));
+        final Member first = cluster.elect(0);
+        final Member learner = cluster.add(3, Membership.of(0, 1, 2), Cluster.settings(3).preVote(isPreVote));
+        cluster.lost = packet -> packet.entries().stream().anyMatch(entry -> entry.membership() != null && entry.membership().isJoint());
+        first.proposeChange(0b1111, NO_LEARNERS);
+        cluster.run(100);
+        assertTrue(first.core.membership().isJoint());
+        first.crash(99);
+        cluster.lost = packet -> packet.message().type == Message.APPEND && packet.message().to == 1;
+        final Member second = cluster.elect(2);
+        assertEquals(second.core.term(), learner.core.lastTerm());
+        assertEquals(Role.LEARNER, learner.core.role());
+        second.crash(99);
+        first.restart(cluster.nowNs);
+        cluster.lost = packet -> false;
+        return cluster;
     }
 
     @Test

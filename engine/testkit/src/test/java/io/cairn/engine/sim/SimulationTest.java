@@ -213,6 +213,13 @@ final class SimulationTest {
         runAll(Reduction.NONE, 12613116);
     }
 
+    /** A voter has an uncommitted entry that promotes a learner. Only that learner has entries of the next leader, which loses its disk. */
+    @Tag("full")
+    @Test
+    void shouldElectALeaderWhenOnlyALearnerHasALogThatCanWin() {
+        runAll(Reduction.NONE, 13684901);
+    }
+
     private static void runAll(final Reduction reduction, final long... seeds) {
         assertEquals(List.of(),
             LongStream.of(seeds).parallel().mapToObj(seed -> Simulate.failure(seed, reduction.without())).filter(Objects::nonNull).toList());
