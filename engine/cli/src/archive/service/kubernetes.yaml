@@ -33,8 +33,6 @@ spec:
   serviceName: cairn
   # Change the number here, not with kubectl scale, which the next kubectl apply would undo.
   replicas: 3
-  # A pause between the pods of a rolling update, in which the other members and the clients reconnect.
-  minReadySeconds: 15
   # No member becomes ready alone, so starting them in order would wait for ever.
   podManagementPolicy: Parallel
   selector:
@@ -102,6 +100,9 @@ spec:
             httpGet: {path: /ready, port: 9464}
             periodSeconds: 2
             timeoutSeconds: 2
+            # The pause between the pods of a rolling update or a drain, in which the other members and the clients reconnect.
+            # Before Kubernetes 1.34, a StatefulSet with parallel pod management rolls without waiting for its minimum ready time.
+            successThreshold: 10
           resources:
             requests: {cpu: "2", memory: 4Gi}
             # The heap and the page cache are sized from this limit, which /dev/shm counts against too.

@@ -51,7 +51,7 @@ final class RegistryRestartTest {
     private static final int MEMBERS = 3;
     private static final int CLIENTS = Integer.getInteger("registry.clients", 100);
     private static final Duration TIME_TO_LIVE = Duration.ofSeconds(10);
-    /** The {@code minReadySeconds} of the Kubernetes manifest. */
+    /** Just below the pause that the readiness probe of the Kubernetes manifest makes between two pods. */
     private static final Duration MIN_READY = Duration.ofSeconds(15);
 
     @TempDir
