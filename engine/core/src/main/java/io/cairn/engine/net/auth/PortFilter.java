@@ -27,6 +27,15 @@ public final class PortFilter {
         ASK
     }
 
+    /** Decides whether the driver may allocate for a new stream now. It is asked before a stream without a token takes a slot. */
+    @FunctionalInterface
+    public interface Gate {
+        Gate OPEN = (setup, sender, isTrusted, nowNs) -> Verdict.TAKE;
+
+        /** @param isTrusted true if the stream has an admission token, or needs none. */
+        Verdict admit(SetupFlyweight setup, InetSocketAddress sender, boolean isTrusted, long nowNs);
+    }
+
     /** Decides whether to admit a stream that has no admission token. */
     interface Admission {
         boolean admits(AdmittedStream stream, long nowNs);
@@ -55,7 +64,7 @@ public final class PortFilter {
     }
 
     /** Decides on a setup frame, by which a sender requests a stream. {@code length} is that of the whole datagram. */
-    public Verdict onSetup(final SetupFlyweight setup, final int length, final InetSocketAddress sender, final long nowNs) {
+    public Verdict onSetup(final SetupFlyweight setup, final int length, final InetSocketAddress sender, final Gate gate, final long nowNs) {
         if (!FrameChecker.isValidSetup(setup, length)) {
             return refuse();
         }
@@ -71,6 +80,10 @@ public final class PortFilter {
             }
             // Frames that are not trusted are checked against the first setup frame, so the driver must never see a second one.
             return known.isTrusted() ? accept(known, nowNs) : Verdict.DROP;
+        }
+        final Verdict atGate = gate.admit(setup, sender, hasToken, nowNs);
+        if (atGate != Verdict.TAKE) {
+            return atGate;
         }
         final AdmittedStream stream = new AdmittedStream(setup, sender, isAlwaysChecked, nowNs);
         if (hasToken) {

@@ -90,7 +90,6 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private DriverSockets sockets;
     /** Null unless the current driver runs in invoker mode. */
     private DatagramBurst burst;
-    private ClientBacklog backlog;
     /** The first of a member's ports, known before any is opened; 0 on a client. */
     private int basePort;
     private int mtuLength;
@@ -157,7 +156,6 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         try {
             driver = mode == DriverMode.EXTERNAL ? null : launchOrCleanUp();
             burst = mode == DriverMode.INVOKER ? new DatagramBurst(driver.sharedAgentInvoker().agent()) : null;
-            backlog = mode == DriverMode.INVOKER ? new ClientBacklog(driver.context(), sockets) : null;
             aeron = connect();
         } catch (final RuntimeException ex) {
             closeClientAndDriver();
@@ -214,13 +212,18 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     @Override
-    public PendingSetups pendingSetups() {
-        return sockets == null ? null : sockets.pendingSetups();
+    public RequestStreams requestStreams() {
+        return sockets == null ? null : sockets.requestStreams();
     }
 
     @Override
     public HeldImages heldImages() {
         return sockets == null ? null : sockets.heldImages();
+    }
+
+    @Override
+    public long clientPortPasses() {
+        return sockets == null ? -1 : sockets.clientPortPasses();
     }
 
     @Override
@@ -276,9 +279,6 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
                 turn = runDutyCycle(invoker, invoker.agent(), driver.context().errorHandler());
                 if (i == 0 && turn >= DatagramBurst.FULL_BYTES && isOnline) {
                     work += runDutyCycle(invoker, burst, driver.context().errorHandler());
-                }
-                if (isOnline) {
-                    turn += runDutyCycle(invoker, backlog, driver.context().errorHandler());
                 }
                 work += turn;
             }
@@ -386,7 +386,6 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         aeron = null;
         driver = null;
         burst = null;
-        backlog = null;
     }
 
     private boolean isDriverActive() {
@@ -437,6 +436,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
             .conductorIdleStrategy(idleStrategy(idle))
             .senderIdleStrategy(idleStrategy(idle))
             .receiverIdleStrategy(idleStrategy(idle))
+            .nanoClock(new DriverClock(clock))
             .asyncExecutorEnabled(false)
             .counterValuesBufferLength(COUNTERS_LENGTH)
             .clientLivenessTimeoutNs(EMBEDDED_TIMEOUT_NS)

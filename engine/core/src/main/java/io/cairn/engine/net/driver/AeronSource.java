@@ -42,12 +42,20 @@ public interface AeronSource {
     /** Returns the means by which the owning thread can sleep until a datagram arrives, or null if the driver does not run on that thread. */
     Sleeper sleeper();
 
-    /** Returns the record of streams that a remote port has told to wait, or null unless the current driver is embedded. */
-    PendingSetups pendingSetups();
+    /** Returns what the driver knows of a client's publications, or null unless the current driver is embedded. */
+    RequestStreams requestStreams();
 
     /** Returns the streams that outlast the driver's timeout, or null unless the current driver is embedded. */
     default HeldImages heldImages() {
         return null;
+    }
+
+    /**
+     * Returns how often the current driver has read all that waited at the member's client port. Returns -1 if the driver is external, or clients use
+     * shared memory.
+     */
+    default long clientPortPasses() {
+        return -1;
     }
 
     /** Wakes the owning thread if it is sleeping on the sockets; otherwise it is polling anyway. Any thread may call this. */

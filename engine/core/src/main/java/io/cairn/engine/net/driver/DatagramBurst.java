@@ -1,6 +1,5 @@
 package io.cairn.engine.net.driver;
 
-import io.aeron.driver.Receiver;
 import io.aeron.driver.Sender;
 import io.cairn.wal.io.Fallbacks;
 import org.agrona.concurrent.Agent;
@@ -11,8 +10,8 @@ import java.lang.reflect.InaccessibleObjectException;
 import java.util.Arrays;
 
 /**
- * Runs only the driver's sender, and then its receiver, while they keep moving full datagrams. This is cheaper than full duty cycles in invoker mode,
- * each of which moves one datagram per stream but polls every socket and runs the conductor. Owned by the thread that invokes the driver.
+ * Runs only the driver's sender while it keeps sending full datagrams. This is cheaper than full duty cycles in invoker mode, each of which sends one
+ * datagram per stream but polls every socket and runs the conductor. Owned by the thread that invokes the driver.
  */
 final class DatagramBurst implements Agent {
     /** The driver reports its work in bytes. If one cycle moved at least this many, more datagrams are probably waiting. */
@@ -24,9 +23,9 @@ final class DatagramBurst implements Agent {
 
     /** @param driver the composite agent of a driver in invoker mode. */
     DatagramBurst(final Agent driver) {
-        agents = Arrays.stream(agentsOf(driver)).filter(agent -> agent instanceof Sender || agent instanceof Receiver).toArray(Agent[]::new);
+        agents = Arrays.stream(agentsOf(driver)).filter(Sender.class::isInstance).toArray(Agent[]::new);
         if (agents.length == 0) {
-            Fallbacks.report("aeron-bursts", "datagrams are moved one at a time, which is slower; put the supported Aeron version on the class path");
+            Fallbacks.report("aeron-bursts", "datagrams are sent one at a time, which is slower; put the supported Aeron version on the class path");
         }
     }
 

@@ -10,7 +10,7 @@ import org.agrona.ErrorHandler;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 
-/** Passes a datagram of a run to its endpoint, with the checks that Aeron makes for a single one. Owned by the driver's receiver thread. */
+/** Passes a datagram to its endpoint, with the checks that Aeron makes. Owned by the driver's receiver thread. */
 final class DatagramDispatch implements RunReceiver.Handler {
     private final DataHeaderFlyweight frame = new DataHeaderFlyweight();
     private final SetupFlyweight setup = new SetupFlyweight();

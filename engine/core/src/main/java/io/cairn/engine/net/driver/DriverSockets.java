@@ -28,7 +28,8 @@ final class DriverSockets {
     /** Null if this Aeron version does not allow sockets to be shared. */
     private final ControlFrameQueue controlFrames;
     private final ReceivingSocket[] shared = new ReceivingSocket[SharedSockets.COUNT];
-    private final PendingSetups pending = new PendingSetups();
+    private final RequestStreams requestStreams = new RequestStreams();
+    private final SetupGate gate = new SetupGate();
     private final InboundStreams inbound = new InboundStreams();
     /** The member's first port, set before it opens any port; 0 on a client. */
     private volatile int basePort;
@@ -43,7 +44,7 @@ final class DriverSockets {
         this.watch = watch;
         this.faults = faults;
         this.buffers = buffers;
-        heldImages = new HeldImages(context.imageLivenessTimeoutNs());
+        heldImages = new HeldImages(context.imageLivenessTimeoutNs(), gate::onSettled);
         directory = new File(context.aeronDirectoryName());
         token = admission.usesTokens() ? admission.newToken() : null;
         controlFrames = ControlFrameQueue.install(context);
@@ -57,7 +58,7 @@ final class DriverSockets {
             .congestControlSupplier((id, channel, stream, session, termLength, mtu, control, source, clock, ofDriver, counters) ->
                 new InboundStream(termLength, mtu, Configuration.receiverWindowLength(termLength, buffers.receiveBytes()), clock.nanoTime(),
                     started -> inbound.add(InboundStreams.key(session, stream), started),
-                    () -> admission.onReleased(purposeOf(channel), session)))
+                    () -> onReleased(channel, session)))
             .receiveChannelEndpointSupplier(this::newReceivingSocket)
             .sendChannelEndpointSupplier(this::newSendingSocket);
     }
@@ -69,8 +70,8 @@ final class DriverSockets {
     }
 
     /** Any thread may call this. */
-    PendingSetups pendingSetups() {
-        return pending;
+    RequestStreams requestStreams() {
+        return requestStreams;
     }
 
     /** Any thread may call this. */
@@ -78,14 +79,19 @@ final class DriverSockets {
         return heldImages;
     }
 
+    /** Any thread may call this. */
+    long clientPortPasses() {
+        return basePort == 0 ? -1 : gate.passCount();
+    }
+
     /** Returns true if publications can send through a subscription's socket. Any thread may call this. */
     boolean canShare() {
         return controlFrames != null;
     }
 
-    /** Returns the socket that all of a member's clients send to, or null. */
-    ReceivingSocket clientPort() {
-        return shared[SharedSockets.CLIENT_PORT];
+    private void onReleased(final UdpChannel channel, final int sessionId) {
+        admission.onReleased(purposeOf(channel), sessionId);
+        gate.onSettled(sessionId);
     }
 
     private AdmissionControl.Port purposeOf(final UdpChannel channel) {
@@ -103,11 +109,14 @@ final class DriverSockets {
             shared[channel.hasTag() ? (int)channel.tag() : SharedSockets.CLIENT_PORT] = socket;
         }
         socket.heldImages(heldImages);
+        if (basePort != 0) {
+            socket.onMember(purpose == AdmissionControl.Port.CLIENTS ? gate : null);
+        }
         return socket;
     }
 
     private SendingSocket newSendingSocket(final UdpChannel channel, final AtomicCounter status, final MediaDriver.Context context) {
         final int number = SharedSockets.numberOfPublication(channel);
-        return new SendingSocket(channel, status, context, token, number == SharedSockets.NONE ? null : shared[number], faults, pending);
+        return new SendingSocket(channel, status, context, token, number == SharedSockets.NONE ? null : shared[number], faults, requestStreams);
     }
 }

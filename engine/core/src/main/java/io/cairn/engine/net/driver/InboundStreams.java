@@ -16,6 +16,11 @@ final class InboundStreams {
         streams.put(key, stream);
     }
 
+    boolean isOpen(final int sessionId, final int streamId) {
+        final InboundStream stream = find(sessionId, streamId);
+        return stream != null && !stream.isClosed();
+    }
+
     /** Returns the stream, or null. */
     InboundStream find(final int sessionId, final int streamId) {
         return streams.get(key(sessionId, streamId));

@@ -25,9 +25,18 @@ import java.util.concurrent.ConcurrentHashMap;
  * thread that invokes the driver. If it is {@linkplain SharedSockets shared}, it also forwards control frames to the publications that send through
  * it.
  *
+ * <p>Aeron reads one datagram in a duty cycle, and then serves every stream. A backlog would thus delay acknowledgements, and their absence causes
+ * more traffic. So this socket reads all that has arrived, up to a limit that keeps a flood from taking the thread.
+ *
  * <p>Owned by the driver's receiver thread.
  */
 final class ReceivingSocket extends ReceiveChannelEndpoint {
+    /** A member's port allows one more read for each of its clients, because the rest of a duty cycle grows with them too. */
+    static final int MEMBER_READS_MAX = 32;
+
+    /** A client in invoker mode may be polled seldom, and must then take all that has arrived. */
+    private static final int CLIENT_READS_MAX = 2_048;
+
     /** Null unless the driver runs in invoker mode. */
     private final SocketSelector watch;
     /** Null if this port admits every stream. */
@@ -42,7 +51,12 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     private final Naks naks = new Naks();
     private final NanoClock clock;
     private final ByteBuffer ticket = ByteBuffer.allocate(TicketDescriptor.LENGTH);
-    private boolean hasReceived;
+    private final DatagramDispatch dispatch = new DatagramDispatch(this, errorHandler);
+    private boolean isOnMember;
+    /** Null unless this is a member's client port. */
+    private SetupGate gate;
+    /** True from the end of {@link #receive} until the next call, because its datagrams have been handled. */
+    private boolean isDispatched;
     /** Null if datagrams are received singly. */
     private RunReceiver runs;
 
@@ -82,15 +96,46 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     @Override
     public void openChannel() {
         super.openChannel();
-        runs = RunReceiver.of(receiveDatagramChannel(), new DatagramDispatch(this, errorHandler));
+        runs = RunReceiver.of(receiveDatagramChannel(), dispatch);
         if (watch != null) {
             watch.add(receiveDatagramChannel());
         }
     }
 
+    /** Handles the datagrams that have arrived. The buffer's position tells Aeron how much work that was. */
     @Override
     public InetSocketAddress receive(final ByteBuffer buffer) {
-        return runs == null ? super.receive(buffer) : runs.receive(buffer);
+        final int readsMax = isOnMember ? MEMBER_READS_MAX + senders.size() : CLIENT_READS_MAX;
+        InetSocketAddress last = null;
+        int bytes = 0;
+        int reads = 0;
+        isDispatched = false;
+        for (; reads < readsMax; reads++) {
+            final InetSocketAddress source = runs == null ? super.receive(buffer) : runs.receive(buffer);
+            if (source == null) {
+                break;
+            }
+            last = source;
+            bytes += buffer.position();
+            dispatch.onDatagram(buffer, buffer.position(), source);
+        }
+        isDispatched = true;
+        if (gate != null) {
+            gate.onRead(reads, reads < readsMax, clock.nanoTime());
+        }
+        buffer.clear().position(Math.min(bytes, buffer.capacity()));
+        return last;
+    }
+
+    @Override
+    public boolean isValidFrame(final UnsafeBuffer buffer, final int length) {
+        return !isDispatched && super.isValidFrame(buffer, length);
+    }
+
+    /** Called by the driver's conductor, before a member's socket is opened. The gate is null unless it is the client port. */
+    void onMember(final SetupGate clientGate) {
+        isOnMember = true;
+        gate = clientGate;
     }
 
     /** Called by the driver's conductor, before the socket is opened. */
@@ -125,18 +170,6 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         senders.remove(sender.peer(), sender);
     }
 
-    /** Returns the number of addresses that this socket sends to. */
-    int peerCount() {
-        return senders.size();
-    }
-
-    /** Returns true if a datagram has arrived since the last call. */
-    boolean takeReceived() {
-        final boolean taken = hasReceived;
-        hasReceived = false;
-        return taken;
-    }
-
     /** Keeps a shared socket open after its last subscription closes, because publications still send through it. */
     @Override
     public boolean shouldBeClosed() {
@@ -145,7 +178,6 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
 
     @Override
     public void receiveHook(final UnsafeBuffer datagram, final int length, final InetSocketAddress source) {
-        hasReceived = true;
         final int type = FrameDescriptor.frameType(datagram, 0);
         final boolean isFeedback = type == HeaderFlyweight.HDR_TYPE_SM || type == HeaderFlyweight.HDR_TYPE_NAK;
         if (!isFeedback && type != HeaderFlyweight.HDR_TYPE_RTTM && type != HeaderFlyweight.HDR_TYPE_EXT) {
@@ -164,7 +196,7 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
     @Override
     public void onSetupMessage(
         final SetupFlyweight setup, final UnsafeBuffer buffer, final int length, final InetSocketAddress sender, final int transportIndex) {
-        final Verdict verdict = filter == null ? Verdict.TAKE : filter.onSetup(setup, length, sender, clock.nanoTime());
+        final Verdict verdict = judge(setup, length, sender);
         if (verdict == Verdict.TAKE) {
             super.onSetupMessage(setup, buffer, length, sender, transportIndex);
         } else if (verdict == Verdict.ASK) {
@@ -172,6 +204,16 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         } else if (verdict == Verdict.BUSY) {
             sendTo(TicketDescriptor.encode(ticket, TicketDescriptor.BUSY), sender);
         }
+    }
+
+    private Verdict judge(final SetupFlyweight setup, final int length, final InetSocketAddress sender) {
+        if (filter != null) {
+            return filter.onSetup(setup, length, sender, gate == null ? PortFilter.Gate.OPEN : gate, clock.nanoTime());
+        }
+        if (gate == null || streams.isOpen(setup.sessionId(), setup.streamId())) {
+            return Verdict.TAKE;
+        }
+        return length < SetupFlyweight.HEADER_LENGTH ? Verdict.DROP : gate.admit(setup, sender, true, clock.nanoTime());
     }
 
     @Override

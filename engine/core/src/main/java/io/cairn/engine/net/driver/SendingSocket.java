@@ -12,6 +12,7 @@ import io.aeron.protocol.NakFlyweight;
 import io.aeron.protocol.SetupFlyweight;
 import io.aeron.protocol.StatusMessageFlyweight;
 import io.cairn.engine.net.auth.AdmissionToken;
+import org.agrona.collections.Int2ObjectHashMap;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -22,12 +23,16 @@ import java.nio.ByteBuffer;
 
 /**
  * A send endpoint of an embedded media driver for one destination, which uses its own socket or a {@linkplain SharedSockets shared} one. It appends
- * an {@link AdmissionToken} to each setup frame, and probes the path MTU while datagrams are being lost. Owned by the driver's sender thread.
+ * an {@link AdmissionToken} to each setup frame, and probes the path MTU while datagrams are being lost. On a client it also serves each
+ * {@link RequestStream}. Owned by the driver's sender thread.
  */
 final class SendingSocket extends SendChannelEndpoint {
     private static final int SETUP_LENGTH = SetupFlyweight.HEADER_LENGTH;
     /** How many recent setup frames are kept, to be resent as soon as a ticket arrives. The driver resends any others after 100 ms. */
     private static final int RECENT_SETUPS_MAX = 4;
+
+    /** Marks the probes that only ask whether a member reads its socket. They are no evidence about the MTU. */
+    private static final int LIVENESS_PROBE_ID = 1;
 
     /** Null unless faults are injected. */
     private static final DatagramLoss LOSS = DatagramLoss.configured();
@@ -43,7 +48,9 @@ final class SendingSocket extends SendChannelEndpoint {
     private final ByteBuffer datagram = ByteBuffer.allocate(SETUP_LENGTH + AdmissionToken.LENGTH);
     private final UnsafeBuffer view = new UnsafeBuffer(datagram);
     private final byte[][] recentSetups = new byte[RECENT_SETUPS_MAX][SETUP_LENGTH];
-    private final PendingSetups pending;
+    private final RequestStreams registry;
+    /** By session. Empty on a member. */
+    private final Int2ObjectHashMap<RequestStream> requests = new Int2ObjectHashMap<>();
     private final SetupFlyweight setupView = new SetupFlyweight();
     private final long[] sentNs = new long[RECENT_SETUPS_MAX];
     private final DataHeaderFlyweight dataView = new DataHeaderFlyweight();
@@ -61,9 +68,9 @@ final class SendingSocket extends SendChannelEndpoint {
         final AdmissionToken token,
         final ReceivingSocket shared,
         final PathFaults faults,
-        final PendingSetups pending) {
+        final RequestStreams registry) {
         super(channel, status, context);
-        this.pending = pending;
+        this.registry = registry;
         this.token = token;
         this.shared = shared;
         this.faults = faults;
@@ -93,6 +100,9 @@ final class SendingSocket extends SendChannelEndpoint {
     @Override
     public void registerForSend(final NetworkPublication publication) {
         super.registerForSend(publication);
+        if (publication.streamId() == TransportChannels.CLIENT_STREAM) {
+            requests.put(publication.sessionId(), registry.of(publication.sessionId()));
+        }
         if (shared != null) {
             heartbeats.put(InboundStreams.key(publication.sessionId(), publication.streamId()), new IdleFrames.Heartbeats());
         }
@@ -102,20 +112,23 @@ final class SendingSocket extends SendChannelEndpoint {
     public void unregisterForSend(final NetworkPublication publication) {
         super.unregisterForSend(publication);
         heartbeats.remove(InboundStreams.key(publication.sessionId(), publication.streamId()));
-        pending.onRemoved(publication.sessionId(), peer);
+        if (requests.remove(publication.sessionId()) != null) {
+            registry.remove(publication.sessionId());
+        }
         runs.onRemoved(publication.sessionId(), publication.streamId());
     }
 
     @Override
     public int send(final ByteBuffer buffer) {
-        if (buffer.remaining() == DataHeaderFlyweight.HEADER_LENGTH && isNeedlessHeartbeat(buffer)) {
+        if (buffer.remaining() == DataHeaderFlyweight.HEADER_LENGTH && !tryProbe(buffer) && isNeedlessHeartbeat(buffer)) {
             return DataHeaderFlyweight.HEADER_LENGTH;
         }
         final boolean isSetup = buffer.remaining() == SETUP_LENGTH &&
             buffer.get(buffer.position() + HeaderFlyweight.TYPE_FIELD_OFFSET) == HeaderFlyweight.HDR_TYPE_SETUP;
         if (isSetup) {
             setupView.wrap(buffer, buffer.position(), SETUP_LENGTH);
-            if (pending.isAbandoned(setupView.sessionId())) {
+            final RequestStream request = requests.get(setupView.sessionId());
+            if (request != null && !request.trySetup(clock.nanoTime())) {
                 return SETUP_LENGTH;
             }
             runs.onSetup(setupView);
@@ -128,6 +141,17 @@ final class SendingSocket extends SendChannelEndpoint {
         buffer.get(recentSetups[slot]);
         sentNs[slot] = clock.nanoTime();
         return Math.min(SETUP_LENGTH, sendWithToken(recentSetups[slot]));
+    }
+
+    /** Sends a probe before the heartbeat if one is due. The heartbeat must then follow, because a restarted member answers it. */
+    private boolean tryProbe(final ByteBuffer heartbeat) {
+        dataView.wrap(heartbeat, heartbeat.position(), DataHeaderFlyweight.HEADER_LENGTH);
+        final RequestStream request = requests.get(dataView.sessionId());
+        if (request == null || !request.tryProbe(clock.nanoTime())) {
+            return false;
+        }
+        sendProbe(LIVENESS_PROBE_ID, ProbeDescriptor.LENGTH_MIN);
+        return true;
     }
 
     /** A heartbeat with further flags ends the stream. */
@@ -160,8 +184,8 @@ final class SendingSocket extends SendChannelEndpoint {
         final int probeLength = detector.onNak(clock.nanoTime());
         detector.onGap(nak.sessionId(), nak.streamId(), nak.termId(), nak.termOffset());
         if (probeLength > 0) {
-            sendProbe(probeLength);
-            sendProbe(ProbeDescriptor.LENGTH_MIN);
+            sendProbe(0, probeLength);
+            sendProbe(0, ProbeDescriptor.LENGTH_MIN);
         }
     }
 
@@ -172,6 +196,10 @@ final class SendingSocket extends SendChannelEndpoint {
         final int length,
         final InetSocketAddress source,
         final DriverConductorProxy conductor) {
+        if ((status.flags() & StatusMessageFlyweight.SEND_SETUP_FLAG) != 0 && requests.containsKey(status.sessionId())) {
+            requests.get(status.sessionId()).onForgotten();
+            return;
+        }
         detector.onStatus(status.sessionId(), status.streamId(), status.consumptionTermId(), status.consumptionTermOffset());
         final IdleFrames.Heartbeats stream = heartbeats.get(InboundStreams.key(status.sessionId(), status.streamId()));
         if (stream != null) {
@@ -181,11 +209,11 @@ final class SendingSocket extends SendChannelEndpoint {
         super.onStatusMessage(status, buffer, length, source, conductor);
     }
 
-    private void sendProbe(final int length) {
+    private void sendProbe(final int id, final int length) {
         if (probe == null || probe.capacity() < length) {
             probe = new UnsafeBuffer(ByteBuffer.allocate(length));
         }
-        ProbeDescriptor.encode(probe, ProbeDescriptor.PROBE, 0, length, detector.droppedLength());
+        ProbeDescriptor.encode(probe, ProbeDescriptor.PROBE, id, length, detector.droppedLength());
         transmit(probe.byteBuffer().clear().limit(length));
     }
 
@@ -201,12 +229,16 @@ final class SendingSocket extends SendChannelEndpoint {
 
     @Override
     public void receiveHook(final UnsafeBuffer buffer, final int length, final InetSocketAddress address) {
-        if (ProbeDescriptor.kind(buffer, length) == ProbeDescriptor.REPLY) {
+        final boolean isProbeReply = ProbeDescriptor.kind(buffer, length) == ProbeDescriptor.REPLY;
+        if (isProbeReply && ProbeDescriptor.id(buffer) == LIVENESS_PROBE_ID) {
+            requests.values().forEach(RequestStream::onAnswer);
+        } else if (isProbeReply) {
             onProbeReply(ProbeDescriptor.probeLength(buffer));
         } else if (TicketDescriptor.isTicket(buffer, length) && TicketDescriptor.ticket(buffer) == TicketDescriptor.BUSY) {
-            pending.onBusy(peer);
+            requests.values().forEach(RequestStream::onBusy);
         } else if (TicketDescriptor.isTicket(buffer, length) && TicketDescriptor.ticket(buffer) != ticket) {
             ticket = TicketDescriptor.ticket(buffer);
+            requests.values().forEach(request -> request.onTicket(clock.nanoTime()));
             for (int slot = 0; slot < Math.min(setupCount, RECENT_SETUPS_MAX); slot++) {
                 if (clock.nanoTime() - sentNs[slot] < Configuration.PUBLICATION_SETUP_TIMEOUT_NS) {
                     sendWithToken(recentSetups[slot]);

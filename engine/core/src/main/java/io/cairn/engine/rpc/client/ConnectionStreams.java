@@ -9,8 +9,9 @@ import io.aeron.Subscription;
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.driver.AeronSource;
 import io.cairn.engine.net.driver.Datagrams;
+import io.cairn.engine.net.driver.HeldImages;
 import io.cairn.engine.net.driver.PathFaults;
-import io.cairn.engine.net.driver.PendingSetups;
+import io.cairn.engine.net.driver.RequestStream;
 import io.cairn.engine.net.driver.SharedSockets;
 import io.cairn.engine.net.driver.TransportChannels;
 
@@ -27,7 +28,7 @@ final class ConnectionStreams {
     private static final int STREAM_FIRST = 1 << 30;
 
     /** Null with an external driver. */
-    private final PendingSetups pending;
+    private final HeldImages heldImages;
     private final AeronSource network;
     private final Aeron aeron;
     private final PathFaults pathFaults;
@@ -40,12 +41,16 @@ final class ConnectionStreams {
     private long publicationId = Aeron.NULL_VALUE;
     private Subscription subscription;
     private ExclusivePublication publication;
+    /** Null with an external driver, over shared memory, and until the publication exists. */
+    private RequestStream requests;
+    /** The count of answered probes when probing last began. */
+    private int answersBefore;
     private boolean isAllocated;
     private boolean isClosed;
 
     ConnectionStreams(final AeronSource network, final RemoteSettings settings, final long connectionId) {
         this.network = network;
-        pending = network.pendingSetups();
+        heldImages = network.heldImages();
         aeron = network.current();
         pathFaults = network.pathFaults();
         sharesSocket = network.sharesSockets() && !settings.isSharedMemory();
@@ -96,6 +101,10 @@ final class ConnectionStreams {
         }
         if (publication == null) {
             publication = aeron.getExclusivePublication(publicationId);
+            if (publication != null && member != null && network.requestStreams() != null) {
+                requests = network.requestStreams().of(publication.sessionId());
+                heldImages.holdReplies(responseStream);
+            }
         }
         if (!isAllocated && publication != null && publication.isConnected()) {
             network.allocate(publication);
@@ -119,7 +128,28 @@ final class ConnectionStreams {
 
     /** Returns true if the member is running but has no slot for this stream yet. */
     boolean isMemberBusy() {
-        return pending != null && member != null && pending.isBusy(member);
+        return requests != null && requests.isMemberBusy();
+    }
+
+    /** Returns true if the member no longer knows the request stream. */
+    boolean isForgotten() {
+        return requests != null && requests.isForgotten();
+    }
+
+    /** Returns true if the driver can tell a member that does not run from one that has dropped the connection. */
+    boolean canProbe() {
+        return requests != null;
+    }
+
+    /** Starts, continues or stops probing. Returns how many probes the member has answered since it started. */
+    int probe(final boolean isWanted) {
+        if (requests == null) {
+            return 0;
+        }
+        requests.probe(isWanted);
+        final int answers = requests.answerCount();
+        answersBefore = isWanted ? answersBefore : answers;
+        return answers - answersBefore;
     }
 
     boolean sharesSocket() {
@@ -153,10 +183,11 @@ final class ConnectionStreams {
             return;
         }
         isClosed = true;
+        if (requests != null) {
+            requests.abandon();
+            heldImages.releaseReplies(responseStream);
+        }
         if (publication != null) {
-            if (pending != null && member != null && !publication.isConnected()) {
-                pending.abandon(publication.sessionId());
-            }
             publication.close();
         } else if (publicationId != Aeron.NULL_VALUE) {
             aeron.asyncRemovePublication(publicationId);

@@ -23,6 +23,7 @@ final class SharedConnection implements MemberConnection.Listener {
         this.connection = connection;
         targets.add(connection.target());
         connection.listener(this);
+        connection.timeouts().onShared();
     }
 
     MemberConnection connection() {
@@ -50,6 +51,9 @@ final class SharedConnection implements MemberConnection.Listener {
         if (lacksRing || users.size() >= ClientMessage.SUBCHANNELS_MAX || lastId == Integer.MAX_VALUE) {
             return false;
         }
+        if (users.isEmpty()) {
+            connection.timeouts().restartWait(nowNs);
+        }
         added.share(connection, ++lastId, nowNs);
         subchannels.add(added);
         lastUsedNs = nowNs;
@@ -58,11 +62,12 @@ final class SharedConnection implements MemberConnection.Listener {
 
     /** Tells the member of ended subchannels and only then of new ones, so that it never counts too many. Returns the amount of work done. */
     int announce(final long nowNs) {
-        boolean mayOpen = connection.isOpen();
+        boolean mayOpen = connection.isResponsive();
         int work = 0;
         for (int i = subchannels.size() - 1; i >= 0; i--) {
-            lastUsedNs = nowNs;
-            if (subchannels.get(i).isClosed()) {
+            if (!subchannels.get(i).isClosed()) {
+                lastUsedNs = nowNs;
+            } else {
                 if (subchannels.get(i).withdraw()) {
                     subchannels.remove(i);
                     work++;
@@ -78,7 +83,7 @@ final class SharedConnection implements MemberConnection.Listener {
     }
 
     boolean isUnusedFor(final long durationNs, final long nowNs) {
-        return subchannels.isEmpty() && nowNs - lastUsedNs >= durationNs;
+        return nowNs - lastUsedNs >= durationNs && users().isEmpty();
     }
 
     @Override

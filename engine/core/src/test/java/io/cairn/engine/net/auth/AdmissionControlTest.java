@@ -47,11 +47,11 @@ final class AdmissionControlTest {
     }
 
     private Verdict show(final PortFilter port, final SetupFlyweight setup, final InetSocketAddress sender) {
-        return port.onSetup(setup, setup.capacity(), sender, nowNs);
+        return port.onSetup(setup, setup.capacity(), sender, PortFilter.Gate.OPEN, nowNs);
     }
 
     private Verdict ask(final PortFilter port, final InetSocketAddress sender, final int termLength) {
-        return port.onSetup(Frames.setup(++session, STREAM, termLength), SetupFlyweight.HEADER_LENGTH, sender, nowNs);
+        return port.onSetup(Frames.setup(++session, STREAM, termLength), SetupFlyweight.HEADER_LENGTH, sender, PortFilter.Gate.OPEN, nowNs);
     }
 
     private long admittedOfAHundred(final InetSocketAddress sender, final int termLength) {
@@ -196,7 +196,7 @@ final class AdmissionControlTest {
             Frames.setup(1, STREAM, TERM).termOffset(TERM), Frames.setup(1, STREAM, TERM).activeTermId(-1))) {
             assertEquals(DROP, show(clients, setup, ONE));
         }
-        assertEquals(DROP, clients.onSetup(Frames.setup(1, STREAM, TERM), 8, ONE, nowNs));
+        assertEquals(DROP, clients.onSetup(Frames.setup(1, STREAM, TERM), 8, ONE, PortFilter.Gate.OPEN, nowNs));
     }
 
     @Test

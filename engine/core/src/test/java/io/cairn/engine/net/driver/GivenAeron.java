@@ -45,7 +45,7 @@ public record GivenAeron(Aeron current, MediaDriver driver) implements AeronSour
     }
 
     @Override
-    public PendingSetups pendingSetups() {
+    public RequestStreams requestStreams() {
         return null;
     }
 }
