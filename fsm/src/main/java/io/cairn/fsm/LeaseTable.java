@@ -18,9 +18,9 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   'l' i64 id                  -&gt; i64 ttlMs, i64 deadlineMs
  * </pre>
  *
- * <p>Deadlines are in <i>lease time</i>, which follows log time while one leader logs entries, and stands still otherwise. A lease is alive while its
- * deadline is later than the stored lease time, which only grows, so a lease never comes back. The rows of an ended lease stay until its keys are
- * removed from the {@link ExpiryIndex}. docs/decisions/leases.md has the argument.
+ * <p>Deadlines are in <i>lease time</i>, which follows log time while one leader logs entries and does not postpone it, and stands still otherwise. A
+ * lease is alive while its deadline is later than the stored lease time, which only grows, so a lease never comes back. The rows of an ended lease
+ * stay until its keys are removed from the {@link ExpiryIndex}. docs/decisions/leases.md has the argument.
  *
  * <p>Owned by the Applier thread.
  */
@@ -102,6 +102,10 @@ final class LeaseTable {
      * @return the number of keys and leases removed, which is at most {@link Limits#EXPIRIES_PER_ENTRY_MAX}.
      */
     int onEntry(final LogEntry entry) {
+        if (entry.postponedMs() > 0) {
+            stepTimestampMs = Math.min(entry.timestampMs(), stepTimestampMs + entry.postponedMs());
+            putClock();
+        }
         if (entry.startsHistory()) {
             // The state may be older than what the holders know, so every deadline passes.
             step(LeaseRules.TTL_MAX_MS + LeaseRules.STEP_MS, entry);
@@ -193,6 +197,10 @@ final class LeaseTable {
         leaseTimeMs += passedMs;
         stepTimestampMs = entry.timestampMs();
         stepTerm = entry.term();
+        putClock();
+    }
+
+    private void putClock() {
         value.putLong(0, leaseTimeMs, LITTLE_ENDIAN);
         value.putLong(TIMESTAMP_OFFSET, stepTimestampMs, LITTLE_ENDIAN);
         value.putLong(TERM_OFFSET, stepTerm, LITTLE_ENDIAN);

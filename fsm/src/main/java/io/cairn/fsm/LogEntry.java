@@ -24,6 +24,7 @@ public final class LogEntry {
     private int machineVersion;
     private boolean startsHistory;
     private boolean holdsTimers;
+    private long postponedMs;
 
     /**
      * Points this flyweight at an entry.
@@ -42,6 +43,7 @@ public final class LogEntry {
         this.length = length;
         startsHistory = false;
         holdsTimers = false;
+        postponedMs = 0;
         details.clear();
         return this;
     }
@@ -58,6 +60,20 @@ public final class LogEntry {
 
     boolean startsHistory() {
         return startsHistory;
+    }
+
+    /**
+     * Sets how much of the log time before this entry does not count against leases. Called by the engine.
+     *
+     * @hidden
+     */
+    public LogEntry postpone(final long durationMs) {
+        postponedMs = durationMs;
+        return this;
+    }
+
+    long postponedMs() {
+        return postponedMs;
     }
 
     /**

@@ -49,7 +49,7 @@ final class Session {
         return lastActiveMs;
     }
 
-    /** Returns the log time at which the session expires unless there is further activity. */
+    /** Returns the session time at which the session expires unless there is further activity. */
     long deadlineMs() {
         return timeoutMs >= Long.MAX_VALUE - lastActiveMs ? Long.MAX_VALUE - 1 : lastActiveMs + timeoutMs;
     }
@@ -76,8 +76,9 @@ final class Session {
         return bytes;
     }
 
+    /** Session time may step back, by the part of a postponement that earlier entries have already counted. */
     void touch(final long timestampMs) {
-        lastActiveMs = timestampMs;
+        lastActiveMs = Math.max(lastActiveMs, timestampMs);
     }
 
     /** Advances the acknowledged sequence number by one. */

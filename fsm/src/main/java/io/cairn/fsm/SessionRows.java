@@ -18,6 +18,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   'd' i64 deadlineMs, i64 id  -> (nothing)
  *   'h'                         -> i64 historyId, i64 firstKey (every id in this table is a storage key, see SessionIds)
  *   'n' name                    -> i64 id
+ *   'p'                         -> i64 postponedMs (log time less this is session time, which all other rows use; absent while 0)
  *   'r' i64 id, i32 slot        -> i64 serial, i64 index, i64 timestampMs, i64 acknowledged, i32 status, reply bytes
  *   's' i64 id                  -> i64 lastSerial, i64 acknowledged, i64 lastActiveMs, i64 timeoutMs, i32 window, name
  *   'v'                         -> i32 featureLevel, i32 machineVersion (currently in effect; absent below feature level 2)
@@ -37,6 +38,7 @@ final class SessionRows {
     private static final byte DEADLINE = 'd';
     private static final byte HISTORY = 'h';
     private static final byte NAME = 'n';
+    private static final byte POSTPONED = 'p';
     private static final byte REPLY = 'r';
     private static final byte SESSION = 's';
     private static final int ID_OFFSET = 1;
@@ -99,6 +101,21 @@ final class SessionRows {
         }
         check(view.length() == 2 * Integer.BYTES, "the rules have a row of the wrong length");
         return view.head().getInt(offset, LITTLE_ENDIAN);
+    }
+
+    void putPostponed(final long postponedMs) {
+        key.putByte(0, POSTPONED);
+        row.putLong(0, postponedMs, LITTLE_ENDIAN);
+        rows.put(key, 0, 1, row, 0, Long.BYTES);
+    }
+
+    long postponedMs() {
+        key.putByte(0, POSTPONED);
+        if (!rows.find(key, 0, 1, view)) {
+            return 0;
+        }
+        check(view.length() == Long.BYTES, "the postponement has a row of the wrong length");
+        return view.head().getLong(0, LITTLE_ENDIAN);
     }
 
     void putDeadline(final long deadlineMs, final long id) {
@@ -320,7 +337,7 @@ final class SessionRows {
     /** Returns true if a row has one of this table's forms. A salvage relies on it, so it must accept every row that is ever written. */
     static boolean mayHold(final byte[] key, final byte[] value) {
         return switch (key[0]) {
-            case HISTORY, VERSIONS -> key.length == 1;
+            case HISTORY, POSTPONED, VERSIONS -> key.length == 1;
             case DEADLINE -> value.length == 0;
             case NAME -> value.length == Long.BYTES;
             case REPLY -> key.length == REPLY_KEY;

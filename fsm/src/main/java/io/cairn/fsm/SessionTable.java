@@ -51,7 +51,9 @@ public final class SessionTable {
     private int machineVersion;
     private Session lastUsedSession;
     private long duplicateIndex;
-    /** A lower bound on the earliest session deadline. */
+    /** Sessions keep their times in <i>session time</i>, which is log time less this. */
+    private long postponedMs;
+    /** A lower bound on the earliest session deadline, in session time. */
     private long nextDeadlineMs;
 
     /** Opens the session table in an empty or restored state, creating it if necessary, and loads the open sessions into memory. */
@@ -130,7 +132,7 @@ public final class SessionTable {
                 remove(leastRecentlyActive());
             }
             session = new Session(key, timeoutMs, window);
-            session.touch(timestampMs);
+            session.touch(timestampMs - postponedMs);
             open.put(key, session);
             rows.putSession(session, name);
             if (!name.isEmpty()) {
@@ -139,7 +141,7 @@ public final class SessionTable {
             putDeadline(session);
         } else {
             session = find(existing);
-            session.touch(timestampMs);
+            session.touch(timestampMs - postponedMs);
             rows.updateSession(session);
             reply.status(ApplyStatus.SESSION_RESUMED);
         }
@@ -190,8 +192,8 @@ public final class SessionTable {
         }
         acknowledge(session, acknowledged);
         session.add(sequenceNumber, reply.length());
-        session.touch(timestampMs);
-        rows.putReply(session, sequenceNumber, index, timestampMs, reply);
+        session.touch(timestampMs - postponedMs);
+        rows.putReply(session, sequenceNumber, index, session.lastActiveMs(), reply);
     }
 
     /**
@@ -206,7 +208,7 @@ public final class SessionTable {
             return sessionId == SYNC_ID ? ApplyStatus.OK : ApplyStatus.SESSION_EXPIRED;
         }
         acknowledge(session, acknowledged);
-        session.touch(timestampMs);
+        session.touch(timestampMs - postponedMs);
         rows.updateSession(session);
         return ApplyStatus.OK;
     }
@@ -230,7 +232,15 @@ public final class SessionTable {
      * {@link Limits#SESSION_EXPIRIES_PER_ENTRY_MAX} deadlines per call.
      */
     public int expire(final long timestampMs) {
-        return timestampMs < nextDeadlineMs ? 0 : expireDue(timestampMs);
+        return timestampMs - postponedMs < nextDeadlineMs ? 0 : expireDue(timestampMs - postponedMs);
+    }
+
+    /** Moves the deadlines of all open sessions back by a duration, if that is positive. */
+    public void postpone(final long durationMs) {
+        if (durationMs > 0 && !open.isEmpty()) {
+            postponedMs += durationMs;
+            rows.putPostponed(postponedMs);
+        }
     }
 
     /** Returns true if any session is open. An idle leader must then log ticks, so that sessions can expire. */
@@ -240,7 +250,7 @@ public final class SessionTable {
 
     /** Returns a lower bound on the log time at which the next session expires. */
     public long nextDeadlineMs() {
-        return nextDeadlineMs;
+        return Math.min(nextDeadlineMs, Long.MAX_VALUE - postponedMs) + postponedMs;
     }
 
     /** Returns the number of open sessions. */
@@ -265,6 +275,7 @@ public final class SessionTable {
         lastUsedSession = null;
         open.clear();
         ids = rows.ids();
+        postponedMs = rows.postponedMs();
         featureLevel = rows.featureLevel();
         machineVersion = rows.machineVersion();
         for (boolean isOn = rows.firstSession(); isOn; isOn = rows.nextSession()) {

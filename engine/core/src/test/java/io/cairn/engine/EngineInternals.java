@@ -8,6 +8,7 @@ import io.cairn.engine.node.backup.write.LogFollower;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.rpc.client.RemoteSettings;
+import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotCopy;
@@ -54,6 +55,10 @@ public final class EngineInternals {
 
     public static CairnClientContext hostLookup(final CairnClientContext context, final HostAddresses.Lookup lookup) {
         return context.hostLookup(lookup);
+    }
+
+    public static NodeSettings conclude(final EngineContext context) {
+        return context.conclude();
     }
 
     public static RemoteSettings conclude(final CairnClientContext context) {

@@ -510,8 +510,8 @@ public final class ApplierAgent implements Agent {
         state.chain = cursor.chain();
         divergence.eraseReply(reply);
         reply.wrap(body, 0, body.capacity());
-        state.sessions.expire(state.timestampMs);
         final int type = cursor.type();
+        application.expireSessions(state.timestampMs, type, cursor.flags(), cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength());
         divergence.beforeEntry(index);
         try {
             application.apply(

@@ -61,6 +61,9 @@ public interface RequestSource extends AutoCloseable {
     /** Sends the replies written since {@link #doWork}. If the Applier shares this thread, that saves them one duty cycle of delay. */
     int sendReplies();
 
+    /** Returns for how long a message that has reached this member may have waited unread, as of now. */
+    long lagNs();
+
     /** Returns a counter that grows with every message other than a heartbeat. */
     long activityCount();
 

@@ -22,7 +22,8 @@ import org.agrona.MutableDirectBuffer;
  *
  * <p>{@code NO_OP} and {@code TICK} without flags are empty. At a {@code TICK} with {@link #FLAG_DIGEST}, members compute a digest of their state.
  * From feature level 2, either type may have {@link #FLAG_RULES} and hold {@code i32 featureLevel | i32 machineVersion}. A {@code TICK} may then also
- * have {@link #FLAG_MARK}, or have {@link #FLAG_MAJORITY} and hold a {@code RangeHash}.
+ * have {@link #FLAG_MARK}, or have {@link #FLAG_MAJORITY} and hold a {@code RangeHash}. From feature level 8, one with {@link #FLAG_POSTPONE} holds
+ * {@code i64 durationMs}.
  */
 public final class EntryDescriptor {
     public static final int SESSION_HEADER_LENGTH = 24;
@@ -40,6 +41,9 @@ public final class EntryDescriptor {
     public static final int FLAG_MAJORITY = 8;
     /** Marks a tick that only advances log time, from feature level 7. Like every tick with a flag, it then fires no timers. */
     public static final int FLAG_TIME_ONLY = 16;
+    /** Marks a tick that postpones the deadlines of all leases and sessions, before any of them expires in it. */
+    public static final int FLAG_POSTPONE = 32;
+    public static final int POSTPONE_LENGTH = 8;
     /** The payload length of an entry with {@link #FLAG_RULES}. */
     public static final int RULES_LENGTH = 8;
     /** The length of the fields before the name in an entry that opens a session. */

@@ -89,6 +89,8 @@ public final class SequencerAgent implements Agent {
     private final long heartbeatNs;
     private final Waiting waiting;
     private final TickSchedule ticks;
+    /** Null if the node serves no remote clients. */
+    private final PostponingTicks postponingTicks;
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
     private final UpgradeEntries upgrades;
@@ -150,6 +152,7 @@ public final class SequencerAgent implements Agent {
         ticks = new TickSchedule(
             path, waiting, counts.leases, TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL)),
             member.storage.state().machine() instanceof TimedStateMachine);
+        postponingTicks = remoteClients == null ? null : new PostponingTicks(remoteClients, positions, waiting, tail);
         upgrades = new UpgradeEntries(member, positions, tail);
         if (isMember) {
             final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
@@ -299,11 +302,13 @@ public final class SequencerAgent implements Agent {
         // Local writes may be unpublished, and the Raft core must learn of them before any entry that is appended here.
         tail.publish();
         lastPollMs = epochClock.time();
-        final long runningNs = advanceTime();
+        final long previousNs = lastPollNs;
+        final long runningNs = advanceTime(previousNs);
         tail.timestampMs(logClock.update(lastPollMs, lastPollNs + counts.sleptNs.get(), core.acceptsCommands()));
+        int work = postponingTicks != null && core.acceptsCommands() ? postponingTicks.onStep(lastPollNs - previousNs) : 0;
         core.onTime(runningNs);
         core.onSubscribers(positions.hasLiveWatches || positions.outcomes.isAwaited());
-        int work = control.runSubmitted() + peers.onTime(lastPollNs) + hardState.doWork();
+        work += control.runSubmitted() + peers.onTime(lastPollNs) + hardState.doWork();
         peers.publishStatus(lastPollNs, runningNs);
         // Do not roll the segment while the Syncer may be truncating the log.
         if (!syncerRequests.isAnyPending() && log.rollIfOversized()) {
@@ -338,8 +343,7 @@ public final class SequencerAgent implements Agent {
     }
 
     /** Reads the monotonic clock, and returns the running time. */
-    private long advanceTime() {
-        final long previousNs = lastPollNs;
+    private long advanceTime(final long previousNs) {
         lastPollNs = nanoClock.nanoTime();
         if (lastPollNs - previousNs > heartbeatNs) {
             core.onPause(lastPollNs - previousNs);

@@ -56,7 +56,7 @@ final class ClientConnection {
     /** Subchannel 0, which has the flags of CONNECT. Closing it closes the connection. */
     private final ServedSubchannel main;
     private final List<ServedSubchannel> subchannels = new ArrayList<>();
-    private final long startNs;
+    private long startNs;
     private State state = State.AWAITING_PUBLICATION;
     /** The latest allocation of a reply ring. The next one waits for it, so that a client cannot fill the allocator's queue. */
     private CompletableFuture<ReplyBatcher> allocation;
@@ -258,6 +258,14 @@ final class ClientConnection {
 
     void onReceived(final long nowNs) {
         lastReceivedNs = nowNs;
+    }
+
+    /** Discounts a time in which this member was behind, so that the client's messages and acknowledgements may have waited. */
+    void postponeTimeouts(final long durationNs) {
+        startNs += durationNs;
+        lastReceivedNs += durationNs;
+        closingSinceNs += durationNs;
+        publisher.postponeTimeout(durationNs);
     }
 
     /** Returns how many bytes of the message at this position were processed in an earlier delivery. */

@@ -15,6 +15,7 @@ import io.cairn.engine.net.driver.AeronSource;
 import io.cairn.engine.net.tls.TlsFrame;
 import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.pipeline.link.ClientRegistry;
+import io.cairn.engine.pipeline.link.Postponement;
 import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.rpc.protocol.ClientCodec;
@@ -82,11 +83,15 @@ public final class ClientGateway implements RequestSource {
     private final TlsSession.Handler decryptedHandler = this::onDecrypted;
     private final ControlledFragmentAssembler assembler;
     private final ErrorHandler errorHandler;
+    private final Postponement postponement = new Postponement();
     private Aeron aeron;
     private Subscription subscription;
     private Image polledImage;
     private int firstImage;
     private long nowNs;
+    /** All that reached the client port before this time has been read. */
+    private long readUntilNs;
+    private long portPasses;
     private long droppedCount;
     private long activityCount;
     private volatile boolean isStopping;
@@ -116,10 +121,13 @@ public final class ClientGateway implements RequestSource {
         handler = this::onMessage;
         assembler = new ControlledFragmentAssembler(handler, ASSEMBLED_LENGTH_MIN, true);
         allocator = new ReplyRingAllocator(registry, settings.inFlightMax(), source::wake);
+        nowNs = settings.clock().nanoTime();
+        readUntilNs = nowNs;
     }
 
     @Override
     public int doWork(final Sink to) {
+        advanceTime();
         final int images = isOnline() ? subscription.imageCount() : 0;
         final long datagramsRefused = source.admission().refusedCount();
         if (datagramsRefused != counts.datagramsRefused.get()) {
@@ -129,7 +137,6 @@ public final class ClientGateway implements RequestSource {
             // The requests of clients that have gone still have to end.
             return settings.engineHandler().doWork() + pollAdminAnswers();
         }
-        nowNs = settings.clock().nanoTime();
         intake.beginCycle(to, isStopping, nowNs);
         int work = 0;
         firstImage = images > 0 && firstImage < images - 1 ? firstImage + 1 : 0;
@@ -151,6 +158,24 @@ public final class ClientGateway implements RequestSource {
             isStopped = clients.isEmpty() || nowNs - stoppingSinceNs > STOPPING_NS;
         }
         return work;
+    }
+
+    /** A pass over the socket may have ended just after the previous cycle, and this member may have been paused since. */
+    private void advanceTime() {
+        final long previousNs = nowNs;
+        final long passes = source.clientPortPasses();
+        nowNs = settings.clock().nanoTime();
+        readUntilNs = passes < 0 || passes != portPasses ? previousNs : readUntilNs;
+        portPasses = passes;
+        final long postponedNs = postponement.onStep(nowNs - previousNs, nowNs - readUntilNs);
+        for (int i = 0; postponedNs > 0 && i < clients.size(); i++) {
+            clients.get(i).postponeTimeouts(postponedNs);
+        }
+    }
+
+    @Override
+    public long lagNs() {
+        return settings.clock().nanoTime() - readUntilNs;
     }
 
     private int pollClient(final ClientConnection client, final Sink to) {

@@ -36,7 +36,7 @@ final class ClusterNotices {
     /** Sends a heartbeat if the connection is idle or there is news. Returns the amount of work done. */
     int keepInformed(final ReplyPublisher.Sender sender, final RequestSource.Sink sink, final long nowNs) {
         final boolean isListChanged = sentConfiguration != sink.configuration() || sentAddresses != settings.addresses().get();
-        if (isListChanged && publisher.blockedNs(nowNs) == 0) {
+        if (isListChanged && !publisher.isBlocked()) {
             return sendWithMembers(sender, sender.begin(ClientMessage.HEARTBEAT), new byte[0], sink, nowNs) ? 1 : 0;
         }
         final boolean isDue = nowNs - publisher.lastSentNs() > heartbeatNs || sentLeaderId != leaderId(sink) || sentTerm != sink.term();

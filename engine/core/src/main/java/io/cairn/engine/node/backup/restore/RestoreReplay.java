@@ -93,7 +93,7 @@ final class RestoreReplay implements AutoCloseable {
         try {
             // Only within a batch are pages spilled.
             arena.memory().beginBatch();
-            state.sessions().expire(point.timestampMs());
+            application.expireSessions(point.timestampMs(), entry.type(), entry.flags(), entry.payload(), 0, entry.payloadLength());
             application.apply(
                 entry.type(), entry.flags(), point.index(), point.term(), point.timestampMs(), entry.payload(), 0, entry.payloadLength(), reply);
         } catch (final RuntimeException | LinkageError ex) {
