@@ -92,6 +92,33 @@ final class PushedChangesTest {
         }
     }
 
+    /** Each change travels in a datagram of its own, because the next is written only once another watch has it. */
+    @Test
+    void shouldGiveAnInvokerAllThatHasArrivedInOneCall() {
+        members.engine(engine -> engine.set("durability", "os")).launch(dir, false, 1);
+        members.leader();
+        try (CairnClient writer = CairnClient.connect(members.context());
+            CairnClient seldom = CairnClient.connect(members.context().invoker(true));
+            KeyValueStore store = writer.keyValueStore()) {
+            final Counter witness = new Counter(writer);
+            final Counter counter = new Counter(seldom);
+            int written = 0;
+            int mostInOneCall = 0;
+            // A round in which the watch's request has ended takes a further round trip.
+            for (int round = 0; round < 5; round++) {
+                final int before = written;
+                while (written < before + 30) {
+                    store.put(KEY, value(written++, 4));
+                    witness.await(written);
+                }
+                counter.stream.poll(counter.handler, 100);
+                mostInOneCall = Math.max(mostInOneCall, counter.count - before);
+                counter.await(written);
+            }
+            assertTrue(mostInOneCall >= 25, "a call got at most " + mostInOneCall + " changes");
+        }
+    }
+
     @Test
     void shouldGiveAnInvokerThatCallsSeldomMoreThanOneBatchPerCall() {
         members.engine(engine -> engine.set("durability", "os")).launch(dir, false, 1);
