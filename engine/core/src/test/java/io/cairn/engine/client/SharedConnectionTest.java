@@ -34,10 +34,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 /** The stores, leases, caches, watches and iterators of a client on one connection to each member. */
 @Tag("full")
@@ -118,6 +121,25 @@ final class SharedConnectionTest {
             Members.await(() -> members.remoteClients(0) == 1);
             urgent.command(KEY);
             assertEquals(6, applies.availablePermits(), "each command was applied once");
+        } finally {
+            applies.release(10);
+        }
+    }
+
+    @Test
+    void shouldOpenNoConnectionForUrgentRequestsThatASlowMemberHasTaken() {
+        final Semaphore applies = new Semaphore(1);
+        members.engine(engine -> engine.set("threading.mode", "dedicated")
+            .stateMachine("greedy", () -> new GreedyMachine(applies, ConcurrentHashMap.newKeySet()))).launch(dir, false, 1);
+        try (CairnClient client = CairnClient.connect(members.context()); MachineClient writer = client.machineClient();
+            MachineClient urgent = EngineAccess.urgentMachineClient(client)) {
+            urgent.command(KEY);
+            writer.commandAsync(KEY);
+            final CompletableFuture<MachineClient.Answer> renewal = urgent.commandAsync(KEY);
+            assertThrows(TimeoutException.class, () -> renewal.get(3, TimeUnit.SECONDS));
+            final long connections = members.remoteClients(0);
+            applies.release(10);
+            assertEquals(1, connections);
         } finally {
             applies.release(10);
         }

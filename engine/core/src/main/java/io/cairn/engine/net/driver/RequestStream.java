@@ -1,5 +1,8 @@
 package io.cairn.engine.net.driver;
 
+import io.aeron.Publication;
+import io.aeron.logbuffer.LogBufferDescriptor;
+
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -17,10 +20,14 @@ public final class RequestStream {
     /** How long a "busy" reply stays valid. It spans several setup frames. */
     private static final long BUSY_NS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
+    private static final long NO_STATUS = -1;
+
     private volatile boolean isAbandoned;
     private volatile boolean isForgotten;
     private volatile boolean isProbing;
     private volatile int answerCount;
+    /** The term id and term offset of the last status message. */
+    private volatile long consumed = NO_STATUS;
     private volatile long busyUntilNs = System.nanoTime();
     private boolean hasSentSetup;
     private long firstSetupNs;
@@ -54,6 +61,17 @@ public final class RequestStream {
     /** Returns how many probes the member has answered. The answers to a backlog of probes count as one. */
     public int answerCount() {
         return answerCount;
+    }
+
+    /** Returns the position up to which the member has reported that it has taken the publication's messages, or 0. */
+    public long consumedPosition(final Publication publication) {
+        final long status = consumed;
+        return status == NO_STATUS ? 0 : LogBufferDescriptor.computePosition(
+            (int)(status >> Integer.SIZE), (int)status, publication.positionBitsToShift(), publication.initialTermId());
+    }
+
+    void onStatus(final int termId, final int termOffset) {
+        consumed = (long)termId << Integer.SIZE | termOffset;
     }
 
     /** Returns true if the setup frame that Aeron wants to send is due, and records that it was sent. */

@@ -196,9 +196,13 @@ final class SendingSocket extends SendChannelEndpoint {
         final int length,
         final InetSocketAddress source,
         final DriverConductorProxy conductor) {
-        if ((status.flags() & StatusMessageFlyweight.SEND_SETUP_FLAG) != 0 && requests.containsKey(status.sessionId())) {
-            requests.get(status.sessionId()).onForgotten();
+        final RequestStream request = requests.get(status.sessionId());
+        if (request != null && (status.flags() & StatusMessageFlyweight.SEND_SETUP_FLAG) != 0) {
+            request.onForgotten();
             return;
+        }
+        if (request != null) {
+            request.onStatus(status.consumptionTermId(), status.consumptionTermOffset());
         }
         detector.onStatus(status.sessionId(), status.streamId(), status.consumptionTermId(), status.consumptionTermOffset());
         final IdleFrames.Heartbeats stream = heartbeats.get(InboundStreams.key(status.sessionId(), status.streamId()));

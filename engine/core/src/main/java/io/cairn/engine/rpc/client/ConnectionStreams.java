@@ -141,6 +141,11 @@ final class ConnectionStreams {
         return requests != null;
     }
 
+    /** Returns the position up to which the member is known to have taken the requests. It stays 0 with an external driver. */
+    long consumedPosition() {
+        return requests == null ? 0 : requests.consumedPosition(publication);
+    }
+
     /** Starts, continues or stops probing. Returns how many probes the member has answered since it started. */
     int probe(final boolean isWanted) {
         if (requests == null) {
