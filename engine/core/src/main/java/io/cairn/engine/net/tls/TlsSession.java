@@ -60,6 +60,7 @@ public final class TlsSession implements AutoCloseable {
     private boolean isOpen;
     private boolean isClosed;
     private boolean isDelivering;
+    private boolean hasSentMessage;
     private int sentFrames;
     private int receivedFrames;
     private long deliveredCount;
@@ -157,9 +158,12 @@ public final class TlsSession implements AutoCloseable {
         }
     }
 
-    /** Returns true if {@link #send} would accept a message. Otherwise it takes at least one {@link #flush}. */
+    /**
+     * Returns true if {@link #send} would accept a message. Otherwise it takes at least one {@link #flush}. The first message does not wait for what
+     * the handshake has left unsent, such as a session ticket, because the owner may hold that back until there is a message.
+     */
     public boolean maySend() {
-        return isOpen() && isFlushed() && allowanceBytes > 0;
+        return isOpen() && (isFlushed() || !hasSentMessage) && allowanceBytes > 0;
     }
 
     /**
@@ -173,6 +177,7 @@ public final class TlsSession implements AutoCloseable {
         if (!maySend()) {
             return false;
         }
+        hasSentMessage = true;
         try {
             // Only a long message is worth a copy.
             final int nowLength = length <= 2 * CYCLE_BYTES ? length : allowanceBytes;

@@ -11,8 +11,10 @@ import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.KeyStore;
 import java.security.Security;
 import java.security.Signature;
+import java.security.cert.Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -22,6 +24,9 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 import javax.security.auth.x500.X500Principal;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -48,6 +53,26 @@ public final class TestCa {
             final String bundle = Arrays.stream(trusted).map(TestCa::pem).collect(Collectors.joining());
             return TlsSettings.ofFiles(
                 write(dir.resolve(name + "-ca.pem"), bundle), write(dir.resolve(name + ".pem"), certificate), write(dir.resolve(name + ".key"), key));
+        }
+
+        /** Returns a context with the JDK's default settings, under which a server issues session tickets. */
+        public SSLContext context(final String keyManagerAlgorithm, final TestCa trusted) {
+            try {
+                final KeyStore store = KeyStore.getInstance("JKS");
+                store.load(null, null);
+                store.setKeyEntry("own", new PemFile("key", null, key).privateKey(), new char[0],
+                    new PemFile("certificate", null, certificate).certificates().toArray(new Certificate[0]));
+                store.setCertificateEntry("ca", new PemFile("CA", null, trusted.pem()).certificates().get(0));
+                final KeyManagerFactory keys = KeyManagerFactory.getInstance(keyManagerAlgorithm);
+                keys.init(store, new char[0]);
+                final TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+                trust.init(store);
+                final SSLContext context = SSLContext.getInstance("TLS");
+                context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+                return context;
+            } catch (final GeneralSecurityException | IOException ex) {
+                throw new IllegalStateException(ex);
+            }
         }
     }
 

@@ -10,9 +10,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,9 +18,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -286,23 +280,12 @@ final class TlsSessionTest {
         assertThrows(CertificateRefusal.class, () -> source.current().validUntilMs(other, nowMs, nowMs));
     }
 
-    private TlsSettings contextOf(final TestCa.Identity identity) throws GeneralSecurityException, IOException {
-        final KeyStore store = KeyStore.getInstance("JKS");
-        store.load(null, null);
-        store.setKeyEntry("own", new PemFile("key", dir, identity.key()).privateKey(), new char[0],
-            new PemFile("certificate", dir, identity.certificate()).certificates().toArray(new Certificate[0]));
-        store.setCertificateEntry("ca", new PemFile("CA", dir, CA.pem()).certificates().get(0));
-        final KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
-        keys.init(store, new char[0]);
-        final TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-        trust.init(store);
-        final SSLContext context = SSLContext.getInstance("TLS");
-        context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
-        return TlsSettings.of(context);
+    private static TlsSettings contextOf(final TestCa.Identity identity) {
+        return TlsSettings.of(identity.context("SunX509", CA));
     }
 
     @Test
-    void shouldCheckNamesAndRolesWithTheApplicationsContext() throws GeneralSecurityException, IOException {
+    void shouldCheckNamesAndRolesWithTheApplicationsContext() {
         final TlsSettings writer = contextOf(CA.issue(WRITER));
         final TlsSettings member = contextOf(CA.member());
         try (SessionPair pair = new SessionPair(writer, member, false).open()) {
