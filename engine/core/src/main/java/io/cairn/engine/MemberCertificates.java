@@ -9,7 +9,7 @@ import io.cairn.engine.net.tls.RefusalLog;
 import io.cairn.engine.net.tls.TlsPeer;
 import io.cairn.engine.net.tls.TlsService;
 import io.cairn.engine.node.events.SecurityEvents;
-import io.cairn.engine.storage.AuthRequiredMarker;
+import io.cairn.engine.storage.NodeStorage;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 
@@ -19,9 +19,14 @@ import org.agrona.concurrent.SystemNanoClock;
  * <p>{@code auto} depends on the data directory. If it always meant {@code require}, the first member of a running cluster to get certificates would
  * isolate itself. If it always meant {@code accept}, new clusters would allow clear text. So a marker in the directory records that TLS is required.
  * It is written when the directory is created with certificates, or started with {@code require}. A marked directory refuses to start without
- * certificates, so a forgotten flag cannot expose its data. An explicit {@code accept} or {@code off} removes the marker.
+ * certificates, so a forgotten flag cannot expose its data. An explicit {@code accept} or {@code off} removes the markers.
+ *
+ * <p>The member of an unmarked directory accepts clear text. Once it exchanges TLS with all other members, it requires that of members, and a second
+ * marker records this. It cannot do the same for clients, because it does not know all of them: those need {@code require}.
  */
 final class MemberCertificates {
+    private static final String REMEDY = "when all clients have certificates, start each member once with tls.mode=require";
+
     private MemberCertificates() {
     }
 
@@ -47,41 +52,47 @@ final class MemberCertificates {
     }
 
     /**
-     * Resolves the mode and updates the marker. The caller must start the returned TLS service.
+     * Resolves the mode and updates the markers. The caller must start the returned TLS service.
      *
      * @param isNew true if the directory belongs to no cluster yet, or has just been recovered as the only member of a new one.
      */
     static MemberTls open(
         final ClusterContext cluster,
         final EffectiveConfiguration configuration,
-        final AuthRequiredMarker mark,
+        final NodeStorage storage,
         final boolean isNew,
+        final ProofMarkerWrite membersMarkerWrite,
         final SecurityEvents events) {
-        final TlsMode mode = configuredMode(configuration) == TlsMode.AUTO ? resolve(cluster, mark, isNew, events) : configuredMode(configuration);
+        final boolean isAuto = configuredMode(configuration) == TlsMode.AUTO;
+        final TlsMode mode = isAuto ? resolve(cluster, storage, isNew) : configuredMode(configuration);
         final String endpoint = cluster.isSharedMemory() ? null : cluster.initialConfiguration().endpoint(cluster.memberId());
         final TlsPeer self = TlsPeer.member(Integer.toString(cluster.memberId()), endpoint);
         final TlsService service = mode == TlsMode.OFF ? null : new TlsService(cluster.tlsSettings(), self, events::log, SystemEpochClock.INSTANCE);
+        final MemberTls tls = new MemberTls(service, mode == TlsMode.REQUIRE, new RefusalLog(events::onRefused, SystemNanoClock.INSTANCE));
         if (mode == TlsMode.REQUIRE) {
-            mark.require();
-        } else {
-            mark.clear();
+            storage.tlsMarker().require();
+        } else if (!isAuto) {
+            storage.tlsMarker().clear();
+            storage.memberTlsMarker().clear();
+        } else if (mode == TlsMode.ACCEPT && storage.memberTlsMarker().isRequired()) {
+            tls.requireOfMembers();
+            events.log(true, "clear text is accepted from clients, because this directory was used without TLS: " + REMEDY);
+        } else if (mode == TlsMode.ACCEPT) {
+            tls.requireOfMembersLater(membersMarkerWrite::start);
+            events.log(true, "clear text is accepted from clients, and from members until all have certificates, because this directory was used " +
+                "without TLS: " + REMEDY);
         }
-        return new MemberTls(service, mode == TlsMode.REQUIRE, new RefusalLog(events::onRefused, SystemNanoClock.INSTANCE));
+        return tls;
     }
 
-    private static TlsMode resolve(final ClusterContext cluster, final AuthRequiredMarker mark, final boolean isNew, final SecurityEvents events) {
-        if (cluster.tlsSettings() == null && mark.isRequired()) {
+    private static TlsMode resolve(final ClusterContext cluster, final NodeStorage storage, final boolean isNew) {
+        if (cluster.tlsSettings() != null) {
+            return isNew || storage.tlsMarker().isRequired() ? TlsMode.REQUIRE : TlsMode.ACCEPT;
+        }
+        if (storage.tlsMarker().isRequired() || storage.memberTlsMarker().isRequired()) {
             throw new EngineException("member " + cluster.memberId() + " required TLS at its last start, and has no certificate now: pass " +
                 "--cacert, --cert and --key, or set tls.mode=off");
         }
-        if (cluster.tlsSettings() == null) {
-            return TlsMode.OFF;
-        }
-        if (isNew || mark.isRequired()) {
-            return TlsMode.REQUIRE;
-        }
-        events.log(true, "clear text is still accepted, because this directory was used without TLS: when all members and clients have " +
-            "certificates, start each member once with tls.mode=require");
-        return TlsMode.ACCEPT;
+        return TlsMode.OFF;
     }
 }

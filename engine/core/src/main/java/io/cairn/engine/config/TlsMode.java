@@ -4,7 +4,7 @@ package io.cairn.engine.config;
 public enum TlsMode {
     /**
      * {@link #OFF} without certificates. With certificates, {@link #REQUIRE} if the data directory is new or last required TLS, and otherwise
-     * {@link #ACCEPT}.
+     * {@link #ACCEPT}, except that TLS is required of members as soon as all of them use it.
      */
     AUTO,
     /** No TLS, even if certificates are given. */

@@ -93,7 +93,7 @@ public final class ForeignFiles {
         checkReplaced(ClockFile.FILE_NAME, head -> head.startsWith("CAIRNCLK") && head.length() <= ClockFile.LENGTH, "CAIRNCLK");
         checkScratch(dir.resolve("outcomes/current.tmp"), head -> !isText(head));
         if (settings.member()) {
-            List.of("proof", "tls").forEach(this::checkLine);
+            List.of("proof", "tls", "tls-members").forEach(this::checkLine);
             checkReplaced(BootstrapFile.FILE_NAME, head -> head.startsWith("CAIRNFND"), "CAIRNFND");
         }
         checkReplaced("install.intent", head -> head.startsWith("CNCRIENT"), "CNCRIENT");

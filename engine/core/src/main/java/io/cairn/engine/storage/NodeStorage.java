@@ -491,6 +491,11 @@ public final class NodeStorage implements AutoCloseable {
         return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "tls");
     }
 
+    /** Returns the marker file that records whether other members must use TLS, even while clients need not. */
+    public AuthRequiredMarker memberTlsMarker() {
+        return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "tls-members");
+    }
+
     /** Adds a line to the startup {@link #warnings}. */
     public void warn(final String line) {
         recovery.warn(line);

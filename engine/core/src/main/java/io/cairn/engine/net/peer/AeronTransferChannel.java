@@ -14,6 +14,7 @@ import io.cairn.engine.net.auth.AuthenticatedStream;
 import io.cairn.engine.net.auth.PeerAuthenticator;
 import io.cairn.engine.net.driver.AeronSource;
 import io.cairn.engine.net.driver.TransportChannels;
+import io.cairn.engine.net.tls.MemberTls;
 import io.cairn.engine.net.tls.TlsFrame;
 import io.cairn.engine.raft.Membership;
 import org.agrona.CloseHelper;
@@ -47,7 +48,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     private final PeerAuthenticator authenticator;
     /** Null if TLS is off. */
     private final PeerTls tls;
-    private final boolean isTlsRequired;
+    private final MemberTls memberTls;
     private final UnsafeBuffer signedPrefix = new UnsafeBuffer(new byte[AuthenticatedStream.MAC_HEADER_LENGTH + PREFIX_LENGTH_MAX]);
     private final PeerLink[] links = new PeerLink[Membership.MEMBERS_MAX];
     private final AtomicReferenceArray<ExclusivePublication> publications = new AtomicReferenceArray<>(Membership.MEMBERS_MAX);
@@ -61,9 +62,9 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
     private Receiver receiver;
 
     AeronTransferChannel(
-        final TransportChannels channels, final int selfId, final PeerAuthenticator authenticator, final PeerTls tls, final boolean isTlsRequired) {
+        final TransportChannels channels, final int selfId, final PeerAuthenticator authenticator, final PeerTls tls, final MemberTls memberTls) {
         this.tls = tls;
-        this.isTlsRequired = isTlsRequired;
+        this.memberTls = memberTls;
         this.channels = channels;
         this.selfId = selfId;
         this.authenticator = authenticator;
@@ -140,7 +141,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         final boolean isKept = !isBegin || authenticator == null ||
             (AuthenticatedStream.hasMacHeader(buffer, offset, length) ? authenticator.snapshots().verifyFirstFragment(buffer, offset, length) :
                 authenticator.acceptsWithoutMac(authenticator.snapshots()));
-        if (isKept && !isTlsRequired) {
+        if (isKept && !memberTls.isRequiredOfMembers()) {
             assemblers.onFragment(buffer, offset, length, header);
         }
     }

@@ -1,0 +1,180 @@
+package io.cairn.engine.security;
+
+import io.cairn.engine.CairnClient;
+import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.ClusterContext;
+import io.cairn.engine.EngineInternals;
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.SharedSecret;
+import io.cairn.engine.fixture.Members;
+import io.cairn.engine.net.tls.TestCa;
+import io.cairn.engine.net.tls.TlsSettings;
+import io.cairn.engine.node.events.CollectedEvents;
+import io.cairn.engine.status.EngineCounter;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** The ways to give members and clients their certificates, and to move a running cluster to TLS, over real connections. */
+@Timeout(240)
+@Tag("full")
+final class TlsSetupTest {
+    private static final TestCa CA = new TestCa("ca");
+    private static final TestCa INTERMEDIATE = new TestCa("intermediate", CA, Duration.ofDays(20));
+    private static final byte[] KEY = "key".getBytes(UTF_8);
+    private static final List<String> KEY_TYPES = List.of("EC", "RSA", "Ed25519");
+    /** PEM files, and a context with each of the JDK's key managers. */
+    private static final List<String> SOURCES = List.of("files", "SunX509", "PKIX");
+
+    @TempDir
+    private Path dir;
+
+    private final TlsSettings[] settings = new TlsSettings[3];
+    private final Members members = new Members().cluster(this::configure);
+    private SharedSecret secret;
+
+    @AfterEach
+    void close() {
+        members.close();
+    }
+
+    private void configure(final ClusterContext cluster) {
+        final TlsSettings own = settings[EngineInternals.memberId(cluster)];
+        if (secret != null) {
+            cluster.authenticator(secret);
+        }
+        if (own != null && own.context() != null) {
+            cluster.tls(own.context());
+        } else if (own != null) {
+            cluster.tls(own.caFile(), own.certificateFile(), own.keyFile());
+        }
+    }
+
+    private TlsSettings issue(final String name, final String role, final String source, final String keyType) {
+        final TestCa.Identity identity = INTERMEDIATE.issue(
+            "CN=" + name + ",OU=" + role, TestCa.newKeys(keyType), Duration.ofDays(-1), Duration.ofDays(10), TestCa.names("127.0.0.1"));
+        return "files".equals(source) ? identity.save(dir, name, new TestCa("unused"), CA) : TlsSettings.of(identity.context(source, CA));
+    }
+
+    private long put(final CairnClientContext context, final String value) {
+        try (CairnClient client = CairnClient.connect(context); KeyValueStore store = client.keyValueStore()) {
+            final long index = store.put(KEY, value.getBytes(UTF_8));
+            assertArrayEquals(value.getBytes(UTF_8), store.get(KEY));
+            return index;
+        }
+    }
+
+    private long putInClearText(final String value) {
+        return put(secret == null ? members.context() : members.context().authenticator(secret), value);
+    }
+
+    private static void awaitLog(final int member, final String text) {
+        Members.await(() -> CollectedEvents.lines("member " + member + ": ").stream().anyMatch(line -> line.contains(text)));
+    }
+
+    /** Every member has another type of key. The last one needs a snapshot, so all three streams between members carry messages. */
+    @ParameterizedTest
+    @ValueSource(strings = {"files", "SunX509", "PKIX"})
+    void shouldReplicateAndServeEveryKindOfClientWhenMembersHaveCertificatesFrom(final String source) {
+        CollectedEvents.clear();
+        IntStream.range(0, 3).forEach(id -> settings[id] = issue("member-" + id, "member", source, KEY_TYPES.get(id)));
+        members.engine(engine -> engine.set("log.trailing.entries", "0").set("log.trailing.bytes", "0")).launch(dir, false, 3);
+        members.leader();
+        members.awaitEqualStates();
+        members.stop(2);
+        for (int i = 0; i < SOURCES.size(); i++) {
+            final TlsSettings own = issue("client", "write", SOURCES.get(i), KEY_TYPES.get(i));
+            final CairnClientContext context = members.context();
+            put(own.context() == null ? context.tls(own.caFile(), own.certificateFile(), own.keyFile()) : context.tls(own.context()), "v" + i);
+        }
+        try (KeyValueStore store = members.engine(members.leader()).keyValueStore()) {
+            IntStream.range(0, 20).forEach(i -> store.put(KEY, new byte[500_000]));
+        }
+        members.awaitEqualStates();
+        // A leader keeps the entries that a member lacks, so let the follower compact its log and take over.
+        final int leader = members.leader();
+        members.engine(1 - leader).compact().join();
+        members.stop(leader);
+        members.launch(2);
+        members.awaitEqualStates();
+        awaitLog(2, "installed a snapshot");
+    }
+
+    @Test
+    void shouldServeAClientOverSharedMemoryWhenBothHaveAContext() {
+        settings[0] = issue("member", "member", "PKIX", "EC");
+        members.launch(dir, true, 1);
+        put(members.context().tls(issue("client", "write", "PKIX", "EC").context()), "value");
+    }
+
+    private boolean isMarked(final int id) {
+        return Files.exists(members.directory(id).resolve("tls-members"));
+    }
+
+    private void restartWithCertificate(final int id) {
+        settings[id] = issue("member-" + id, "member", "files", "EC");
+        members.restart(id);
+        putInClearText("member " + id + " has a certificate");
+        members.awaitEqualStates();
+    }
+
+    private void assertIgnoresMemberTwo() {
+        CollectedEvents.clear();
+        members.engine(engine -> engine.set("tls.mode", "off")).launch(2);
+        members.engine(engine -> { });
+        awaitLog(0, "member 2 does not use TLS and is ignored");
+        awaitLog(1, "member 2 does not use TLS and is ignored");
+        assertTrue(putInClearText("hidden") > members.status(2).lastIndex());
+        assertEquals(-1, members.status(2).leader());
+        members.stop(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldRequireCertificatesOfMembersOnceAllHaveShownOne(final boolean hasSecret) {
+        secret = hasSecret ? new SharedSecret("sixteen bytes or more".getBytes(UTF_8)) : null;
+        members.launch(dir, false, 3);
+        putInClearText("first");
+        members.awaitEqualStates();
+        restartWithCertificate(0);
+        restartWithCertificate(1);
+        assertFalse(isMarked(0) || isMarked(1));
+        restartWithCertificate(2);
+        Members.await(() -> IntStream.range(0, 3).allMatch(this::isMarked));
+
+        members.stop(2);
+        settings[2] = null;
+        assertTrue(assertThrows(EngineException.class, () -> members.launch(2)).getMessage().contains("has no certificate now"));
+        assertIgnoresMemberTwo();
+        members.restart(0);
+        members.restart(1);
+        assertIgnoresMemberTwo();
+        Members.await(() -> members.counter(0, EngineCounter.CLEAR_TEXT_PEERS) == 0);
+
+        members.engine(engine -> engine.set("tls.mode", "accept"));
+        members.restart(0);
+        members.restart(1);
+        members.engine(engine -> { }).launch(2);
+        putInClearText("back");
+        members.awaitEqualStates();
+        assertFalse(isMarked(0) || isMarked(1));
+    }
+}
