@@ -101,7 +101,7 @@ public final class CairnClient implements AutoCloseable {
         final Path given = context.aeronDirectory();
         driverDirectory = given == null ? DriverDirectory.temporary("client", DriverDirectory.CLIENT_FREE_BYTES) : null;
         agent = newAgent(context.driverMode(), given == null ? driverDirectory : () -> given);
-        stores = StoreGroup.remote(() -> newLink(LinkKind.STORES), sessionTimeoutNs, isInvoker, agent.stateVersions(timeoutNs, this::doWork))
+        stores = StoreGroup.remote(() -> newLink(LinkKind.STORES), sessionTimeoutNs, isInvoker, agent.stateVersions(timeoutNs, this::runCycle))
             .inCluster(agent::historyId);
         urgentCalls = StoreGroup.remote(() -> newLink(LinkKind.URGENT), sessionTimeoutNs, isInvoker, null).inCluster(agent::historyId);
         stores.waitingWith(SystemNanoClock.INSTANCE, timeoutNs, context.failsWhenFull(), agent::leaderContactCount);
@@ -203,7 +203,7 @@ public final class CairnClient implements AutoCloseable {
 
     /** Asks a member to pin a state that includes the entry at {@code leastIndex}. */
     Version pinVersion(final long leastIndex) {
-        return agent.version(VersionRequest.STATE, leastIndex, timeoutNs, this::doWork);
+        return agent.version(VersionRequest.STATE, leastIndex, timeoutNs, this::runCycle);
     }
 
     private void awaitMember() {
@@ -334,13 +334,13 @@ public final class CairnClient implements AutoCloseable {
      */
     public StreamPosition position() {
         requireOpen();
-        return new RemotePositions(agent, this::doWork, timeoutNs).current();
+        return new RemotePositions(agent, this::runCycle, timeoutNs).current();
     }
 
     /** Like {@link MachineClient#query}, but also returns the position of the answer. It costs two calls of {@link #position()} more. */
     public PositionedAnswer queryWithPosition(final byte[] query) {
         try (EmbeddedMachineClient machine = (EmbeddedMachineClient)machineClient()) {
-            return new RemotePositions(agent, this::doWork, timeoutNs).of(leftNs -> machine.withTimeout(leftNs).query(query));
+            return new RemotePositions(agent, this::runCycle, timeoutNs).of(leftNs -> machine.withTimeout(leftNs).query(query));
         }
     }
 
@@ -398,7 +398,7 @@ public final class CairnClient implements AutoCloseable {
 
     /** Opens a session through which a backup reads a member's snapshots and log. */
     Version backupSession(final long leastIndex) {
-        return agent.version(VersionRequest.SNAPSHOTS, leastIndex, timeoutNs, this::doWork);
+        return agent.version(VersionRequest.SNAPSHOTS, leastIndex, timeoutNs, this::runCycle);
     }
 
     boolean isInvoker() {
@@ -411,7 +411,9 @@ public final class CairnClient implements AutoCloseable {
 
     private EmbeddedClient newLink(final LinkKind kind) {
         requireOpen();
-        return stores.guard(new EmbeddedClient(agent.newLink(kind, isInvoker ? this::doWork : CairnClient::noOp, isInvoker), null));
+        // The stores complete their futures themselves while they wait.
+        final Runnable driver = kind == LinkKind.EXCLUSIVE ? this::doWork : this::runCycle;
+        return stores.guard(new EmbeddedClient(agent.newLink(kind, isInvoker ? driver : CairnClient::noOp, isInvoker), null));
     }
 
     private static void noOp() {
@@ -487,11 +489,16 @@ public final class CairnClient implements AutoCloseable {
     }
 
     /**
-     * Runs one duty cycle on the calling thread in invoker mode. Does nothing in other modes.
+     * Runs one duty cycle on the calling thread in invoker mode, and then completes the futures of stores and machine clients whose replies have
+     * arrived. Does nothing in other modes.
      *
      * @return the amount of work done.
      */
     public int doWork() {
+        return cycleLock.isHeldByCurrentThread() ? 0 : runCycle() + stores.completeCalls();
+    }
+
+    private int runCycle() {
         if (!isInvoker || cycleLock.isHeldByCurrentThread() || !cycleLock.tryLock()) {
             return 0;
         }
@@ -558,6 +565,7 @@ public final class CairnClient implements AutoCloseable {
             agent.onClose();
         }
         CloseHelper.quietCloseAll(stores, urgentCalls, driverDirectory);
+        stores.completeCalls();
     }
 
     private boolean isCalledFromDutyCycle() {

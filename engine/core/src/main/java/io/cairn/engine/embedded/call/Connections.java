@@ -134,6 +134,12 @@ public final class Connections implements AutoCloseable {
         owner.onStoreClosed();
     }
 
+    /** Completes the futures whose replies have arrived, and returns the amount of work done. Outside invoker mode, other threads do that. */
+    public int completeCalls() {
+        final StoreConnection connection = commands;
+        return settings.isInvoker && connection != null ? connection.completeCalls() : 0;
+    }
+
     /** Waits for the queries that are accepted but unknown to the engine. */
     public void drainQueries() {
         if (localQueries != null) {

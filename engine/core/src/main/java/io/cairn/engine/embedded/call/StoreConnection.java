@@ -378,9 +378,24 @@ final class StoreConnection extends KeyWriter implements AutoCloseable {
         final int inFlight = client.inFlight();
         client.drive();
         combine();
-        boolean isIdle = inFlight == client.inFlight();
+        final boolean hasProgressed = inFlight != client.inFlight();
+        return runInvokerTasks() > 0 || hasProgressed ? 0 : Backoff.pause(idleCount);
+    }
+
+    /** Takes the replies that have arrived, sends waiting calls and completes futures, in invoker mode. Returns the amount of work done. */
+    int completeCalls() {
+        final int inFlight = client.inFlight();
+        if (hasOpenCalls()) {
+            requireStack();
+            combine();
+        }
+        return Math.abs(inFlight - client.inFlight()) + runInvokerTasks();
+    }
+
+    private int runInvokerTasks() {
+        int count = 0;
         for (Callback task = nextInvokerTask(); task != null; task = nextInvokerTask()) {
-            isIdle = false;
+            count++;
             try {
                 RunningBodies.runOutside(runFunction, task);
             } catch (final OutOfMemoryError ex) {
@@ -388,7 +403,7 @@ final class StoreConnection extends KeyWriter implements AutoCloseable {
                 throw ex;
             }
         }
-        return isIdle ? Backoff.pause(idleCount) : 0;
+        return count;
     }
 
     private Callback nextInvokerTask() {
@@ -436,7 +451,11 @@ final class StoreConnection extends KeyWriter implements AutoCloseable {
 
     /** Returns true while a store's close must wait. In invoker mode, an open call that is not here is further up this thread's stack. */
     boolean hasCallsToAwait(final PaddedCounter openCalls) {
-        return isInvoker ? client.inFlight() > 0 || hasUnsent() || queued.peek() != null : openCalls.get() != 0;
+        return isInvoker ? hasOpenCalls() : openCalls.get() != 0;
+    }
+
+    private boolean hasOpenCalls() {
+        return client.inFlight() > 0 || hasUnsent() || queued.peek() != null;
     }
 
     /** Closes the session, unless there is none or commands are in flight. The next command opens a new one. */
