@@ -37,8 +37,8 @@ import java.util.function.Predicate;
     synopsisSubcommandLabel = "COMMAND",
     footer = {
         "",
-        "A member that does not respond is reported, and is an error only for digest. Changes return when complete: a new member votes once it has",
-        "caught up. One command may add and remove several: cairn cluster replace --add 3=HOST:PORT --remove 0."
+        "A member that does not respond is shown by status, and is an error for digest and snapshot. Changes return when complete: a new member",
+        "votes once it has caught up. One command may add and remove several: cairn cluster replace --add 3=HOST:PORT --remove 0."
     })
 public final class ClusterGroup extends Subcommand {
     @Option(names = "--cluster", scope = ScopeType.INHERIT, paramLabel = "HOST:PORT,...",
@@ -87,7 +87,7 @@ public final class ClusterGroup extends Subcommand {
         }
     }
 
-    @Command(name = "members", description = "Lists the members, one per line, with endpoint and status.")
+    @Command(name = "members", description = "Lists the members, one per line, with endpoint and kind: voter or learner.")
     void members() {
         try (ClusterConsole console = open(STATUS_TIMEOUT_NS)) {
             final ClusterConsole.View view = console.queryOneCluster();
@@ -222,7 +222,7 @@ public final class ClusterGroup extends Subcommand {
         }
     }
 
-    @Command(name = "snapshot", description = "Takes a snapshot on every reachable member, and waits for them.")
+    @Command(name = "snapshot", description = "Takes a snapshot on every member, and waits for them; exit code 1 if one is missing.")
     void snapshot() {
         try (ClusterConsole console = openForEachMember()) {
             final ClusterConsole.View view = console.queryOneCluster();
@@ -237,6 +237,8 @@ public final class ClusterGroup extends Subcommand {
                     failures.add(endpoint + ": " + (answer instanceof AdminReply reply ? reply.text() : answer));
                 }
             });
+            view.members().stream().filter(member -> member.status() == null && member.id() >= 0)
+                .forEach(member -> failures.add("member " + member.id() + " at " + member.endpoint() + ": " + member.failureReason()));
             root.printJson(json.endArray().endObject());
             if (!failures.isEmpty()) {
                 throw new CliFailure("no snapshot of " + String.join("; ", failures));

@@ -92,6 +92,22 @@ final class SilentMemberTest {
     }
 
     @Test
+    void shouldNameAMemberThatIsDownWhenTheOthersHaveTakenTheirSnapshots() {
+        try (Members three = new Members()) {
+            three.launch(dir.resolve("three"), false, 3);
+            three.leader();
+            three.awaitEqualStates();
+            three.stop(2);
+
+            final CliRun run = CliRun.withInput("", "cluster", "snapshot", "--cluster", three.endpoint(0));
+
+            assertEquals(1, run.code);
+            assertTrue(run.out.contains("OK member=0 ") && run.out.contains("OK member=1 "), run.out);
+            assertTrue(run.err.startsWith("cairn: no snapshot of member 2 at " + three.endpoint(2) + ": "), run.err);
+        }
+    }
+
+    @Test
     void shouldNotSpendTheDefaultTimeoutOnAMemberThatStaysSilent() {
         // The default is 60 seconds.
         final CliRun run = runUntilSilent("cluster", "snapshot", "--cluster", members.endpoint(0)).orTimeout(45, TimeUnit.SECONDS).join();
