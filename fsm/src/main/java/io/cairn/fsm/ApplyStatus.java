@@ -56,10 +56,12 @@ public final class ApplyStatus {
     public static final int SESSION_GAP = -33;
     /** The session has too many unacknowledged replies, by count or by size. The command was not executed. */
     public static final int SESSION_WINDOW_EXCEEDED = -34;
-    /** The command is a duplicate of one that already took effect. Its cached reply was discarded after the client acknowledged it. */
+    /** A command with this sequence number took effect earlier. Its reply was acknowledged, or was discarded when its named session ended. */
     public static final int SESSION_REPLY_FORGOTTEN = -35;
     /** The session could not be opened because its name is too long, or its timeout or window is out of range. */
     public static final int SESSION_INVALID = -36;
+    /** A named session has already used the command's sequence number for a different command. This one was not executed. */
+    public static final int SESSION_MISMATCH = -37;
 
     /** The first success code for custom state machines. Further codes count upwards. */
     public static final int USER_FIRST = 1_000;
@@ -97,6 +99,7 @@ public final class ApplyStatus {
             case SESSION_WINDOW_EXCEEDED -> "SESSION_WINDOW_EXCEEDED";
             case SESSION_REPLY_FORGOTTEN -> "SESSION_REPLY_FORGOTTEN";
             case SESSION_INVALID -> "SESSION_INVALID";
+            case SESSION_MISMATCH -> "SESSION_MISMATCH";
             default -> "STATUS_" + status;
         };
     }
@@ -133,7 +136,8 @@ public final class ApplyStatus {
             case SESSION_EXPIRED -> "the session is unknown or has expired, the command was not executed; open a new one";
             case SESSION_GAP -> "an earlier serial of the session is missing, the command was not executed; send the missing one first";
             case SESSION_WINDOW_EXCEEDED -> "too many replies wait for acknowledgement, the command was not executed; acknowledge and retry";
-            case SESSION_REPLY_FORGOTTEN -> "the command took effect and its reply was acknowledged before";
+            case SESSION_REPLY_FORGOTTEN -> "a command with this serial took effect earlier, and its reply is no longer stored; use the next serial";
+            case SESSION_MISMATCH -> "this serial was used for another command, this one was not executed; use the session's next serial";
             case SESSION_INVALID -> "a session name has at most " + Limits.SESSION_NAME_BYTES_MAX + " bytes; timeout and window must be positive";
             default -> "status " + status;
         };

@@ -8,6 +8,7 @@ final class Session {
     private final long id;
     private final long timeoutMs;
     private final int window;
+    private final boolean isNamed;
     private final int slotMask;
     /** The length of the cached reply in each slot, used to track the total size of unacknowledged replies. */
     private final int[] slotBytes;
@@ -16,10 +17,11 @@ final class Session {
     private long lastActiveMs;
     private long unacknowledgedBytes;
 
-    Session(final long id, final long timeoutMs, final int window) {
+    Session(final long id, final long timeoutMs, final int window, final boolean isNamed) {
         this.id = id;
         this.timeoutMs = timeoutMs;
         this.window = window;
+        this.isNamed = isNamed;
         final int slots = window == 1 ? 1 : Integer.highestOneBit(window - 1) << 1;
         slotMask = slots - 1;
         slotBytes = new int[slots];
@@ -35,6 +37,10 @@ final class Session {
 
     int window() {
         return window;
+    }
+
+    boolean isNamed() {
+        return isNamed;
     }
 
     long lastSequenceNumber() {

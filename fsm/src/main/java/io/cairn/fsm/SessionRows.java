@@ -17,7 +17,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * <pre>
  *   'd' i64 deadlineMs, i64 id  -> (nothing)
  *   'h'                         -> i64 historyId, i64 firstKey (every id in this table is a storage key, see SessionIds)
- *   'n' name                    -> i64 id
+ *   'n' name                    -> i64 id; or, after the session has ended, i64 -lastSerial (from feature level 8)
  *   'p'                         -> i64 postponedMs (log time less this is session time, which all other rows use; absent while 0)
  *   'r' i64 id, i32 slot        -> i64 serial, i64 index, i64 timestampMs, i64 acknowledged, i32 status, reply bytes
  *   's' i64 id                  -> i64 lastSerial, i64 acknowledged, i64 lastActiveMs, i64 timeoutMs, i32 window, name
@@ -27,6 +27,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * <p>Each command writes only one row, its reply. The slot is the sequence number modulo the window (rounded up to a power of two), so the row
  * overwrites an acknowledged reply. The row also stores the acknowledgement and the activity time. A session's current state is therefore the later
  * of its 's' row and its newest reply.
+ *
+ * <p>From feature level 8, the reply of a named session is followed by the i32 checksum of its command, and the top bit of its index is set.
  *
  * <p>The 'd' row is updated lazily: when it becomes due, the session either expires or the row moves to the session's actual deadline. Owned by the
  * Applier thread.
@@ -47,6 +49,7 @@ final class SessionRows {
     private static final int REPLY_KEY = 1 + Long.BYTES + Integer.BYTES;
     private static final int SESSION_KEY = 1 + Long.BYTES;
     private static final int SESSION_NAME_OFFSET = 4 * Long.BYTES + Integer.BYTES;
+    private static final long HAS_CHECKSUM = Long.MIN_VALUE;
     private static final int SCRATCH_BYTES_MIN = 4 * 1024;
 
     private final BTree rows;
@@ -151,7 +154,13 @@ final class SessionRows {
     /** Returns the stored id of the named session, or {@link SessionTable#UNKNOWN} if there is none. */
     long idOf(final Bytes name) {
         final int length = wrapName(name);
-        return rows.find(key, 0, length, view) ? view.head().getLong(0, LITTLE_ENDIAN) : SessionTable.UNKNOWN;
+        return rows.find(key, 0, length, view) ? Math.max(SessionTable.UNKNOWN, view.head().getLong(0, LITTLE_ENDIAN)) : SessionTable.UNKNOWN;
+    }
+
+    /** Returns the last sequence number that an ended session of this name has used, or 0 if none is stored. */
+    long endedSequenceNumber(final Bytes name) {
+        final int length = wrapName(name);
+        return rows.find(key, 0, length, view) ? Math.max(0, -view.head().getLong(0, LITTLE_ENDIAN)) : 0;
     }
 
     void putSession(final Session session, final Bytes name) {
@@ -174,14 +183,23 @@ final class SessionRows {
         rows.put(key, 0, SESSION_KEY, row, 0, SESSION_NAME_OFFSET + nameLength);
     }
 
-    /** Removes all rows of a session except its deadline row. */
-    void removeSession(final long id) {
+    /**
+     * Removes the rows of a session, except its deadline row.
+     *
+     * @param keptSequenceNumber what the row of the session's name holds from now on, or 0 to remove that row too.
+     */
+    void removeSession(final long id, final long keptSequenceNumber) {
         final int length = readSession(id);
         rows.remove(key, 0, SESSION_KEY);
         if (length > SESSION_NAME_OFFSET) {
             key.putByte(0, NAME);
             key.putBytes(1, row, SESSION_NAME_OFFSET, length - SESSION_NAME_OFFSET);
-            rows.remove(key, 0, 1 + length - SESSION_NAME_OFFSET);
+            if (keptSequenceNumber == 0) {
+                rows.remove(key, 0, 1 + length - SESSION_NAME_OFFSET);
+            } else {
+                row.putLong(0, -keptSequenceNumber, LITTLE_ENDIAN);
+                rows.put(key, 0, 1 + length - SESSION_NAME_OFFSET, row, 0, Long.BYTES);
+            }
         }
         key.putByte(0, REPLY);
         key.putLong(ID_OFFSET, id, BIG_ENDIAN);
@@ -190,17 +208,22 @@ final class SessionRows {
         rows.removeRange(key, 0, SESSION_KEY, endKey, 0, SESSION_KEY, Long.MAX_VALUE);
     }
 
-    void putReply(final Session session, final long sequenceNumber, final long index, final long timestampMs, final Reply reply) {
-        final int length = REPLY_HEADER + reply.length();
+    void putReply(
+        final Session session, final long sequenceNumber, final long checksum, final long index, final long timestampMs, final Reply reply) {
+        final boolean hasChecksum = checksum != SessionTable.NO_CHECKSUM;
+        final int length = REPLY_HEADER + reply.length() + (hasChecksum ? Integer.BYTES : 0);
         if (length > row.capacity()) {
             row.wrap(new byte[Integer.highestOneBit(length) << 1]);
         }
         row.putLong(0, sequenceNumber, LITTLE_ENDIAN);
-        row.putLong(Long.BYTES, index, LITTLE_ENDIAN);
+        row.putLong(Long.BYTES, hasChecksum ? index | HAS_CHECKSUM : index, LITTLE_ENDIAN);
         row.putLong(2 * Long.BYTES, timestampMs, LITTLE_ENDIAN);
         row.putLong(3 * Long.BYTES, session.acknowledged(), LITTLE_ENDIAN);
         row.putInt(4 * Long.BYTES, reply.status(), LITTLE_ENDIAN);
         row.putBytes(REPLY_HEADER, reply.buffer(), reply.offset(), reply.length());
+        if (hasChecksum) {
+            row.putInt(length - Integer.BYTES, (int)checksum, LITTLE_ENDIAN);
+        }
         wrapReply(session.id(), session.slot(sequenceNumber));
         rows.put(key, 0, REPLY_KEY, row, 0, length);
     }
@@ -211,18 +234,26 @@ final class SessionRows {
     }
 
     /**
-     * Copies a cached reply into {@code reply}.
+     * Copies a cached reply into {@code reply}, unless it is no longer cached or belongs to a command with another checksum.
      *
-     * @return the log index of the original command, or {@link SessionTable#UNKNOWN} if the reply is no longer cached.
+     * @return the log index of the original command, or else {@link SessionTable#UNKNOWN}, with the reason as the reply's status.
      */
-    long readReply(final Session session, final long sequenceNumber, final Reply reply) {
+    long readReply(final Session session, final long sequenceNumber, final long checksum, final Reply reply) {
         wrapReply(session.id(), session.slot(sequenceNumber));
         if (!rows.find(key, 0, REPLY_KEY, view) || view.head().getLong(0, LITTLE_ENDIAN) != sequenceNumber) {
+            reply.only(ApplyStatus.SESSION_REPLY_FORGOTTEN);
             return SessionTable.UNKNOWN;
         }
-        final long index = view.head().getLong(Long.BYTES, LITTLE_ENDIAN);
+        final long index = view.head().getLong(Long.BYTES, LITTLE_ENDIAN) & ~HAS_CHECKSUM;
         final int status = view.head().getInt(4 * Long.BYTES, LITTLE_ENDIAN);
-        final int length = view.length() - REPLY_HEADER;
+        final int length = viewedReplyLength();
+        if (REPLY_HEADER + length < view.length() && checksum != SessionTable.NO_CHECKSUM) {
+            view.copyTo(REPLY_HEADER + length, row, 0, Integer.BYTES);
+            if (row.getInt(0, LITTLE_ENDIAN) != (int)checksum) {
+                reply.only(ApplyStatus.SESSION_MISMATCH);
+                return SessionTable.UNKNOWN;
+            }
+        }
         if (length > reply.capacity()) {
             reply.only(ApplyStatus.REPLY_TOO_LONG);
         } else {
@@ -231,6 +262,13 @@ final class SessionRows {
             reply.status(status);
         }
         return index;
+    }
+
+    private int viewedReplyLength() {
+        final boolean hasChecksum = (view.head().getLong(Long.BYTES, LITTLE_ENDIAN) & HAS_CHECKSUM) != 0;
+        final int length = view.length() - REPLY_HEADER - (hasChecksum ? Integer.BYTES : 0);
+        check(length >= 0, "a kept reply has a row of the wrong length");
+        return length;
     }
 
     /** Moves the cursor to the first session row, or returns false if there is none. Continue with {@link #nextSession()}. */
@@ -250,7 +288,7 @@ final class SessionRows {
         final long timeoutMs = view.head().getLong(3 * Long.BYTES, LITTLE_ENDIAN);
         final int window = view.head().getInt(4 * Long.BYTES, LITTLE_ENDIAN);
         check(timeoutMs > 0 && window > 0 && window <= Limits.SESSION_WINDOW_MAX, "a session has a window or a timeout that none has");
-        final Session session = new Session(cursor.key().getLong(ID_OFFSET, BIG_ENDIAN), timeoutMs, window);
+        final Session session = new Session(cursor.key().getLong(ID_OFFSET, BIG_ENDIAN), timeoutMs, window, view.length() > SESSION_NAME_OFFSET);
         session.restore(
             view.head().getLong(0, LITTLE_ENDIAN),
             view.head().getLong(Long.BYTES, LITTLE_ENDIAN),
@@ -292,7 +330,8 @@ final class SessionRows {
     }
 
     int replyLength() {
-        return cursor.valueLength() - REPLY_HEADER;
+        cursor.value(view);
+        return viewedReplyLength();
     }
 
     /** Rejects an invalid row. Restored pages can have valid checksums and still contain malformed session data. */

@@ -13,6 +13,9 @@ import org.agrona.collections.Long2ObjectHashMap;
  * {@link #NEW} does it apply the command and call {@link #record}. Commands without a session (id 0) bypass this class. A rejected command changes
  * neither the acknowledgement nor the deadline, so that a replica restored from a snapshot reaches the same state as the others.
  *
+ * <p>An application chooses the sequence numbers of a named session itself, and may get them wrong. So from feature level 8, a name never executes a
+ * number twice: it keeps its last number after its session has ended. And a retry gets a cached reply only if it repeats the original command.
+ *
  * <p>See Ongaro's dissertation, section 6.3.
  *
  * @hidden
@@ -40,6 +43,11 @@ public final class SessionTable {
      */
     public static final long SYNC_ID = -2;
 
+    /** Passed instead of a command's checksum if {@link #comparesCommands} is false. */
+    public static final long NO_CHECKSUM = Long.MIN_VALUE;
+
+    /** From this feature level on, a name keeps its last sequence number, and its retries are compared with the original commands. */
+    private static final int LEVEL_CHECKED_NAMES = 8;
     /** Acknowledged replies longer than this many bytes are deleted immediately. Shorter ones stay in their slot until they are overwritten. */
     private static final int SLOT_BYTES_KEPT_MAX = 256;
 
@@ -108,7 +116,7 @@ public final class SessionTable {
 
     /**
      * Opens a session, or resumes an existing session with the same name. If {@link Limits#SESSIONS_MAX} sessions are already open, a new one evicts
-     * the least recently active.
+     * the least recently active. If an ended session of this name has left a sequence number, the new one continues after it, and counts as resumed.
      *
      * <p>The reply is {@code i64 session id, i64 last sequence number, i64 acknowledged sequence number}, with status {@link ApplyStatus#OK} or
      * {@link ApplyStatus#SESSION_RESUMED}. Invalid arguments yield {@link ApplyStatus#SESSION_INVALID}. The caller must reset the reply first.
@@ -131,8 +139,10 @@ public final class SessionTable {
             if (open.size() >= Limits.SESSIONS_MAX) {
                 remove(leastRecentlyActive());
             }
-            session = new Session(key, timeoutMs, window);
-            session.touch(timestampMs - postponedMs);
+            final long ended = name.isEmpty() ? 0 : rows.endedSequenceNumber(name);
+            session = new Session(key, timeoutMs, window, !name.isEmpty());
+            session.restore(ended, ended, timestampMs - postponedMs);
+            reply.status(ended > 0 ? ApplyStatus.SESSION_RESUMED : ApplyStatus.OK);
             open.put(key, session);
             rows.putSession(session, name);
             if (!name.isEmpty()) {
@@ -152,21 +162,32 @@ public final class SessionTable {
         return ids.idOf(session.id());
     }
 
+    /** Returns true if {@link #check} and {@link #record} need the checksum of this session's commands. */
+    public boolean comparesCommands(final long sessionId) {
+        final Session session = find(sessionId);
+        return session != null && isChecked(session);
+    }
+
+    private boolean isChecked(final Session session) {
+        return session.isNamed() && featureLevel >= LEVEL_CHECKED_NAMES;
+    }
+
     /**
      * Classifies a session's command as {@link #NEW}, {@link #DUPLICATE} or {@link #REFUSED}, without modifying the session.
      *
      * @param sequenceNumber the command's sequence number, starting at 1.
      * @param acknowledged the sequence number up to which the client has received all replies.
+     * @param checksum the command's 32-bit checksum, or {@link #NO_CHECKSUM}.
      * @param reply receives the cached reply of a duplicate, or the error status of a rejected command.
      */
-    public int check(final long sessionId, final long sequenceNumber, final long acknowledged, final Reply reply) {
+    public int check(final long sessionId, final long sequenceNumber, final long acknowledged, final long checksum, final Reply reply) {
         final Session session = find(sessionId);
         if (session == null) {
             return refuse(ApplyStatus.SESSION_EXPIRED, reply);
         }
         if (sequenceNumber != session.lastSequenceNumber() + 1) {
             return sequenceNumber > session.lastSequenceNumber() || sequenceNumber < 1 ? refuse(ApplyStatus.SESSION_GAP, reply) : replyToDuplicate(
-                session, sequenceNumber, reply);
+                session, sequenceNumber, checksum, reply);
         }
         final long effective = session.clampAcknowledged(acknowledged);
         if (sequenceNumber - effective > session.window() || session.unacknowledgedBytesAfter(effective) >= Limits.SESSION_REPLY_BYTES_MAX) {
@@ -181,11 +202,12 @@ public final class SessionTable {
     }
 
     /**
-     * Caches the reply of the command for which {@link #check} has just returned {@link #NEW}. Pass the same session id, sequence number and
-     * acknowledgement, with the index and log time of the command's entry.
+     * Caches the reply of the command for which {@link #check} has just returned {@link #NEW}. Pass the same session id, sequence number,
+     * acknowledgement and checksum, with the index and log time of the command's entry.
      */
     public void record(
-        final long sessionId, final long sequenceNumber, final long acknowledged, final long index, final long timestampMs, final Reply reply) {
+        final long sessionId, final long sequenceNumber, final long acknowledged, final long checksum, final long index,
+        final long timestampMs, final Reply reply) {
         final Session session = find(sessionId);
         if (session == null) {
             throw new IllegalStateException("session " + sessionId + " is not open: its reply cannot be recorded");
@@ -193,7 +215,7 @@ public final class SessionTable {
         acknowledge(session, acknowledged);
         session.add(sequenceNumber, reply.length());
         session.touch(timestampMs - postponedMs);
-        rows.putReply(session, sequenceNumber, index, session.lastActiveMs(), reply);
+        rows.putReply(session, sequenceNumber, checksum, index, session.lastActiveMs(), reply);
     }
 
     /**
@@ -324,9 +346,9 @@ public final class SessionTable {
         return REFUSED;
     }
 
-    private int replyToDuplicate(final Session session, final long sequenceNumber, final Reply reply) {
-        duplicateIndex = rows.readReply(session, sequenceNumber, reply);
-        return duplicateIndex == UNKNOWN ? refuse(ApplyStatus.SESSION_REPLY_FORGOTTEN, reply) : DUPLICATE;
+    private int replyToDuplicate(final Session session, final long sequenceNumber, final long checksum, final Reply reply) {
+        duplicateIndex = rows.readReply(session, sequenceNumber, checksum, reply);
+        return duplicateIndex == UNKNOWN ? REFUSED : DUPLICATE;
     }
 
     private void acknowledge(final Session session, final long claimed) {
@@ -365,7 +387,7 @@ public final class SessionTable {
     }
 
     private void remove(final Session session) {
-        rows.removeSession(session.id());
+        rows.removeSession(session.id(), isChecked(session) ? session.lastSequenceNumber() : 0);
         open.remove(session.id());
         if (lastUsedSession == session) {
             lastUsedSession = null;

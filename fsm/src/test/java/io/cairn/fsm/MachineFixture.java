@@ -129,10 +129,11 @@ public final class MachineFixture implements AutoCloseable {
         reply.reset();
         nextEntry(command, 0, length);
         sessions.expire(timestampMs);
-        final int decision = sessions.check(sessionId, serial, acknowledged, reply);
+        final long checksum = sessions.comparesCommands(sessionId) ? new UnsafeBuffer(command, 0, length).hashCode() : SessionTable.NO_CHECKSUM;
+        final int decision = sessions.check(sessionId, serial, acknowledged, checksum, reply);
         if (decision == SessionTable.NEW) {
             machine.apply(entry, reply);
-            sessions.record(sessionId, serial, acknowledged, index, timestampMs, reply);
+            sessions.record(sessionId, serial, acknowledged, checksum, index, timestampMs, reply);
         }
         return decision;
     }

@@ -3,6 +3,10 @@ package io.cairn.fsm;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.stream.IntStream;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -37,6 +41,18 @@ class SessionTableTest {
     }
 
     @Test
+    void shouldRestoreAPostponedDeadlineAlthoughACommandFollowedAtOnce() {
+        final long id = open("", 8);
+        final long deadlineMs = fixture.sessions().nextDeadlineMs() + 500;
+        fixture.sessions().postpone(500);
+        increment(id, 1, 0);
+        fixture.restart();
+        assertEquals(deadlineMs, fixture.sessions().nextDeadlineMs());
+        assertEquals(0, fixture.sessions().expire(deadlineMs - 1));
+        assertEquals(1, fixture.sessions().expire(deadlineMs));
+    }
+
+    @Test
     void shouldRefuseWhenASerialIsMissingOrTheSessionIsUnknown() {
         final long id = open("", 8);
         assertEquals(SessionTable.REFUSED, increment(id, 2, 0));
@@ -68,20 +84,20 @@ class SessionTableTest {
         final long id = open("", Limits.SESSION_WINDOW_MAX);
         final Reply large = new Reply().wrap(MachineFixture.buffer(1 << 20), 0, 1 << 20);
         for (int serial = 1; serial <= 4; serial++) {
-            assertEquals(SessionTable.NEW, fixture.sessions().check(id, serial, 0, reply));
+            assertEquals(SessionTable.NEW, fixture.sessions().check(id, serial, 0, SessionTable.NO_CHECKSUM, reply));
             large.reset().length(1 << 20);
             fixture.nextEntry(null, 0, 0);
-            fixture.sessions().record(id, serial, 0, fixture.index(), fixture.timestampMs(), large);
+            fixture.sessions().record(id, serial, 0, SessionTable.NO_CHECKSUM, fixture.index(), fixture.timestampMs(), large);
         }
-        assertEquals(SessionTable.REFUSED, fixture.sessions().check(id, 5, 0, reply));
+        assertEquals(SessionTable.REFUSED, fixture.sessions().check(id, 5, 0, SessionTable.NO_CHECKSUM, reply));
         assertEquals(ApplyStatus.SESSION_WINDOW_EXCEEDED, reply.status());
-        assertEquals(SessionTable.NEW, fixture.sessions().check(id, 5, 1, reply));
+        assertEquals(SessionTable.NEW, fixture.sessions().check(id, 5, 1, SessionTable.NO_CHECKSUM, reply));
         final int livePages = fixture.arena().livePages();
         fixture.sessions().keepAlive(id, 4, fixture.timestampMs());
         fixture.tables().arena();
         assertTrue(fixture.arena().livePages() < livePages - 900, "long replies leave with their acknowledgement");
         fixture.restart();
-        assertEquals(SessionTable.NEW, fixture.sessions().check(id, 5, 0, reply));
+        assertEquals(SessionTable.NEW, fixture.sessions().check(id, 5, 0, SessionTable.NO_CHECKSUM, reply));
     }
 
     @Test
@@ -118,6 +134,64 @@ class SessionTableTest {
         assertEquals(ApplyStatus.SESSION_EXPIRED, fixture.sessions().close(id));
         assertTrue(open("job", 8) > id);
         assertEquals(ApplyStatus.OK, reply.status());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"expired", "closed", "evicted"})
+    void shouldNotExecuteASerialAgainWhenItsNamedSessionHasEnded(final String how) {
+        fixture.sessions().raiseRules(8, 0);
+        final long id = open("job", 8);
+        increment(id, 1, 0);
+        switch (how) {
+            case "expired" -> fixture.advance(TIMEOUT_MS);
+            case "closed" -> fixture.sessions().close(id);
+            default -> IntStream.range(0, Limits.SESSIONS_MAX).forEach(i -> open("", 1));
+        }
+        fixture.tick();
+        fixture.restart();
+        assertEquals(SessionTable.UNKNOWN, fixture.sessions().byName(name("job")));
+        fixture.sessions().close(open("job", 8));
+
+        final long reopened = open("job", 8);
+        assertEquals(ApplyStatus.SESSION_RESUMED, reply.status());
+        assertEquals(1, reply.buffer().getLong(8));
+        fixture.restart();
+        assertEquals(SessionTable.REFUSED, increment(id, 2, 0));
+        assertEquals(SessionTable.REFUSED, increment(reopened, 1, 0));
+        assertEquals(ApplyStatus.SESSION_REPLY_FORGOTTEN, reply.status());
+        assertEquals(SessionTable.NEW, increment(reopened, 2, 0));
+        assertEquals(2, reply.buffer().getLong(0));
+    }
+
+    @Test
+    void shouldKeepNoRowWhenAnEndedSessionHadNoNameOrNoCommand() {
+        fixture.sessions().raiseRules(8, 0);
+        final long rowCount = fixture.tables().table(SessionTable.TABLE_NAME).size();
+        open("unused", 8);
+        increment(open("", 8), 1, 0);
+        fixture.advance(TIMEOUT_MS);
+        fixture.tick();
+        assertEquals(rowCount, fixture.tables().table(SessionTable.TABLE_NAME).size());
+    }
+
+    @Test
+    void shouldRefuseAnotherCommandWithAUsedSerialFromLevelEightOn() {
+        fixture.sessions().raiseRules(7, 0);
+        final long id = open("job", 8);
+        increment(id, 1, 0);
+        fixture.sessions().raiseRules(8, 0);
+        increment(id, 2, 0);
+        final long index = fixture.index();
+        fixture.restart();
+
+        final int length = commands.encodeIncrement(command, 0, 0, key, 0, key.capacity(), 5);
+        assertEquals(SessionTable.DUPLICATE, fixture.applyInSession(id, 1, 0, command, length, reply));
+        assertEquals(SessionTable.REFUSED, fixture.applyInSession(id, 2, 0, command, length, reply));
+        assertEquals(ApplyStatus.SESSION_MISMATCH, reply.status());
+        assertEquals(SessionTable.DUPLICATE, increment(id, 2, 0));
+        assertEquals(Long.BYTES, reply.length());
+        assertEquals(2, reply.buffer().getLong(0));
+        assertEquals(index, fixture.sessions().duplicateIndex());
     }
 
     @Test

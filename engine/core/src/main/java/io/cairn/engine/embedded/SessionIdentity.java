@@ -36,7 +36,7 @@ public final class SessionIdentity {
         return sessionId;
     }
 
-    /** Returns true if an existing named session was resumed; false if a new one was opened. */
+    /** Returns true if a session of this name was open, or has executed commands before it ended. {@link #nextSerial} then follows its last one. */
     public boolean isResumed() {
         return isResumed;
     }

@@ -202,9 +202,9 @@ public final class CommandFuzz implements FuzzTarget {
         final int offset = GUARD + EntryDescriptor.SESSION_HEADER_LENGTH;
         final int commandLength = length - EntryDescriptor.SESSION_HEADER_LENGTH;
         machine.sessions().expire(machine.timestampMs());
-        if (machine.sessions().check(sessionId, serial, acknowledged, to) == SessionTable.NEW) {
+        if (machine.sessions().check(sessionId, serial, acknowledged, SessionTable.NO_CHECKSUM, to) == SessionTable.NEW) {
             machine.machine().apply(machine.nextEntry(payload, offset, commandLength), to);
-            machine.sessions().record(sessionId, serial, acknowledged, machine.index(), machine.timestampMs(), to);
+            machine.sessions().record(sessionId, serial, acknowledged, SessionTable.NO_CHECKSUM, machine.index(), machine.timestampMs(), to);
         } else {
             machine.tick();
         }
