@@ -62,6 +62,8 @@ final class BatchLine {
     private State state = State.QUEUED;
     private boolean isSequenceOnly;
     private boolean isInvalid;
+    /** True if the session has another command under this line's sequence number, and the no-op is sent to see whether it is that one. */
+    private boolean isMismatched;
     private long sequenceNumber;
     private long sentNs;
 
@@ -152,7 +154,7 @@ final class BatchLine {
     /**
      * Replaces a rejected write with a no-op that consumes its sequence number, so that sequence numbers depend only on the input lines. The no-op
      * deletes from a nonexistent table, which gives a status that no other batch command has. If the line is resent after a crash, that status shows
-     * that it had no effect. If the line had already taken effect before the rejection, the session returns its original result instead.
+     * that it had no effect. If the line had already taken effect before the rejection, the session returns its original result or a mismatch.
      */
     void makeSequenceOnly() {
         isSequenceOnly = true;
@@ -164,8 +166,19 @@ final class BatchLine {
 
     /** Converts the engine's reply into this line's response. */
     void onReply(final int status, final long index, final DirectBuffer buffer, final int offset, final int length) {
-        if (isSequenceOnly && (isInvalid || status == ApplyStatus.UNKNOWN_TABLE)) {
+        if (isSequenceOnly && !isMismatched && (isInvalid || status == ApplyStatus.UNKNOWN_TABLE)) {
             state = State.ANSWERED;
+            return;
+        }
+        if (status == ApplyStatus.SESSION_MISMATCH && !isSequenceOnly) {
+            isMismatched = true;
+            error(ReplyStatus.name(status), ReplyStatus.explain(status));
+            makeSequenceOnly();
+            return;
+        }
+        if (status == ApplyStatus.SESSION_MISMATCH && !isMismatched) {
+            // The line itself was rejected now, so the session has not compared it.
+            onUnknownOutcome();
             return;
         }
         output.reset();
@@ -178,7 +191,7 @@ final class BatchLine {
             return;
         }
         if (verb == Verb.INCR && length < Long.BYTES) {
-            error("SESSION_MISMATCH", "this serial was already used for another command; resend the original lines, or use a new session");
+            error(ReplyStatus.name(ApplyStatus.SESSION_MISMATCH), ReplyStatus.explain(ApplyStatus.SESSION_MISMATCH));
             return;
         }
         REPLIES.wrap(buffer, offset, length);

@@ -130,7 +130,7 @@ final class KvClusterTest {
         final String first = CliRun.withInput("incr\tn\t1\nincr\tn\t1\n", arguments("batch", "--session", "s", "--serial", "1")).out;
         assertEquals("VAL\t1\nVAL\t2\n", first);
         final CliRun again = CliRun.withInput("incr\tn\t1\n", arguments("batch", "--session", "s", "--serial", "2"));
-        assertTrue(again.out.startsWith("ERR\tSESSION_EXPIRED\t"), "the end of input closed the session: " + again.out);
+        assertTrue(again.out.startsWith("ERR\tSESSION_REPLY_FORGOTTEN\t"), "the end of input closed the session: " + again.out);
     }
 
     @Test
