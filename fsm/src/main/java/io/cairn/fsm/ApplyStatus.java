@@ -136,7 +136,7 @@ public final class ApplyStatus {
             case SESSION_EXPIRED -> "the session is unknown or has expired, the command was not executed; open a new one";
             case SESSION_GAP -> "an earlier serial of the session is missing, the command was not executed; send the missing one first";
             case SESSION_WINDOW_EXCEEDED -> "too many replies wait for acknowledgement, the command was not executed; acknowledge and retry";
-            case SESSION_REPLY_FORGOTTEN -> "a command with this serial took effect earlier, and its reply is no longer stored; use the next serial";
+            case SESSION_REPLY_FORGOTTEN -> "a command with this serial took effect earlier, and its reply is no longer stored; do not repeat it";
             case SESSION_MISMATCH -> "this serial was used for another command, this one was not executed; use the session's next serial";
             case SESSION_INVALID -> "a session name has at most " + Limits.SESSION_NAME_BYTES_MAX + " bytes; timeout and window must be positive";
             default -> "status " + status;
