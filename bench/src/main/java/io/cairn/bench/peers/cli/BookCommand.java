@@ -26,6 +26,7 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** {@code cairn-bench book}: runs the order book of the examples on Cairn and on Aeron Cluster. Both clusters stay up, and take turns. */
@@ -109,6 +110,8 @@ final class BookCommand extends DirectoryCommand {
             if (result.extraFields().get(BookPeer.SNAPSHOT_TIME) instanceof final Number timeNs) {
                 findings.add(result.extraFields().get(Result.VARIANT) + ": orders waited for at most " + Figures.nanos(result.latency().max())
                     + " around snapshots, which took a median of " + Figures.nanos(timeNs.doubleValue()));
+            } else if (result.extraFields().containsKey(BookPeer.PROCESSOR_TIME)) {
+                findings.add(describeUsage(result.extraFields()));
             }
         }
         Document document = new Document("book", null, Figures.name(durability), configuration, MachineFacts.collect(directory.path()),
@@ -117,5 +120,12 @@ final class BookCommand extends DirectoryCommand {
             document = document.withCaveat(caveat);
         }
         return document;
+    }
+
+    private static String describeUsage(final Map<String, Object> fields) {
+        final String switches = !fields.containsKey(BookPeer.WAKE_UPS) ? "" :
+            String.format(Locale.ROOT, ", %.1f wake-ups and %.1f context switches", fields.get(BookPeer.WAKE_UPS), fields.get(BookPeer.SWITCHES));
+        return fields.get(Result.VARIANT) + ": without a snapshot, an order took the members "
+            + Figures.nanos(((Number) fields.get(BookPeer.PROCESSOR_TIME)).doubleValue()) + " of processor time" + switches;
     }
 }

@@ -81,6 +81,11 @@ final class AeronMembers implements Members {
     }
 
     @Override
+    public List<ProcessHandle> processes() {
+        return members.stream().filter(AeronProcess.class::isInstance).map(member -> ((AeronProcess) member).handle()).toList();
+    }
+
+    @Override
     public void setPaused(final boolean isPaused) {
         members.forEach(member -> member.setPaused(isPaused));
     }

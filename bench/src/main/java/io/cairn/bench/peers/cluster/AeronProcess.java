@@ -57,6 +57,10 @@ final class AeronProcess implements AeronNode {
         }
     }
 
+    ProcessHandle handle() {
+        return process.toHandle();
+    }
+
     @Override
     public long snapshots() {
         return snapshots;

@@ -35,6 +35,12 @@ import java.util.stream.Stream;
 public final class BookPeer extends Peer {
     /** Result field: the time from the request until the last member had written its snapshot. */
     public static final String SNAPSHOT_TIME = "snapshotWrittenNs";
+    /** Result field: the processor time of all members for each order. The client is left out, because its generator never sleeps. */
+    public static final String PROCESSOR_TIME = "processorPerOrderNs";
+    /** Result field, on Linux: how often a thread of a member has slept, for each order. */
+    public static final String WAKE_UPS = "wakeUpsPerOrder";
+    /** Result field, on Linux: all context switches of the members for each order, including those of threads that yield. */
+    public static final String SWITCHES = "contextSwitchesPerOrder";
 
     private static final OperationMix COMMANDS = OperationMix.only(LoadOperation.PUT);
     private static final int FILL_WINDOW = 8;
@@ -123,14 +129,18 @@ public final class BookPeer extends Peer {
         flow.eventDelays.reset();
         flow.timerDelays.reset();
         flow.sample.reset();
+        final ProcessUsage before = ProcessUsage.read(members.processes());
         final PhaseOutcome outcome =
             session.openLoopWhile(COMMANDS, noKeys, plan.rate, durationNs + TIMEOUT_NS, new Schedule(durationNs, snapshot)).requireSuccess("orders");
+        final Map<String, Object> fields = ProcessUsage.read(members.processes()).perOrderSince(before, outcome.tally().completed());
         if (snapshot != null && !snapshot.isWritten()) {
             throw new IllegalStateException("not every member had written its snapshot after " + Figures.nanos(TIMEOUT_NS));
         }
         awaitEvents();
         final String suffix = snapshot == null ? "" : " with snapshot";
-        final Map<String, Object> fields = snapshot == null ? Map.of() : Map.of(SNAPSHOT_TIME, snapshot.durationNs());
+        if (snapshot != null) {
+            fields.put(SNAPSHOT_TIME, snapshot.durationNs());
+        }
         final Result orders = new Series("order" + suffix, LoadOperation.PUT, plan.rate, fields).add(outcome).withoutThreads();
         return List.of(orders, delays("event" + suffix, flow.eventDelays, OrderFlow.EVENTS, orders),
             delays("timer" + suffix, flow.timerDelays, OrderFlow.TIMERS, orders));

@@ -1,6 +1,7 @@
 package io.cairn.bench.peers.cluster;
 
 import io.cairn.bench.cluster.MemberAddresses;
+import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.cluster.MemberProcesses;
 import io.cairn.bench.cluster.ProcessCluster;
 import io.cairn.bench.embedded.EmbeddedTarget;
@@ -88,6 +89,11 @@ final class CairnMembers implements Members {
     @Override
     public boolean isNewJvm() {
         return processes != null;
+    }
+
+    @Override
+    public List<ProcessHandle> processes() {
+        return processes == null ? List.of() : processes.processes().members().stream().map(MemberProcess::handle).toList();
     }
 
     @Override

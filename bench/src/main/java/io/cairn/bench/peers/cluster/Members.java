@@ -2,6 +2,7 @@ package io.cairn.bench.peers.cluster;
 
 import io.cairn.bench.load.Target;
 
+import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -22,6 +23,11 @@ interface Members extends AutoCloseable {
     /** Returns true if the members run in newly started JVMs, which still need a JIT warm-up. */
     default boolean isNewJvm() {
         return false;
+    }
+
+    /** Returns the members' processes, of which there are none if the members run in this one. */
+    default List<ProcessHandle> processes() {
+        return List.of();
     }
 
     /** Tells member processes to minimize their CPU use while another product is measured (true), or to return to normal (false). */

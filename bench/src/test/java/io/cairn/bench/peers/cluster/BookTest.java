@@ -104,6 +104,7 @@ final class BookTest {
         final List<Result> results = Document.fromJson(Json.read(Files.readString(json))).results();
         results.forEach(result -> assertTrue(result.extraFields().containsKey(PauseEffect.FIELD), result.label()));
         for (final String product : List.of("cairn", "aeron-cluster")) {
+            assertTrue(text.toString().contains(product + ": without a snapshot, an order took the members "), text::toString);
             final Map<String, Long> counts = results.stream().filter(result -> product.equals(result.extraFields().get(Result.VARIANT)))
                 .collect(Collectors.toMap(Result::operation, Result::count));
             for (final String suffix : List.of("", " with snapshot")) {
