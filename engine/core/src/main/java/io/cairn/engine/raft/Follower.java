@@ -35,6 +35,8 @@ final class Follower {
      */
     private long lastAckIndex;
     private long lastAckRound;
+    /** When that acknowledgement was sent. Valid if {@link #lastAckIndex} is not 0. */
+    private long lastAckNs;
     /**
      * True if the current AppendEntries message cannot be matched past a damaged entry. {@link #blockedAckNs} is the last time that such a message
      * was acknowledged.
@@ -88,7 +90,11 @@ final class Follower {
             return Outcome.TRUNCATE;
         }
         if (first > appendToIndex) {
+            final long commitBefore = state.commitIndex;
             advanceMatched(appendToIndex);
+            if (entries.count() == 0 && state.commitIndex > commitBefore && isJustAcknowledged(previous)) {
+                return Outcome.DONE;
+            }
             if (!isBlockedByDamage) {
                 outbox.acknowledge(message.from);
             } else if (isBlockedAckDue()) {
@@ -101,6 +107,15 @@ final class Follower {
         appendFromIndex = first;
         acknowledgeProgress();
         return Outcome.APPEND;
+    }
+
+    /**
+     * Returns true if the answer to a commit index update would only repeat the last acknowledgement. To the leader, an omitted answer is a lost
+     * message. If that acknowledgement was lost too, the answer to a heartbeat replaces it, at most one heartbeat later than otherwise.
+     */
+    private boolean isJustAcknowledged(final long index) {
+        final boolean isRepetition = index == lastAckIndex && receivedReadRound == lastAckRound;
+        return state.settings.isGatherCommits && isRepetition && state.nowNs - lastAckNs < state.settings.heartbeatNs / 2;
     }
 
     /** Remembers an AppendEntries message whose entries did not all fit in the log. The owner delivers it again until there is space. */
@@ -219,6 +234,7 @@ final class Follower {
         lastAckRound = message.readRound;
         if (message.type == Message.APPEND_RESPONSE) {
             lastAckIndex = message.logIndex;
+            lastAckNs = state.nowNs;
         }
     }
 

@@ -13,6 +13,8 @@ final class Leader {
     private static final int PREFERRED_RETRY_TIMEOUTS = 10;
     /** For how many maximum election timeouts a leadership transfer is extended while its target is receiving a message. */
     private static final int TRANSFER_EXTENSION_TIMEOUTS = 4;
+    /** While entries are sent more often than this, they alone carry a gathered commit index. */
+    private static final long COMMIT_WAIT_NS = 1_000_000;
 
     private final RaftState state;
     private final Outbox outbox;
@@ -192,7 +194,7 @@ final class Leader {
         if (state.settings.isGatherCommits) {
             for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
                 final PeerProgress peer = peers[Long.numberOfTrailingZeros(rest)];
-                peer.isCommitDue = peer.lacksCommit(state.commitIndex);
+                peer.isCommitDue = peer.lacksCommit(state.commitIndex) && state.nowNs - peer.sentNs >= COMMIT_WAIT_NS;
             }
         }
         if (isTransferring() && state.nowNs - transferUntilNs >= 0) {
@@ -416,7 +418,7 @@ final class Leader {
         }
         final PeerProgress peer = peers[message.to];
         peer.heartbeatDue = false;
-        peer.onCommitSent(message.commitIndex);
+        peer.onCommitSent(message.commitIndex, state.nowNs);
         if (lastSent > message.logIndex) {
             if (peer.state == PeerProgress.REPLICATE && peer.inFlight() == 0) {
                 keepAlives[message.to].renew();

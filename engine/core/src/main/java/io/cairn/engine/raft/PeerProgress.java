@@ -32,7 +32,9 @@ public final class PeerProgress {
     long next;
     /** The highest commit index sent to the peer. */
     long commitSent;
-    /** True if a commit index update has waited until the next clock tick, and must now be sent even without entries. */
+    /** When the last AppendEntries message was sent. A new term or peer starts with a heartbeat, which sets it. */
+    long sentNs;
+    /** True if a commit index update has waited long enough for entries, and must now be sent without any. */
     boolean isCommitDue;
     /** True until the next AppendEntries message is sent, which is then due even without entries. */
     boolean heartbeatDue;
@@ -105,7 +107,8 @@ public final class PeerProgress {
     }
 
     /** Records the commit index of a message that was sent to the peer. */
-    void onCommitSent(final long commitIndex) {
+    void onCommitSent(final long commitIndex, final long nowNs) {
+        sentNs = nowNs;
         commitSent = Math.max(commitSent, commitIndex);
         isCommitDue = false;
     }

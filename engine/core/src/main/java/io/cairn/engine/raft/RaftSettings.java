@@ -92,8 +92,8 @@ public final class RaftSettings {
     }
 
     /**
-     * Delays commit index updates until the next entries or the next {@link RaftCore#onTime}, whichever comes first. Off by default, so that each
-     * update is sent at once in its own message.
+     * Delays commit index updates until the next entries, or until {@link RaftCore#onTime} finds that none were sent for a millisecond. A follower
+     * that has just answered its leader does not answer an update. Off by default, so that each update is sent at once, and is answered.
      *
      * <p>With a client that sends one command at a time, this saves one message per peer and command, but followers apply entries slightly later.
      * Reads are not delayed, because the ReadIndex round carries the commit index.

@@ -3,6 +3,7 @@ package io.cairn.engine.raft;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -78,6 +79,74 @@ final class ReplicationTest {
             assertEquals(hasSubscribers ? index : index - 1, cluster.member(1).core.commitIndex());
             assertEquals(index - 1, cluster.member(2).core.commitIndex());
         }
+    }
+
+    @Test
+    void shouldSendNoCommitOnItsOwnWhileEntriesFollowEachOtherClosely() {
+        final Cluster cluster = Cluster.of(3, settings -> settings.gatherCommits(true));
+        final Member leader = cluster.elect(0);
+        cluster.run(1);
+        final List<Integer> sent = recordTypes(cluster, 2);
+        for (int i = 0; i < 4; i++) {
+            leader.propose(i);
+            cluster.exchange();
+            cluster.nowNs += Cluster.MS / 2;
+            leader.core.onTime(cluster.nowNs);
+            cluster.exchange();
+        }
+        assertEquals(4, Collections.frequency(sent, Message.APPEND));
+
+        cluster.run(1);
+        assertEquals(leader.last(), cluster.member(2).core.commitIndex());
+    }
+
+    @Test
+    void shouldAnswerHeartbeatsButNoCommitThatFollowsAnAcknowledgement() {
+        final Cluster cluster = Cluster.of(3, settings -> settings.gatherCommits(true));
+        final Member leader = cluster.elect(0);
+        cluster.run(1);
+        cluster.member(1).core.onSubscribers(true);
+        final List<Integer> sent = recordTypes(cluster, 1);
+
+        final long index = leader.propose(1);
+        cluster.exchange();
+        assertEquals(index, cluster.member(1).core.commitIndex());
+        assertEquals(List.of(Message.APPEND, Message.APPEND_RESPONSE, Message.APPEND), sent);
+
+        sent.clear();
+        cluster.run(Cluster.settings(0).heartbeatNs() / Cluster.MS);
+        assertEquals(List.of(Message.APPEND, Message.APPEND_RESPONSE), sent);
+    }
+
+    /** Otherwise a leader would not hear from a fast follower while a slow one lets it commit step by step. */
+    @Test
+    void shouldAnswerACommitThatComesLongAfterTheAcknowledgement() {
+        final Cluster cluster = Cluster.of(5, settings -> settings.gatherCommits(true));
+        final Member leader = cluster.elect(0);
+        cluster.run(1);
+        cluster.member(1).core.onSubscribers(true);
+        List.of(2, 3, 4).forEach(id -> cluster.member(id).forcesAtOnce = false);
+        leader.propose(1);
+        cluster.exchange();
+        cluster.run(Cluster.settings(0).heartbeatNs() / Cluster.MS / 2);
+        final List<Integer> sent = recordTypes(cluster, 1);
+
+        cluster.member(2).force();
+        cluster.exchange();
+
+        assertEquals(List.of(Message.APPEND, Message.APPEND_RESPONSE), sent);
+    }
+
+    /** Returns a list that collects the types of the messages to and from a member. */
+    private static List<Integer> recordTypes(final Cluster cluster, final int id) {
+        final List<Integer> types = new ArrayList<>();
+        cluster.lost = packet -> {
+            if (packet.message().from == id || packet.message().to == id) {
+                types.add(packet.message().type);
+            }
+            return false;
+        };
+        return types;
     }
 
     @Test
