@@ -7,12 +7,14 @@ import java.util.concurrent.TimeUnit;
  * reveal a lost last datagram, and its receiver acknowledges five times a second.
  *
  * <p>No loss is repaired later for it. Heartbeats stop only once their position is acknowledged, and whatever arrives is acknowledged again. So after
- * a lost datagram or a lost acknowledgement, both ends keep Aeron's pace. They also return to it after {@link #QUIET_NS} without news, so that
- * neither times the other out.
+ * a lost datagram or a lost acknowledgement, both ends keep Aeron's pace. After {@link #QUIET_NS} without news they send one frame a second, so
+ * that neither times the other out. So does a sender that gets no answer, or the socket of a paused member would overflow.
  */
 final class IdleFrames {
     /** Longer than the interval between the heartbeats of a connection, which are data to Aeron. */
     static final long QUIET_NS = TimeUnit.MILLISECONDS.toNanos(1_500);
+
+    static final long SLOW_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long NO_POSITION = -1;
 
@@ -27,16 +29,30 @@ final class IdleFrames {
     static final class Heartbeats {
         private long acknowledged = NO_POSITION;
         private long acknowledgedNs;
+        private long sentNs;
+        /** True from a heartbeat, sent at {@link #askedNs}, until the next status message. */
+        private boolean awaitsAnswer;
+        private long askedNs;
 
         void onStatus(final int termId, final int termOffset, final long nowNs) {
+            awaitsAnswer = false;
             if (acknowledged != pack(termId, termOffset)) {
                 acknowledged = pack(termId, termOffset);
                 acknowledgedNs = nowNs;
             }
         }
 
+        /** Returns true if this heartbeat must be sent, and records that it was. */
         boolean isNeeded(final int termId, final int termOffset, final long nowNs) {
-            return acknowledged != pack(termId, termOffset) || nowNs - acknowledgedNs > QUIET_NS;
+            final boolean isAcknowledged = acknowledged == pack(termId, termOffset);
+            final boolean isSlow = isAcknowledged || awaitsAnswer && nowNs - askedNs > SLOW_INTERVAL_NS;
+            if (isAcknowledged && nowNs - acknowledgedNs <= QUIET_NS || isSlow && nowNs - sentNs < SLOW_INTERVAL_NS) {
+                return false;
+            }
+            askedNs = awaitsAnswer ? askedNs : nowNs;
+            awaitsAnswer = true;
+            sentNs = nowNs;
+            return true;
         }
     }
 
@@ -48,6 +64,7 @@ final class IdleFrames {
         private boolean hasReceived;
         private boolean isAnswerDue;
         private long receivedNs;
+        private long sentNs;
 
         void onDatagram(final long nowNs) {
             hasReceived = true;
@@ -58,7 +75,9 @@ final class IdleFrames {
         /** Returns true if this status message must be sent, and records that it was. */
         boolean tryReport(final int termId, final int termOffset, final int window, final long nowNs) {
             final boolean isNews = reported != pack(termId, termOffset) || reportedWindow != window;
-            final boolean isNeeded = isNews || isAnswerDue || !hasReceived || nowNs - receivedNs > QUIET_NS;
+            final boolean isQuiet = nowNs - receivedNs > QUIET_NS && nowNs - sentNs >= SLOW_INTERVAL_NS;
+            final boolean isNeeded = isNews || isAnswerDue || !hasReceived || isQuiet;
+            sentNs = isNeeded ? nowNs : sentNs;
             reported = pack(termId, termOffset);
             reportedWindow = window;
             isAnswerDue = false;

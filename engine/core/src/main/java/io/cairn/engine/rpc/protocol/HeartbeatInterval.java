@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * How long one end of a connection may send nothing. The end that times the other out asks for an interval, in {@link ClientMessage#status}: a
- * member in CONNECTED, and a client in each HEARTBEAT, until its next request. Older releases send 0 there, and so get the minimum.
+ * member in CONNECTED, and a client in each HEARTBEAT, until a request is held back. A status of 0 asks for the minimum.
  *
  * <p>By default a client sends one heartbeat a second, and a member two. A member sends five to a reader, and while it holds back a request. It sends
  * news of a leader at once.

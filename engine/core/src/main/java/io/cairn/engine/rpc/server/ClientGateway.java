@@ -538,10 +538,12 @@ public final class ClientGateway implements RequestSource {
             onDropped();
             return Action.CONTINUE;
         }
-        // While a request is held back, its client must be able to tell that from a silent member.
-        client.heartbeatNs(HeartbeatInterval.MIN_NS);
         final boolean isDone = message.type == ClientMessage.PART ? intake.onPart(client, subchannel, message, position) :
             intake.onRequests(client, subchannel, message.body, position);
+        if (!isDone || message.type == ClientMessage.PART) {
+            // While a request holds up the stream, its client must be able to tell that from a silent member.
+            client.heartbeatNs(HeartbeatInterval.MIN_NS);
+        }
         return isDone ? Action.CONTINUE : Action.ABORT;
     }
 

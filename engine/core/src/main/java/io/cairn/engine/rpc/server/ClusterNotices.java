@@ -10,10 +10,13 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /** Sends the messages that tell one client the leader, the members and their addresses, and remembers what it knows. Owned by the Sequencer. */
 final class ClusterNotices {
     private static final int TEXT_BYTES_MAX = 512;
+    /** Divides the usual intervals. */
+    private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(125);
     private static final DirectBuffer NO_BODY = new UnsafeBuffer(0, 0);
 
     private final GatewaySettings settings;
@@ -39,8 +42,17 @@ final class ClusterNotices {
         if (isListChanged && !publisher.isBlocked()) {
             return sendWithMembers(sender, sender.begin(ClientMessage.HEARTBEAT), new byte[0], sink, nowNs) ? 1 : 0;
         }
-        final boolean isDue = nowNs - publisher.lastSentNs() > heartbeatNs || sentLeaderId != leaderId(sink) || sentTerm != sink.term();
+        final boolean isDue = isHeartbeatDue(nowNs) || sentLeaderId != leaderId(sink) || sentTerm != sink.term();
         return isDue && sendWithLeader(sender, sender.begin(ClientMessage.HEARTBEAT), NO_BODY, sink, nowNs) ? 1 : 0;
+    }
+
+    /** Idle clients get their heartbeats in rounds, so that their acknowledgements wake this member once and not one by one. */
+    private boolean isHeartbeatDue(final long nowNs) {
+        final long lateNs = nowNs - publisher.lastSentNs() - heartbeatNs;
+        if (heartbeatNs == HeartbeatInterval.MIN_NS || lateNs < -ROUND_NS / 2) {
+            return lateNs > 0;
+        }
+        return lateNs + ROUND_NS / 2 >= Math.floorMod(nowNs, ROUND_NS);
     }
 
     /** @param isTrusted true if the client may know the member list. */

@@ -2,7 +2,10 @@ package io.cairn.engine.net.driver;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.stream.LongStream;
+
 import static io.cairn.engine.net.driver.IdleFrames.QUIET_NS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,6 +20,20 @@ final class IdleFramesTest {
         assertTrue(heartbeats.isNeeded(-6, 128, 1));
         heartbeats.onStatus(-7, 128, QUIET_NS);
         assertTrue(heartbeats.isNeeded(-7, 128, QUIET_NS + 1), "the receiver must not time out");
+    }
+
+    @Test
+    void shouldSendASilentPeerOneFrameASecondUntilItAnswers() {
+        final long stepNs = IdleFrames.SLOW_INTERVAL_NS / 10;
+        final IdleFrames.Heartbeats heartbeats = new IdleFrames.Heartbeats();
+        final IdleFrames.Statuses statuses = new IdleFrames.Statuses();
+        statuses.onDatagram(0);
+        assertEquals(11, LongStream.rangeClosed(0, 10).filter(step -> heartbeats.isNeeded(1, 128, step * stepNs)).count());
+        assertEquals(9, LongStream.rangeClosed(11, 100).filter(step -> heartbeats.isNeeded(1, 128, step * stepNs)).count());
+        assertEquals(10, LongStream.rangeClosed(0, 100).filter(step -> statuses.tryReport(1, 0, 100, step * stepNs)).count());
+        heartbeats.onStatus(1, 0, 100 * stepNs);
+        assertTrue(heartbeats.isNeeded(1, 128, 101 * stepNs));
+        assertTrue(heartbeats.isNeeded(1, 128, 102 * stepNs));
     }
 
     @Test
