@@ -35,10 +35,11 @@ final class CpuLimit implements Fault {
     private static final long FAULT_NS = SECONDS.toNanos(10);
     private static final long RECOVERY_NS = SECONDS.toNanos(15);
     private static final long POLL_NS = MILLISECONDS.toNanos(100);
-    /** By docs/cluster.md: 96 MiB for each other member, and 6 for each client, of which the trial has one more. */
-    private static final long SHARED_MIB_MAX = 96 * (MEMBERS - 1) + 6 * (CLIENTS + 1);
+    /** By docs/cluster.md: 16 MiB, 96 for each other member, and 6 for each client, of which the trial has one more. */
+    private static final long SHARED_MIB_MAX = 16 + 96 * (MEMBERS - 1) + 6 * (CLIENTS + 1);
 
     private final List<Registrant> clients = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
     private Setup setup;
     private Workload workload;
     private ThreeMembers members;
@@ -79,36 +80,39 @@ final class CpuLimit implements Fault {
         while (clients.size() < CLIENTS) {
             clients.add(new Registrant(members.cluster(), clients.size()));
         }
-        requireServed("the start");
+        checkServed("the start");
         final double cores = IntStream.range(0, SAMPLES).mapToDouble(i -> measureCores()).min().orElseThrow();
         System.out.printf(Locale.ROOT, "the leader uses %.3f cores, and each member gets %.3f%n", cores, ENOUGH * cores);
         limit(ENOUGH * cores);
         observe(SAMPLE_NS);
-        requireServed("setting the limit");
+        checkServed("setting the limit");
 
         final MemberProcess paused = leader();
         paused.pause();
         observe(FAULT_NS);
         paused.resume();
-        requireServed("a pause of the leader");
+        checkServed("a pause of the leader");
 
         limit(DIP * cores);
         observe(FAULT_NS);
         limit(ENOUGH * cores);
-        requireServed("a dip of the limit");
+        checkServed("a dip of the limit");
 
         final MemberProcess restarted = leader();
         restarted.kill();
         restarted.start();
-        requireServed("a restart of the leader");
+        checkServed("a restart of the leader");
         members.settle();
         observe(FAULT_NS);
-        requireServed("the return of the restarted member");
+        checkServed("the return of the restarted member");
 
         for (final ControlGroup group : groups) {
             group.liftLimit();
         }
-        clients.forEach(Registrant::close);
+        if (!failures.isEmpty()) {
+            throw new IllegalStateException(failures.get(0));
+        }
+        clients.parallelStream().forEach(Registrant::close);
         workload.start(deployment.store());
     }
 
@@ -139,7 +143,7 @@ final class CpuLimit implements Fault {
         });
     }
 
-    private void requireServed(final String event) {
+    private void checkServed(final String event) {
         final long startNs = System.nanoTime();
         round++;
         clients.forEach(client -> client.write(round));
@@ -156,7 +160,7 @@ final class CpuLimit implements Fault {
             + setup.highest(EngineCounter.TERM) + ", and a member has had " + sharedMib + " of " + SHARED_MIB_MAX + " MiB in /dev/shm";
         System.out.println(report);
         if (!waiting.isEmpty() || lost > 0 || sharedMib > SHARED_MIB_MAX) {
-            throw new IllegalStateException(report);
+            failures.add(report);
         }
     }
 
