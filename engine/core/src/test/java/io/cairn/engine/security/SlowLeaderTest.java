@@ -210,6 +210,17 @@ final class SlowLeaderTest {
         assertEquals(ALL_ENDED, run(800));
     }
 
+    /** As after a failover, when all clients ask at once. The allocation needs the registry's monitor. */
+    @Test
+    void shouldEndNothingWhileAClientWaitsForItsReplyRing() {
+        synchronized (pipeline.clients()) {
+            client.say(ClientMessage.OPEN, 1, new byte[0]);
+            assertEquals(ALL_KEPT, run(12_000));
+        }
+        Members.await(() -> heardCount(ClientMessage.OPENED) == 1);
+        assertEquals(ALL_ENDED, run(TIMEOUT_MS + LeaseRules.STEP_MS));
+    }
+
     @Test
     void shouldNotCountAPauseOfTheLeader() {
         step(10 * TimeUnit.NANOSECONDS.toMillis(Postponement.CREDIT_MAX_NS));

@@ -89,7 +89,7 @@ public final class ClientGateway implements RequestSource {
     private Image polledImage;
     private int firstImage;
     private long nowNs;
-    /** All that reached the client port before this time has been read. */
+    /** All that reached the client port before this time has been read, and no client has waited since then for its reply ring. */
     private long readUntilNs;
     private long portPasses;
     private long droppedCount;
@@ -165,7 +165,7 @@ public final class ClientGateway implements RequestSource {
         final long previousNs = nowNs;
         final long passes = source.clientPortPasses();
         nowNs = settings.clock().nanoTime();
-        readUntilNs = passes < 0 || passes != portPasses ? previousNs : readUntilNs;
+        readUntilNs = (passes < 0 || passes != portPasses) && !allocator.isBusy() ? previousNs : readUntilNs;
         portPasses = passes;
         final long postponedNs = postponement.onStep(nowNs - previousNs, nowNs - readUntilNs);
         for (int i = 0; postponedNs > 0 && i < clients.size(); i++) {

@@ -24,6 +24,8 @@ final class ReplyRingAllocator implements AutoCloseable {
     private final Runnable wakeSequencer;
     private final ThreadPoolExecutor thread =
         new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Threads.daemon(task, "cairn-reply-rings"));
+    /** The allocation that ends last, or null once it is known to have ended. */
+    private CompletableFuture<ReplyBatcher> latest;
 
     ReplyRingAllocator(final ClientRegistry registry, final int inFlightMax, final Runnable wakeSequencer) {
         this.wakeSequencer = wakeSequencer;
@@ -43,7 +45,16 @@ final class ReplyRingAllocator implements AutoCloseable {
             return new ReplyBatcher(frame, ring, sender);
         }, thread);
         allocation.thenRun(wakeSequencer);
+        latest = allocation;
         return allocation;
+    }
+
+    /** Returns true while a client waits for its ring. */
+    boolean isBusy() {
+        if (latest != null && latest.isDone()) {
+            latest = null;
+        }
+        return latest != null;
     }
 
     /** Frees the ring now, or as soon as it has been allocated. */
