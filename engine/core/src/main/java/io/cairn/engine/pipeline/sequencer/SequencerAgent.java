@@ -401,7 +401,7 @@ public final class SequencerAgent implements Agent {
 
     /**
      * The park timeout of a member whose Sequencer is woken by messages. Some work arrives without a signal, so an active member parks for one
-     * millisecond. An idle member parks for half the time since its last activity, but wakes for its next heartbeat, election timeout or timer. It
+     * millisecond. An idle member parks for twice the time since its last activity, but wakes for its next heartbeat, election timeout or timer. It
      * parks for one heartbeat interval at most, so that a park is not taken for a pause.
      */
     public long parkNs() {
@@ -414,7 +414,7 @@ public final class SequencerAgent implements Agent {
             seenActivity = activity;
             lastActiveNs = nowNs;
         }
-        final long idleNs = Math.min(Math.min(PARK_MAX_NS, heartbeatNs), (nowNs - lastActiveNs) / 2);
+        final long idleNs = Math.min(Math.min(PARK_MAX_NS, heartbeatNs), 2 * (nowNs - lastActiveNs));
         final long untilTimerNs = core.acceptsCommands() ? TimeUnit.MILLISECONDS.toNanos(ticks.parkMaxMs(tail.timestampMs())) : Long.MAX_VALUE;
         return Math.max(PARK_MIN_NS, Math.min(Math.min(idleNs, untilTimerNs), core.deadlineNs() + runningTime.pausedNs() - nowNs + PARK_MIN_NS));
     }
