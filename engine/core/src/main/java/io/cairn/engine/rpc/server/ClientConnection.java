@@ -69,6 +69,8 @@ final class ClientConnection {
     /** When the connection started closing. */
     private long closingSinceNs;
     private long lastReceivedNs;
+    /** True from a cycle that left nothing to send, until the next message or administrative answer. */
+    private boolean isIdle;
     /** For a partly processed message that will be redelivered: its position in the stream, and how many bytes were processed. */
     private long resumePosition = -1;
     private int resumeOffset;
@@ -258,6 +260,12 @@ final class ClientConnection {
 
     void onReceived(final long nowNs) {
         lastReceivedNs = nowNs;
+        isIdle = false;
+    }
+
+    /** Returns true if {@link #doWork} has only timers to check, and the member's role. */
+    boolean isIdle() {
+        return isIdle && isOpen() && !publisher.isBlocked();
     }
 
     /** Discounts a time in which this member was behind, so that the client's messages and acknowledgements may have waited. */
@@ -338,6 +346,7 @@ final class ClientConnection {
 
     void onAdminAnswered(final AdminExchange exchange) {
         adminInFlight--;
+        isIdle = false;
         if (exchange.subchannel().isOpen()) {
             exchange.subchannel().onAdminAnswered(exchange);
         }
@@ -447,7 +456,12 @@ final class ClientConnection {
             close(main.closeReason(), main.explanation(), nowNs);
             return work + 1;
         }
-        return work + notices.keepInformed(main.sender(), sink, nowNs);
+        work += notices.keepInformed(main.sender(), sink, nowNs);
+        isIdle = work == 0 && main.isIdle() && (tls == null || tls.session().isFlushed());
+        for (int i = 0; isIdle && i < subchannels.size(); i++) {
+            isIdle = subchannels.get(i).isIdle();
+        }
+        return work;
     }
 
     private int serveSubchannels(final RequestSource.Sink sink, final boolean stopping, final long nowNs) {
@@ -486,7 +500,7 @@ final class ClientConnection {
 
     /** Sends pending replies between two calls of {@link #doWork}, unless subchannels are waiting for their turn. Returns the amount of work done. */
     int sendReplies(final long nowNs) {
-        if (!isOpen()) {
+        if (!isOpen() || isIdle) {
             return 0;
         }
         int work = main.sendReplies(nowNs);

@@ -50,6 +50,7 @@ public final class ClientGateway implements RequestSource {
     private static final int FRAGMENTS_LIMIT = 16;
     private static final int ASSEMBLED_LENGTH_MIN = 1 << 13;
     private static final long STOPPING_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long IDLE_VISIT_NS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final int PORT_MAX = 65_535;
 
     /*
@@ -92,6 +93,11 @@ public final class ClientGateway implements RequestSource {
     /** All that reached the client port before this time has been read, and no client has waited since then for its reply ring. */
     private long readUntilNs;
     private long portPasses;
+    /** When the idle clients were last visited, and the member's view of the cluster then. */
+    private long visitedNs;
+    private long visitedTerm;
+    private int visitedLeaderId;
+    private boolean wasAcceptingCommands;
     private long droppedCount;
     private long activityCount;
     private volatile boolean isStopping;
@@ -123,6 +129,7 @@ public final class ClientGateway implements RequestSource {
         allocator = new ReplyRingAllocator(registry, settings.inFlightMax(), source::wake);
         nowNs = settings.clock().nanoTime();
         readUntilNs = nowNs;
+        visitedNs = nowNs;
     }
 
     @Override
@@ -146,9 +153,10 @@ public final class ClientGateway implements RequestSource {
         }
         work += settings.engineHandler().doWork() + pollAdminAnswers();
         closedStreams.doWork(nowNs);
+        final boolean visitsAll = tryVisitIdleClients(to);
         for (int i = clients.size() - 1; i >= 0; i--) {
             final ClientConnection client = clients.get(i);
-            work += pollClient(client, to);
+            work += visitsAll || !client.isIdle() ? pollClient(client, to) : 0;
             if (client.state() == ClientConnection.State.GONE) {
                 removeClient(i);
             }
@@ -176,6 +184,19 @@ public final class ClientGateway implements RequestSource {
     @Override
     public long lagNs() {
         return settings.clock().nanoTime() - readUntilNs;
+    }
+
+    /** One request takes a dozen cycles. Idle clients need a visit only for their timers, and at once for news of a leader. */
+    private boolean tryVisitIdleClients(final Sink sink) {
+        final boolean hasNews = sink.term() != visitedTerm || sink.leaderId() != visitedLeaderId || sink.acceptsCommands() != wasAcceptingCommands;
+        if (!hasNews && !isStopping && nowNs - visitedNs < IDLE_VISIT_NS) {
+            return false;
+        }
+        visitedNs = nowNs;
+        visitedTerm = sink.term();
+        visitedLeaderId = sink.leaderId();
+        wasAcceptingCommands = sink.acceptsCommands();
+        return true;
     }
 
     private int pollClient(final ClientConnection client, final Sink to) {
@@ -540,6 +561,8 @@ public final class ClientGateway implements RequestSource {
         }
         final boolean isDone = message.type == ClientMessage.PART ? intake.onPart(client, subchannel, message, position) :
             intake.onRequests(client, subchannel, message.body, position);
+        // A message that is redelivered counts as no fragment, but its first requests await replies.
+        client.onReceived(nowNs);
         if (!isDone || message.type == ClientMessage.PART) {
             // While a request holds up the stream, its client must be able to tell that from a silent member.
             client.heartbeatNs(HeartbeatInterval.MIN_NS);

@@ -57,6 +57,11 @@ final class ReplyBatcher implements ControlledMessageHandler {
         return frameLength > 0;
     }
 
+    /** Returns true if every accepted request has been answered. Reading the empty ring would cost a cache miss. */
+    boolean isIdle() {
+        return inFlight == 0 && frameLength == 0;
+    }
+
     /** Returns true if a request was refused because this member is not the leader. */
     boolean hasSeenNotLeader() {
         return hasSeenNotLeader;
@@ -64,6 +69,9 @@ final class ReplyBatcher implements ControlledMessageHandler {
 
     /** Sends batches of replies, and returns the number of messages sent. */
     int sendReplies(final long timeNs) {
+        if (isIdle()) {
+            return 0;
+        }
         nowNs = timeNs;
         int work = 0;
         for (int i = 0; i < FRAMES_LIMIT; i++) {

@@ -183,6 +183,11 @@ final class ServedSubchannel {
         }
     }
 
+    /** Returns true if the subchannel is open, and owes its client nothing. */
+    boolean isIdle() {
+        return isOpen && !isRedirecting && adminAnswers.isEmpty() && (replies == null || replies.isIdle());
+    }
+
     int unsentAdminAnswers() {
         return adminAnswers.size();
     }
