@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -27,16 +26,19 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 final class CpuLimit implements Fault {
     private static final int MEMBERS = 3;
     private static final int CLIENTS = 100;
-    /** The limit, and the limit during the dip, as multiples of what the leader uses without one. */
-    private static final double ENOUGH = 1.5;
-    private static final double DIP = 0.4;
+    /** The limit, and the limit during the dip, as multiples of what the leader uses without one, apart from its compilers. */
+    private static final double ENOUGH = 1.25;
+    private static final double DIP = 0.25;
     private static final int SAMPLES = 5;
     private static final long SAMPLE_NS = SECONDS.toNanos(2);
     private static final long FAULT_NS = SECONDS.toNanos(10);
     private static final long RECOVERY_NS = SECONDS.toNanos(15);
     private static final long POLL_NS = MILLISECONDS.toNanos(100);
-    /** By docs/cluster.md: 16 MiB, 96 for each other member, and 6 for each client, of which the trial has one more. */
-    private static final long SHARED_MIB_MAX = 16 + 96 * (MEMBERS - 1) + 6 * (CLIENTS + 1);
+    /** By docs/cluster.md: 16 MiB, twice 96 for each other member after a fault, and 6 for each client, of which the trial has one more. */
+    private static final long SHARED_MIB_MAX = 16 + 2 * 96 * (MEMBERS - 1) + 6 * (CLIENTS + 1);
+    /** Sums the running time of the engine's threads. */
+    private static final String PROCESSOR_SCRIPT = "sum=0; for task in /proc/$0/task/*; do "
+        + "read name <$task/comm && read ns rest <$task/schedstat && case $name in cairn-*) sum=$((sum + ns));; esac; done 2>/dev/null; echo $sum";
 
     private final List<Registrant> clients = new ArrayList<>();
     private final List<String> failures = new ArrayList<>();
@@ -81,7 +83,7 @@ final class CpuLimit implements Fault {
             clients.add(new Registrant(members.cluster(), clients.size()));
         }
         checkServed("the start");
-        final double cores = IntStream.range(0, SAMPLES).mapToDouble(i -> measureCores()).min().orElseThrow();
+        final double cores = IntStream.range(0, SAMPLES).mapToDouble(i -> measureCores()).sorted().toArray()[SAMPLES / 2];
         System.out.printf(Locale.ROOT, "the leader uses %.3f cores, and each member gets %.3f%n", cores, ENOUGH * cores);
         limit(ENOUGH * cores);
         observe(SAMPLE_NS);
@@ -124,10 +126,18 @@ final class CpuLimit implements Fault {
 
     private double measureCores() {
         final ProcessHandle process = leader().handle();
-        final Duration before = process.info().totalCpuDuration().orElseThrow();
+        final long beforeNs = processorNs(process);
         final long startNs = System.nanoTime();
         Threads.sleep(SAMPLE_NS);
-        return (double) process.info().totalCpuDuration().orElseThrow().minus(before).toNanos() / (System.nanoTime() - startNs);
+        return (double) (processorNs(process) - beforeNs) / (System.nanoTime() - startNs);
+    }
+
+    private static long processorNs(final ProcessHandle process) {
+        try {
+            return Long.parseLong(Programs.require("sh", "-c", PROCESSOR_SCRIPT, Long.toString(process.pid())).strip());
+        } catch (final IOException ex) {
+            throw new UncheckedIOException(ex);
+        }
     }
 
     private void limit(final double cores) throws IOException {
