@@ -23,7 +23,10 @@ public final class FeatureLevel {
     public static final int LARGE_BATCHES = 6;
     /** From this feature level on, {@code Timers} fire only in ticks without flags, which the leader can withhold for lack of room. */
     public static final int ADMITTED_TIMERS = 7;
-    /** From this feature level on, a new table's id derives from its name, and a put that a unique index cannot check is refused. */
+    /**
+     * From this feature level on, a new table's id derives from its name, and a put that a unique index cannot check is refused. A session's name
+     * never uses a sequence number for two commands, and a leader that is behind postpones the deadlines of leases and sessions.
+     */
     public static final int CHECKED_WRITES = 8;
 
     /** The highest feature level that this program supports. It raises every store to this level. */
