@@ -66,7 +66,7 @@ final class DocumentationTest {
     @Test
     void shouldNameExistingTestsInEachRowOfTheGuarantees() throws IOException {
         final List<Path> sources = new ArrayList<>();
-        for (final String module : List.of("engine", "engine/core", "engine/cli", "engine/testkit")) {
+        for (final String module : List.of("fsm", "engine", "engine/core", "engine/cli", "engine/testkit")) {
             try (Stream<Path> files = Files.walk(Page.root().resolve(module + "/src/test/java"))) {
                 files.forEach(sources::add);
             }
