@@ -105,7 +105,8 @@ final class TlsSetupTest {
             final CairnClientContext context = members.context();
             put(own.context() == null ? context.tls(own.caFile(), own.certificateFile(), own.keyFile()) : context.tls(own.context()), "v" + i);
         }
-        try (KeyValueStore store = members.engine(members.leader()).keyValueStore()) {
+        final CairnClientContext writer = members.context().bufferLength(16 << 20).tls(issue("writer", "write", "PKIX", "EC").context());
+        try (CairnClient client = CairnClient.connect(writer); KeyValueStore store = client.keyValueStore()) {
             IntStream.range(0, 20).forEach(i -> store.put(KEY, new byte[500_000]));
         }
         members.awaitEqualStates();
