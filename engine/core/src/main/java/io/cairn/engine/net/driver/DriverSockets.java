@@ -2,6 +2,7 @@ package io.cairn.engine.net.driver;
 
 import io.aeron.driver.Configuration;
 import io.aeron.driver.DataPacketDispatcher;
+import io.aeron.driver.DutyCycleTracker;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.media.UdpChannel;
 import io.cairn.engine.net.auth.AdmissionControl;
@@ -52,6 +53,12 @@ final class DriverSockets {
             Fallbacks.report("aeron-sockets", "requests and replies cannot share a socket, so clients behind NAT cannot connect; " +
                 "put the supported Aeron version on the class path");
         }
+        context.receiverDutyCycleTracker(new DutyCycleTracker() {
+            @Override
+            public void reportMeasurement(final long durationNs) {
+                gate.onCycle(context.receiverCachedNanoClock().nanoTime());
+            }
+        });
         context.socketRcvbufLength(buffers.receiveBytes())
             .socketSndbufLength(buffers.sendBytes())
             .initialWindowLength(buffers.receiveBytes())

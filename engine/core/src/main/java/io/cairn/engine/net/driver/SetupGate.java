@@ -47,9 +47,22 @@ final class SetupGate implements PortFilter.Gate {
     private long passStartNs;
     private int passDatagrams;
     private long doubtfulSinceNs;
+    private long cycleStartNs;
+    /** True if the receiver's current duty cycle has not read the socket. */
+    private boolean isUnread;
+
+    /** Records the start of a duty cycle of the receiver. A driver that polls through a selector does not read a socket that is empty. */
+    void onCycle(final long nowNs) {
+        if (isUnread) {
+            onRead(0, true, cycleStartNs);
+        }
+        isUnread = true;
+        cycleStartNs = nowNs;
+    }
 
     /** Records that a turn has read datagrams, possibly none. */
     void onRead(final int datagrams, final boolean isEmpty, final long nowNs) {
+        isUnread = false;
         passDatagrams += datagrams;
         if (isEmpty || passDatagrams >= PASS_DATAGRAMS) {
             pass.setRelease(pass.getPlain() + 1);

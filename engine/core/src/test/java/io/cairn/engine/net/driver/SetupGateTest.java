@@ -47,6 +47,37 @@ final class SetupGateTest {
     }
 
     @Test
+    void shouldAdmitTheFirstAttemptWhenTheSocketWasTooEmptyToBeRead() {
+        for (int cycle = 0; cycle < 100; cycle++) {
+            nowNs += SECOND_NS / 20;
+            gate.onCycle(nowNs);
+        }
+        assertEquals(100, gate.passCount());
+        assertEquals(TAKE, ask(0, 7, true));
+    }
+
+    @Test
+    void shouldTakeNeitherAPauseNorABacklogForAnEmptySocket() {
+        gate.onCycle(nowNs);
+        nowNs += SECOND_NS;
+        for (int cycle = 0; cycle < 10; cycle++) {
+            gate.onCycle(nowNs);
+            assertEquals(BUSY, ask(0, 7, true));
+            gate.onRead(1, false, nowNs);
+        }
+    }
+
+    @Test
+    void shouldNotLetRetriesKeepAPlaceForLonger() {
+        takeAllPlaces();
+        nowNs += SetupGate.PLACE_NS;
+        readEmptySocket();
+        takeAllPlaces();
+        nowNs++;
+        assertEquals(TAKE, ask(100, 100, true));
+    }
+
+    @Test
     void shouldAdmitAWaitingClientIfEveryDutyCycleIsLong() {
         nowNs += SECOND_NS;
         assertEquals(BUSY, ask(0, 7, true));
