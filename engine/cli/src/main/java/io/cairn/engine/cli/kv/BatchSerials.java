@@ -81,7 +81,7 @@ final class BatchSerials {
 
     /** Returns true if closing the session discards no result that a later run may ask for. */
     boolean mayCloseSession() {
-        if (first > firstUnused) {
+        if (first > firstUnused || next == first) {
             return !isResumed;
         }
         return confirmedCount == next - first && next >= firstUnused;

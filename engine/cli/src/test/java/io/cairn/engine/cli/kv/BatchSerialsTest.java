@@ -66,6 +66,13 @@ final class BatchSerialsTest {
         assertEquals("VAL 10, VAL 20", answers(1, INCREMENT + INCREMENT));
     }
 
+    @Test
+    void shouldKeepTheResultsOfACrashedRunWhenAnotherOnlyReads() {
+        crashAfter(INCREMENT);
+        assertEquals("NIL -", answers(2, "get\tother\n"));
+        assertEquals("VAL 10, VAL 20", answers(1, INCREMENT + INCREMENT));
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 16})
     void shouldStoreNothingAndSaySoWhenTheSerialIsTooLow(final int lines) {
