@@ -53,6 +53,16 @@ class SessionTableTest {
     }
 
     @Test
+    void shouldNotAddAnEarlierPostponementToTheDeadlineOfAKeepAlive() {
+        final long id = open("", 8);
+        fixture.sessions().postpone(500);
+        final long aliveMs = fixture.timestampMs() + 600;
+        fixture.sessions().keepAlive(id, 0, aliveMs);
+        assertEquals(0, fixture.sessions().expire(aliveMs + TIMEOUT_MS - 1));
+        assertEquals(1, fixture.sessions().expire(aliveMs + TIMEOUT_MS));
+    }
+
+    @Test
     void shouldRefuseWhenASerialIsMissingOrTheSessionIsUnknown() {
         final long id = open("", 8);
         assertEquals(SessionTable.REFUSED, increment(id, 2, 0));

@@ -5,6 +5,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.util.List;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -513,6 +515,32 @@ final class MembershipTest {
         assertEquals(Role.CANDIDATE, cluster.member(3).core.role());
         assertEquals(term, cluster.member(3).core.term());
         assertNull(cluster.leader());
+    }
+
+    @Test
+    void shouldEndALearnersCampaignWhenItHearsFromALeader() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        final Member learner = cluster.add(3, Membership.of(0, 1, 2), Cluster.settings(3));
+        leader.proposeChange(0b0111, 0b1000);
+        cluster.run(100);
+        cluster.lost = packet -> packet.message().to == 3 || packet.message().from == 3;
+        cluster.run(1_000);
+        cluster.lost = packet -> false;
+        final Message request = new Message();
+        request.type = Message.PRE_VOTE;
+        request.from = 1;
+        request.to = 3;
+        request.term = learner.core.term() + 1;
+        cluster.deliver(new Packet(request, List.of()));
+        cluster.isolate(3);
+        cluster.run(1_000);
+        assertEquals(Role.CANDIDATE, learner.core.role());
+        cluster.heal();
+        cluster.run(1_000);
+        cluster.isolate(3);
+        cluster.run(1_000);
+        assertEquals(Role.LEARNER, learner.core.role());
     }
 
     @Test

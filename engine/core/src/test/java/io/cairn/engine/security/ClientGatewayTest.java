@@ -1,10 +1,12 @@
 package io.cairn.engine.security;
 
 import io.cairn.engine.CairnClient;
+import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
+import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.RequestEntry;
@@ -108,6 +110,8 @@ final class ClientGatewayTest {
     void shouldTakeNothingOfWhoDidNotProveWhoItIs() {
         members.cluster(cluster -> cluster.authenticator(new SharedSecret("a secret of sufficient length".getBytes(UTF_8)))).launch(dir, true, 1);
         members.leader();
+        // The entry that raises the feature level follows the election.
+        Members.await(() -> EngineInternals.positions(members.engine(0)).featureLevel.get() == FeatureLevel.CURRENT);
         final long before = members.engine(0).appendedIndex();
         try (RawClient client = newRawClient(1)) {
             client.say(ClientMessage.CONNECT, new byte[32]);

@@ -221,6 +221,14 @@ final class SlowLeaderTest {
         assertEquals(ALL_ENDED, run(TIMEOUT_MS + LeaseRules.STEP_MS));
     }
 
+    /** A member of an earlier level would ignore the postponement, and end the lease alone. */
+    @Test
+    void shouldPostponeNoLeaseOrSessionBelowItsFeatureLevel() {
+        pipeline.positions().featureLevel.set(FeatureLevel.CHECKED_WRITES - 1);
+        isSocketBehind = true;
+        assertEquals(List.of(0L, 0L, 1L), run(TIMEOUT_MS + LeaseRules.STEP_MS));
+    }
+
     @Test
     void shouldNotCountAPauseOfTheLeader() {
         step(10 * TimeUnit.NANOSECONDS.toMillis(Postponement.CREDIT_MAX_NS));
