@@ -17,6 +17,7 @@ import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
+import io.cairn.engine.cli.command.Progress;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.config.Durability;
 import io.cairn.engine.config.ThreadChoice;

@@ -1,6 +1,7 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.report.Figures;
+import io.cairn.engine.cli.command.Progress;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 

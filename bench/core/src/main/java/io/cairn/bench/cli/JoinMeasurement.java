@@ -12,6 +12,7 @@ import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
+import io.cairn.engine.cli.command.Progress;
 import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.status.EngineCounter;
 

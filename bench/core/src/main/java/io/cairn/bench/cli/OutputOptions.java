@@ -7,6 +7,8 @@ import io.cairn.bench.report.IntervalHistogram;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.MachineFacts;
+import io.cairn.bench.report.TextReport;
+import io.cairn.engine.cli.command.Terminal;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
@@ -68,7 +70,7 @@ public final class OutputOptions {
     public void write(final PrintWriter out, final Document measured) {
         IntervalHistogram.setLogging(false);
         final Document document = loadWarning == null ? measured : measured.withCaveat(loadWarning);
-        out.print(Terminal.report(document));
+        out.print(text(document));
         if (json != null || html != null || hgrm != null || hlog != null) {
             out.println();
         }
@@ -78,6 +80,11 @@ public final class OutputOptions {
             writeHistograms(out, HistogramFiles.byLabel(document));
         }
         out.flush();
+    }
+
+    /** Returns the text of a report in the layout that suits standard output. */
+    static String text(final Document document) {
+        return Terminal.isOnStandardOutput() ? TextReport.renderForTerminal(document) : TextReport.render(document);
     }
 
     private void writeHistograms(final PrintWriter out, final Map<String, Latency> histograms) {

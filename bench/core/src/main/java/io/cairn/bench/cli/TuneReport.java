@@ -14,6 +14,7 @@ import io.cairn.bench.tune.TunePlan;
 import io.cairn.bench.tune.TuneRun;
 import io.cairn.bench.tune.TunedFile;
 import io.cairn.bench.workload.Workload;
+import io.cairn.engine.cli.command.Progress;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;

@@ -10,9 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -185,26 +183,6 @@ final class CommandLinesTest {
             assertEquals(given, open.path());
         }
         assertTrue(Files.isDirectory(given));
-    }
-
-    @Test
-    void shouldPrintOnlyAnnouncementsWithoutATerminal() throws IOException {
-        final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        final Progress progress = new Progress(new PrintStream(bytes, true, "UTF-8"), false);
-        progress.show("run 1");
-        progress.announce("member 3 joins");
-        progress.clear();
-        assertEquals("member 3 joins\n", bytes.toString("UTF-8"));
-    }
-
-    @Test
-    void shouldWriteOverItsLineAndWipeItAway() throws IOException {
-        final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        final Progress progress = new Progress(new PrintStream(bytes, true, "UTF-8"), true);
-        progress.show("a long line");
-        progress.show("short");
-        progress.clear();
-        assertEquals("\ra long line\rshort      \r     \r", bytes.toString("UTF-8"));
     }
 
     /** The command fails if a store's counter does not match its acknowledged increments. */

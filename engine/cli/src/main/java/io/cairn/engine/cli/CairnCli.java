@@ -14,6 +14,7 @@ import io.cairn.engine.cli.command.Console;
 import io.cairn.engine.cli.command.ErrorMessages;
 import io.cairn.engine.cli.command.EventLogging;
 import io.cairn.engine.cli.command.Interruption;
+import io.cairn.engine.cli.command.Terminal;
 import io.cairn.engine.cli.doctor.DoctorCommand;
 import io.cairn.engine.cli.files.CompactCommand;
 import io.cairn.engine.cli.files.SnapshotGroup;
@@ -23,7 +24,6 @@ import io.cairn.engine.cli.kv.WatchCommand;
 import io.cairn.engine.cli.lock.LockCommand;
 import io.cairn.engine.cli.options.ConfigurationOptions;
 import io.cairn.engine.cli.stat.StatCommand;
-import io.cairn.wal.platform.OperatingSystem;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -34,11 +34,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * The entry point of the {@code cairn} program. It enforces the conventions of all commands: the exit code is 0, 1 or 2, and a failure prints one
@@ -46,8 +44,6 @@ import java.util.regex.Pattern;
  */
 public final class CairnCli {
     private static final int OUTPUT_BUFFER_BYTES = 64 * 1024;
-    private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
-    private static final Pattern TERMINAL = Pattern.compile("/dev/(pts/\\d+|tty.*|console|hvc\\d+)");
     /** The subcommands, in the order of the help text. */
     private static final List<Class<?>> SUBCOMMANDS = List.of(
         KvGroup.class, NodeCommand.class, ClusterGroup.class, WatchCommand.class, LockCommand.class, ProfileGroup.class, WalGroup.class,
@@ -62,7 +58,7 @@ public final class CairnCli {
         // Find a member that has moved within seconds. The user's networkaddress.cache.ttl takes precedence. This must precede the first lookup.
         System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", "1");
         final OutputStream out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_BYTES);
-        final Console console = new Console(System.in, out, System.err, isTerminal(STANDARD_ERROR));
+        final Console console = new Console(System.in, out, System.err, Terminal.isOnStandardError());
         Runtime.getRuntime().addShutdownHook(new Thread(() -> onSignal(console), "cairn-signal"));
         final int code = run(console, Arguments.decodeLosslessly(arguments));
         console.interruption().markFinished();
@@ -95,22 +91,6 @@ public final class CairnCli {
         }
     }
 
-    /**
-     * Returns true if the file is a terminal. {@code System.console()} is unsuitable on Linux: it tests standard input and output, and from Java 22
-     * it may exist without a terminal.
-     */
-    private static boolean isTerminal(final Path file) {
-        if (!OperatingSystem.CURRENT.hasLinuxInterfaces()) {
-            // Without /proc, System.console() is the best available guess.
-            return System.console() != null;
-        }
-        try {
-            return TERMINAL.matcher(file.toRealPath().toString()).matches();
-        } catch (final IOException ex) {
-            return false;
-        }
-    }
-
     /** Runs a command and returns its exit code, without exiting the process. */
     static int run(final Console console, final String... arguments) {
         int code;
@@ -121,6 +101,7 @@ public final class CairnCli {
             // Picocli does not handle errors such as OutOfMemoryError or a missing class. Report them in one line too.
             code = fail(console, ex);
         }
+        console.progress().clear();
         console.out().flush();
         if (code == ExitCode.OK && console.hasOutputFailed() && !console.isPipeClosed()) {
             console.printError(

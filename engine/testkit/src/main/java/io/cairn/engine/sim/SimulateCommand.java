@@ -1,6 +1,7 @@
 package io.cairn.engine.sim;
 
 import io.cairn.engine.cli.command.Json;
+import io.cairn.engine.cli.command.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,9 +30,7 @@ import java.util.concurrent.Callable;
             + "invariants. Exit code 1 if one is violated; the output then has the command that reproduces the run."
     })
 public final class SimulateCommand implements Callable<Integer> {
-    private static final Path STANDARD_ERROR = Path.of("/proc/self/fd/2");
     private static final int FAILURES_MAX = 20;
-    private static final int SHOWN_MAX = 200;
 
     @Spec
     private CommandSpec spec;
@@ -146,18 +145,13 @@ public final class SimulateCommand implements Callable<Integer> {
         out.println("seeds " + first + (last == Long.MAX_VALUE ? " and on" : ".." + last) + ", " + threads + " at a time");
         out.flush();
         final Campaign campaign = new Campaign(first, last, threads, options.minutes, FAILURES_MAX).reduction(reduction).volumesOnly(volumes);
-        final boolean isShown = isTerminal();
         final PrintWriter err = spec.commandLine().getErr();
-        (options.trace ? campaign.tracing() : campaign).run(() -> {
-            campaign.printNewFailures(err);
-            if (isShown) {
-                final String text = campaign.toString();
-                System.err.print("\r" + text.substring(0, Math.min(SHOWN_MAX, text.length())) + " ");
-                System.err.flush();
-            }
-        });
-        if (isShown) {
-            System.err.println();
+        try (Progress progress = new Progress()) {
+            (options.trace ? campaign.tracing() : campaign).run(() -> {
+                progress.clear();
+                campaign.printNewFailures(err);
+                progress.show(campaign.runs() + " seeds, " + campaign.failures().size() + " failed");
+            });
         }
         campaign.printNewFailures(err);
         campaign.printResult(out);
@@ -191,15 +185,6 @@ public final class SimulateCommand implements Callable<Integer> {
         document.endObject().endObject();
         try (PrintWriter file = new PrintWriter(Files.newBufferedWriter(json))) {
             document.drainTo(file);
-        }
-    }
-
-    private static boolean isTerminal() {
-        try {
-            final String target = Files.readSymbolicLink(STANDARD_ERROR).toString();
-            return target.startsWith("/dev/pts/") || target.startsWith("/dev/tty") || target.startsWith("/dev/console");
-        } catch (final IOException | UnsupportedOperationException ex) {
-            return false;
         }
     }
 }

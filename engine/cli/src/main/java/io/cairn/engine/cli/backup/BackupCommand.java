@@ -3,7 +3,6 @@ package io.cairn.engine.cli.backup;
 import io.cairn.engine.Backup;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.cli.command.CliFailure;
-import io.cairn.engine.cli.command.CopyProgress;
 import io.cairn.engine.cli.command.DirectoryArgument;
 import io.cairn.engine.cli.command.DirectoryCommand;
 import io.cairn.engine.cli.command.Json;
@@ -119,7 +118,7 @@ public final class BackupCommand extends DirectoryCommand implements Runnable {
         if (isFollowing && isStaleAllowed) {
             throw usageError("--follow copies only committed entries; leave out --allow-stale");
         }
-        final Backup backup = new Backup(target).rateBytesPerSecond(bytesPerSecond()).progress(new CopyProgress(root.console()))
+        final Backup backup = new Backup(target).rateBytesPerSecond(bytesPerSecond()).progress(root.console().progress())
             .sourceLog(wal).includeLog(includesLog).allowStale(isStaleAllowed).onWarning(root.console()::warn);
         try {
             backup.retain(keep);

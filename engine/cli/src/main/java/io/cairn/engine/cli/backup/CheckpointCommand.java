@@ -1,7 +1,6 @@
 package io.cairn.engine.cli.backup;
 
 import io.cairn.engine.Checkpoint;
-import io.cairn.engine.cli.command.CopyProgress;
 import io.cairn.engine.cli.command.DirectoryArgument;
 import io.cairn.engine.cli.command.DirectoryCommand;
 import io.cairn.engine.cli.command.Json;
@@ -47,7 +46,7 @@ public final class CheckpointCommand extends DirectoryCommand implements Runnabl
             throw usageError("name the source with DIR or --data-dir, not both");
         }
         final Checkpoint checkpoint = new Checkpoint(target).allowStale(isStaleAllowed).verify(!isUnverified)
-            .progress(new CopyProgress(root.console()));
+            .progress(root.console().progress());
         final Checkpoint.Report report = KvNode.conclude(() -> checkpoint.take(configuration.context(source.directory())));
         KvNode.warn(report.warnings(), root.console());
         root.console().printLine(root.isJson() ?

@@ -3,7 +3,6 @@ package io.cairn.engine.cli.backup;
 import io.cairn.engine.Backup;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.cli.command.CliFailure;
-import io.cairn.engine.cli.command.CopyProgress;
 import io.cairn.engine.cli.command.Json;
 import io.cairn.engine.cli.command.Subcommand;
 import io.cairn.engine.cli.options.ConfigurationOptions;
@@ -65,7 +64,7 @@ public final class RestoreCommand extends Subcommand implements Runnable {
         if (!Files.isDirectory(backup)) {
             throw new CliFailure(backup + ": no such directory; name one that cairn backup wrote");
         }
-        final Backup source = new Backup(backup).progress(new CopyProgress(root.console())).onWarning(root.console()::warn);
+        final Backup source = new Backup(backup).progress(root.console().progress()).onWarning(root.console()::warn);
         if (isListing) {
             list(source.ranges());
             catalog().problems().forEach(root.console()::warn);

@@ -3,18 +3,14 @@ package io.cairn.engine.cli.backup;
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Console;
 
-import java.util.concurrent.TimeUnit;
-
 /** Counts the rows of an export or import, shows progress on a terminal, and aborts the operation on SIGINT or SIGTERM. Not thread-safe. */
 final class RowProgress {
     private static final int CHECK_ROWS = 256;
-    private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final Console console;
     private final String verb;
     private final long total;
     private long rows;
-    private long shownNs = System.nanoTime();
 
     /** @param total the expected number of rows; 0 if unknown. */
     RowProgress(final Console console, final String verb, final long total) {
@@ -30,9 +26,8 @@ final class RowProgress {
         if (console.interruption().isRequested()) {
             throw new CliFailure("interrupted");
         }
-        if (console.showsProgress() && System.nanoTime() - shownNs >= INTERVAL_NS) {
-            shownNs = System.nanoTime();
-            console.err().println(verb + " " + rows + (total == 0 ? "" : " of " + total) + " rows");
+        if (console.progress().isDue()) {
+            console.progress().show(verb + " " + rows + (total == 0 ? "" : " of " + total) + " rows");
         }
     }
 }

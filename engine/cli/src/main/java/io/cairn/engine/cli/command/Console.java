@@ -18,14 +18,16 @@ public final class Console {
     private final PrintWriter out;
     private final PrintWriter err;
     private final boolean isErrTerminal;
+    private final Progress progress;
     private final Interruption interruption = new Interruption();
     private volatile boolean hasFailed;
 
     public Console(final InputStream in, final OutputStream out, final OutputStream err, final boolean isErrTerminal) {
         this.in = in;
         this.bytes = new Sink(out);
-        this.out = new PrintWriter(bytes, false, StandardCharsets.UTF_8);
-        this.err = new PrintWriter(err, true, StandardCharsets.UTF_8);
+        this.progress = new Progress(err, isErrTerminal);
+        this.out = new PrintWriter(progress.clearingBefore(bytes), false, StandardCharsets.UTF_8);
+        this.err = new PrintWriter(progress.clearingBefore(err), true, StandardCharsets.UTF_8);
         this.isErrTerminal = isErrTerminal;
     }
 
@@ -90,6 +92,11 @@ public final class Console {
     /** Returns true if standard error is a terminal, so that long operations should show their progress. */
     public boolean showsProgress() {
         return isErrTerminal;
+    }
+
+    /** Returns the progress line. Text on standard output or standard error erases it, but {@link #bytes()} does not. */
+    public Progress progress() {
+        return progress;
     }
 
     /** Prints one line of output and flushes it. */

@@ -5,10 +5,10 @@ import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.cli.cluster.ClusterConsole;
 import io.cairn.engine.cli.command.CliFailure;
-import io.cairn.engine.cli.command.CopyProgress;
 import io.cairn.engine.cli.command.DirectoryCommand;
 import io.cairn.engine.cli.command.ErrorMessages;
 import io.cairn.engine.cli.command.Json;
+import io.cairn.engine.cli.command.Progress;
 import io.cairn.engine.cli.options.ConfigurationOptions;
 import io.cairn.engine.cli.options.ConnectionOptions;
 import io.cairn.engine.cli.options.DurationNs;
@@ -94,7 +94,7 @@ public final class CompactCommand extends DirectoryCommand implements Runnable {
 
     private CompactionStatus await(final KvNode node) {
         final StorageEngine engine = node.engine();
-        final CopyProgress progress = new CopyProgress(root.console());
+        final Progress progress = root.console().progress();
         final CompletableFuture<CompactionStatus> done = engine.compact();
         while (!done.isDone()) {
             if (!engine.isServing()) {
@@ -104,7 +104,7 @@ public final class CompactCommand extends DirectoryCommand implements Runnable {
                 throw new CliFailure("interrupted; no data was lost");
             }
             final CompactionStatus status = engine.compactionStatus();
-            show(progress, "compacting", status.writtenBytes(), status.totalBytes());
+            show(progress, "compacted", status.writtenBytes(), status.totalBytes());
             // In invoker mode the engine has no threads of its own, so this call runs it.
             if (engine.doWork() == 0) {
                 LockSupport.parkNanos(POLL_NS);
@@ -117,9 +117,9 @@ public final class CompactCommand extends DirectoryCommand implements Runnable {
         }
     }
 
-    private static void show(final CopyProgress progress, final String what, final long writtenBytes, final long totalBytes) {
+    private static void show(final Progress progress, final String what, final long writtenBytes, final long totalBytes) {
         if (writtenBytes > 0) {
-            progress.show(what, writtenBytes, totalBytes);
+            progress.showShare(what, writtenBytes, totalBytes);
         }
     }
 
@@ -150,13 +150,13 @@ public final class CompactCommand extends DirectoryCommand implements Runnable {
         if (console.isTimedOut()) {
             return "not started; raise --timeout";
         }
-        final CopyProgress progress = new CopyProgress(root.console());
+        final Progress progress = root.console().progress();
         Object answer = console.send(member.endpoint(), AdminRequest.withOperation(AdminRequest.COMPACT));
         while (answer instanceof AdminReply reply && reply.code() == AdminReply.TRY_AGAIN) {
             if (console.isTimedOut()) {
                 return "timed out, still running; raise --timeout";
             }
-            show(progress, "compacting member " + member.id(), reply.index(), reply.digest());
+            show(progress, "compacted of member " + member.id(), reply.index(), reply.digest());
             console.pause();
             answer = console.send(member.endpoint(), AdminRequest.withOperation(AdminRequest.COMPACTION));
         }

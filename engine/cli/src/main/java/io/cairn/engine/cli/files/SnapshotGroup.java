@@ -146,9 +146,7 @@ public final class SnapshotGroup extends DirectoryCommand {
         int damaged = 0;
         int parts = 0;
         for (final String name : names) {
-            if (root.console().showsProgress()) {
-                root.console().err().println("verifying " + name);
-            }
+            root.console().progress().show("verifying " + name);
             final List<SnapshotFinding> found = verifier.verifyChain(dir, name, known);
             // List the snapshots again, because a running node may have deleted old ones during the verification.
             final Survey survey = verifier.survey(dir);

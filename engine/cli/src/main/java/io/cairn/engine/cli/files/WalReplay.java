@@ -27,7 +27,6 @@ import java.util.TreeMap;
 /** Replays a stored log into a state machine and prints the state's digests, optionally comparing them with those of another run. Not thread-safe. */
 final class WalReplay {
     private static final int POLL_ENTRIES = 1 << 14;
-    private static final long PROGRESS_NS = 1_000_000_000L;
 
     private final StorageIo io;
     private final Options options;
@@ -153,16 +152,13 @@ final class WalReplay {
     }
 
     private void applyAll(final LogReplay replay, final long to) {
-        long progressNs = System.nanoTime();
         long count = 0;
         recordDigest(replay, false);
         while (replay.index() < to && replay.next()) {
             recordDigest(replay, false);
             if (++count % POLL_ENTRIES == 0) {
-                if (root.console().showsProgress() && System.nanoTime() - progressNs > PROGRESS_NS) {
-                    progressNs = System.nanoTime();
-                    root.console().err().printf("entry %d%n", replay.index());
-                    root.console().err().flush();
+                if (root.console().progress().isDue()) {
+                    root.console().progress().show("entry " + replay.index());
                 }
                 if (root.console().hasOutputFailed()) {
                     break;
