@@ -1,10 +1,10 @@
 package io.cairn.engine.cli.options;
 
+import io.cairn.engine.config.ValueType;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
 import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -12,26 +12,32 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
+import java.time.format.ResolverStyle;
+import java.time.temporal.ChronoField;
+import java.time.temporal.TemporalAccessor;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The parsed value of {@code restore --until}: a log index, or a time in one of several common formats. Ambiguous times are rejected.
+ * The parsed value of {@code restore --until}: a log index, or a time in one of the forms that the help shows. Ambiguous times are rejected.
  *
  * @param index the last log entry to restore; used only if {@code time} is null.
  * @param time the time to restore to; null if an index was given.
  */
 public record RestorePoint(long index, Instant time) {
-    private static final Pattern INDEX = Pattern.compile("\\d+|\\d{1,3}([,_ ]\\d{3})+");
+    private static final Pattern INDEX = Pattern.compile("\\d+|\\d{1,3}([,_]\\d{3})+");
     /** Matches a Unix time after an at sign: seconds, or milliseconds as printed by {@code cairn wal dump}. */
     private static final Pattern EPOCH = Pattern.compile("@(?:(\\d{1,10})|(\\d{13}))");
-    private static final Pattern AGO = Pattern.compile("(?i)(\\d{1,6}) ?(s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?) ago");
-    private static final String DAY = "(?<day>today|yesterday|\\d{4}[-/.]\\d{1,2}[-/.]\\d{1,2})";
-    private static final Pattern TIME = Pattern.compile("(?i)(?:" + DAY + "(?:T|_|,? | at ))?(?<hour>\\d{1,2}):(?<minute>\\d{2})" +
-        "(?::(?<second>\\d{2})(?:[.,](?<fraction>\\d{1,9}))?)? ?(?:(?<half>[ap])m\\b)? ?(?<zone>[a-z+-].*)?");
+    private static final Pattern AGO = Pattern.compile("(?i)(\\d+) ?(s|m|min|h|d|seconds?|minutes?|hours?|days?) ago");
+    private static final Pattern TIME =
+        Pattern.compile("(?i)(?<yesterday>yesterday (?=\\d+:))?(?<local>.*?\\d:\\d[\\d:.,]*(?: ?[ap]m\\b)?) ?(?<zone>[a-z+-].*)?");
+    private static final DateTimeFormatter LOCAL = new DateTimeFormatterBuilder().parseCaseInsensitive()
+        .appendPattern("[uuuu-M-d['T'][ ]][h:mm[:ss][ ]a][H:mm[:ss").appendFraction(ChronoField.NANO_OF_SECOND, 0, 9, true)
+        .toFormatter(Locale.US).withResolverStyle(ResolverStyle.STRICT);
     private static final String EXAMPLES = "give an index, or a time such as '2026-03-14 09:30:00', 2026-03-14T08:30:00Z or '10 minutes ago'";
 
     /**
@@ -48,7 +54,7 @@ public record RestorePoint(long index, Instant time) {
         } catch (final NumberFormatException ex) {
             throw new IllegalArgumentException("the number is too large; " + EXAMPLES, ex);
         } catch (final DateTimeException ex) {
-            throw new IllegalArgumentException(ex.getMessage() + "; " + EXAMPLES, ex);
+            throw new IllegalArgumentException((ex.getCause() == null ? unknownForm(text) : ex.getCause().getMessage()) + "; " + EXAMPLES, ex);
         }
     }
 
@@ -59,17 +65,17 @@ public record RestorePoint(long index, Instant time) {
         }
         final Matcher ago = AGO.matcher(text);
         if (ago.matches()) {
-            final String unit = ago.group(2).substring(0, 1);
-            return now.toInstant().minus(Duration.parse((unit.equalsIgnoreCase("d") ? "P" : "PT") + ago.group(1) + unit));
+            return now.toInstant().minusNanos(ValueType.DURATION.parseLong(ago.group(1) + ago.group(2).charAt(0)));
         }
         final Matcher time = TIME.matcher(text);
         if (!time.matches()) {
-            throw new DateTimeException(text.matches("(?i)" + DAY) ? "the time of day is missing" :
-                text.matches("\\d{1,2}[-/.]\\d{1,2}[-/.]\\d{2,4}.*") ? "the order of day and month is ambiguous unless the year comes first" :
-                "this is neither an index nor a time in a known form");
+            throw new IllegalArgumentException(unknownForm(text) + "; " + EXAMPLES);
         }
+        final TemporalAccessor parsed = LOCAL.parse(time.group("local").replace(',', '.'));
         final ZoneId zone = time.group("zone") == null ? now.getZone() : zone(time.group("zone"));
-        final LocalDateTime local = day(time.group("day"), now.withZoneSameInstant(zone).toLocalDate()).atTime(timeOfDay(time));
+        final LocalDate day = parsed.isSupported(ChronoField.EPOCH_DAY) ? LocalDate.from(parsed) :
+            now.withZoneSameInstant(zone).toLocalDate().minusDays(time.group("yesterday") == null ? 0 : 1);
+        final LocalDateTime local = day.atTime(LocalTime.from(parsed));
         final List<ZoneOffset> offsets = zone.getRules().getValidOffsets(local);
         if (offsets.size() != 1) {
             throw new IllegalArgumentException(local + (offsets.isEmpty() ? " does not exist in " : " occurs twice in ") + zone +
@@ -78,41 +84,23 @@ public record RestorePoint(long index, Instant time) {
         return local.toInstant(offsets.get(0));
     }
 
-    private static LocalDate day(final String text, final LocalDate today) {
-        if (text == null || text.equalsIgnoreCase("today")) {
-            return today;
+    private static String unknownForm(final String text) {
+        if (text.matches("\\d{1,2}[-/.]\\d{1,2}[-/.]\\d{2,4}.*")) {
+            return "the order of day and month is ambiguous unless the year comes first";
         }
-        if (text.equalsIgnoreCase("yesterday")) {
-            return today.minusDays(1);
-        }
-        final String[] parts = text.split("\\D");
-        return LocalDate.of(Integer.parseInt(parts[0]), Integer.parseInt(parts[1]), Integer.parseInt(parts[2]));
+        return text.matches("(?i)yesterday|\\d{4}-\\d+-\\d+") ? "the time of day is missing" : "this is neither an index nor a time in a known form";
     }
 
-    private static LocalTime timeOfDay(final Matcher time) {
-        int hour = Integer.parseInt(time.group("hour"));
-        if (time.group("half") != null) {
-            if (hour < 1 || hour > 12) {
-                throw new DateTimeException("with am or pm the hour must be 1 to 12");
-            }
-            hour = hour % 12 + (time.group("half").equalsIgnoreCase("p") ? 12 : 0);
-        }
-        final int second = Integer.parseInt(Objects.requireNonNullElse(time.group("second"), "0"));
-        final int nanos = Integer.parseInt((Objects.requireNonNullElse(time.group("fraction"), "") + "000000000").substring(0, 9));
-        return LocalTime.of(hour, Integer.parseInt(time.group("minute")), second, nanos);
-    }
-
-    /**
-     * Parses a time zone. An offset takes precedence over a name that follows it, as in times printed by Java and Go. Abbreviations such as CST are
-     * rejected as ambiguous.
-     */
+    /** Parses an offset or the name of a region. An offset takes precedence over the region in brackets that Java prints after it. */
     private static ZoneId zone(final String text) {
-        if (text.matches("(?i)(z|(utc|gmt)([+-][\\d:]+)?|[+-][\\d:]+)(\\[.*]| [a-z]+)?")) {
-            return ZoneId.of(text.split("[\\[ ]")[0].toUpperCase(Locale.ROOT));
+        final String id = text.replaceFirst("\\[.*]$", "");
+        try {
+            // ZoneId.of also knows a few abbreviations, and would read CET as summer time in July.
+            return id.contains("/") ? ZoneId.of(id) : ZoneOffset.of(id.replaceFirst("(?i)^(z|utc|gmt)$", "Z").replaceFirst("(?i)^(utc|gmt)", ""));
+        } catch (final DateTimeException ex) {
+            throw new IllegalArgumentException(
+                "the time zone '" + text + "' is unknown or ambiguous; use UTC, an offset such as +01:00, or a name such as Europe/Rome", ex);
         }
-        return ZoneId.getAvailableZoneIds().stream().filter(id -> id.contains("/") && id.equalsIgnoreCase(text)).findFirst().map(ZoneId::of)
-            .orElseThrow(() -> new IllegalArgumentException(
-                "the time zone '" + text + "' is unknown or ambiguous; use UTC, an offset such as +01:00, or a name such as Europe/Rome"));
     }
 
     /** Parses the value of an option, and returns null if the option was not given. */
