@@ -100,7 +100,6 @@ final class PeersCommandTest {
         }
     }
 
-    /** Needs openssl. */
     @Test
     @Tag("soak")
     void shouldMeasureAClusterWithTlsColdAndWarm() {

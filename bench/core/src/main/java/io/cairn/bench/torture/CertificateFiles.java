@@ -1,6 +1,7 @@
 package io.cairn.bench.torture;
 
 import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.net.tls.CertificateAuthority;
 import io.cairn.engine.net.tls.TlsRole;
 
 import java.io.IOException;
@@ -71,7 +72,8 @@ final class CertificateFiles {
     }
 
     private void issue(final String name, final Instant expiry) {
-        replace(fileOf(name), issuer.issue("CN=" + name + ",OU=" + roleByName.get(name).organizationalUnit(), expiry));
+        final CertificateAuthority.Issued issued = issuer.issue("CN=" + name + ",OU=" + roleByName.get(name).organizationalUnit(), expiry);
+        replace(fileOf(name), issued.certificate() + issued.key());
     }
 
     private static String nameOf(final int member) {

@@ -4,6 +4,7 @@ import io.cairn.bench.cluster.MemberProcess;
 import io.cairn.bench.process.Threads;
 import io.cairn.engine.admin.AdminRequest.Edit;
 import io.cairn.engine.cluster.membership.MemberChange;
+import io.cairn.engine.net.tls.CertificateAuthority;
 import io.cairn.engine.raft.Membership;
 
 import java.time.Duration;

@@ -1,15 +1,17 @@
 package io.cairn.bench.peers.service;
 
-import io.cairn.bench.process.Programs;
+import io.cairn.engine.net.tls.CertificateAuthority;
 import org.agrona.IoUtil;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
 import java.util.List;
 
-/** The PEM files for mutual TLS on the loopback, which both Cairn and etcd accept. {@code openssl} creates them. */
+/** The PEM files for mutual TLS on the loopback, which both Cairn and etcd accept. */
 record Certificates(Path directory) {
     static final String AUTHORITY = "ca";
     static final String MEMBER = "member";
@@ -18,22 +20,23 @@ record Certificates(Path directory) {
     static Certificates create(final Path directory) {
         IoUtil.ensureDirectoryExists(directory.toFile(), "certificates");
         final Certificates files = new Certificates(directory);
-        files.issue(AUTHORITY);
+        final CertificateAuthority authority = new CertificateAuthority();
+        files.write(files.certificate(AUTHORITY), authority.certificate());
         for (final String role : List.of(MEMBER, CLIENT)) {
-            files.issue(role, "-CA", files.certificate(AUTHORITY).toString(), "-CAkey", files.key(AUTHORITY).toString(),
-                "-addext", "basicConstraints=critical,CA:FALSE", "-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost");
+            final CertificateAuthority.Issued issued =
+                authority.issue("CN=" + role + ",OU=" + role, Instant.now().plus(CertificateAuthority.LONG_VALIDITY));
+            files.write(files.certificate(role), issued.certificate());
+            files.write(files.key(role), issued.key());
         }
         return files;
     }
 
-    private void issue(final String role, final String... options) {
-        final List<String> command = new ArrayList<>(List.of("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-            "-nodes", "-days", "365", "-keyout", key(role).toString(), "-out", certificate(role).toString(), "-subj", "/OU=" + role + "/CN=" + role));
-        command.addAll(List.of(options));
+    private void write(final Path file, final String text) {
         try {
-            Programs.require(command.toArray(String[]::new));
+            // Only its owner can read a temporary file.
+            Files.move(Files.writeString(Files.createTempFile(directory, null, null), text), file, StandardCopyOption.REPLACE_EXISTING);
         } catch (final IOException ex) {
-            throw new UncheckedIOException("cannot create certificates: " + ex.getMessage() + "; put openssl 3 or newer on the PATH", ex);
+            throw new UncheckedIOException(ex);
         }
     }
 
