@@ -55,9 +55,9 @@ final class ComparisonTest {
         final List<String> table = table(runs(put("cairn", 1_800), put("quick", 1_000), put("slow", 9_000)), List.of("cairn"));
         assertTrue(table.get(0).endsWith("slower in 1 of 2, in the tail alone in 0, undecided in 0"), table.get(0));
         assertEquals("Slower:", table.get(1));
-        assertTrue(table.get(2).contains("quick  p50    1.80 × slower  (1.80 µs, 1.00 µs)"), table.get(2));
+        assertTrue(table.get(2).contains("quick  p50  1.80 × slower  (1.80 µs, 1.00 µs)"), table.get(2));
         assertEquals("As fast or faster:", table.get(4));
-        assertTrue(table.get(5).contains("slow   p50    5.00 × faster  (1.80 µs, 9.01 µs)"), table.get(5));
+        assertTrue(table.get(5).contains("slow   p50  5.00 × faster  (1.80 µs, 9.01 µs)"), table.get(5));
     }
 
     @Test
@@ -67,7 +67,7 @@ final class ComparisonTest {
             Map.of("inFlight", 1, Result.VARIANT, "steady"));
         final List<String> table = table(runs(put("cairn", 1_500), steady), List.of("cairn"));
         assertEquals("Slower in the tail only:", table.get(1));
-        assertTrue(table.get(3).contains("p99    1.50 × slower"), table.get(3));
+        assertTrue(table.get(3).contains("p99  1.50 × slower"), table.get(3));
     }
 
     @Test

@@ -1,14 +1,15 @@
 package io.cairn.bench.election;
 
+import io.cairn.bench.report.Columns;
+
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
 
 /** Renders election results as a text table in milliseconds, next to the Raft paper's results. */
 public final class ElectionTable {
-    private static final int WIDTH = 9;
+    private static final List<String> GROUPS = List.of("without a leader", "the paper", "no acknowledged write");
     private static final double NS_PER_MS = 1e6;
 
     private ElectionTable() {
@@ -21,25 +22,25 @@ public final class ElectionTable {
      */
     public static String render(final List<ElectionSeries> series) {
         final boolean isEngine = series.get(0).isEngine();
-        final StringBuilder out = new StringBuilder(4096);
-        final String titles = String.format(Locale.ROOT, "%-22s%-39s%-39s%s", isEngine ? "real engines" : "virtual time",
-            centred("without a leader"), centred("the paper"), isEngine ? centred("no acknowledged write") : "");
-        out.append(titles.stripTrailing()).append('\n');
-        row(out, "timeouts, ms", Collections.nCopies(isEngine ? 3 : 2, Distribution.NAMES).stream().flatMap(List::stream).toList());
-        series.forEach(one -> row(out, String.format("%-9s%s", one.range().label(), one.isPreVote() ? "PreVote" : "no PreVote"), cells(one)));
-        return out.toString();
-    }
-
-    private static String centred(final String title) {
-        return " ".repeat((4 * WIDTH - title.length() + 1) / 2) + title;
-    }
-
-    private static void row(final StringBuilder out, final String label, final List<String> cells) {
-        out.append(String.format("%-22s", label));
-        for (int i = 0; i < cells.size(); i++) {
-            out.append(i > 0 && i % Distribution.NAMES.size() == 0 ? "   " : "").append(String.format("%" + WIDTH + "s", cells.get(i)));
+        final List<List<String>> rows = new ArrayList<>();
+        rows.add(Columns.row(isEngine ? "real engines" : "virtual time", List.of("")));
+        rows.add(Columns.row("timeouts, ms", List.of("")));
+        series.forEach(one -> rows.add(Columns.row(one.range().label(), List.of(one.isPreVote() ? "PreVote" : "no PreVote"))));
+        for (int group = 0; group < (isEngine ? 3 : 2); group++) {
+            final List<String> lines = groupLines(series, group);
+            for (int i = 0; i < rows.size(); i++) {
+                rows.get(i).add(lines.get(i));
+            }
         }
-        out.append('\n');
+        return String.join("\n", Columns.ofText(rows)) + '\n';
+    }
+
+    /** Returns the title, the headings and the figures of one group of columns. */
+    private static List<String> groupLines(final List<ElectionSeries> series, final int group) {
+        final int size = Distribution.NAMES.size();
+        final List<List<String>> rows = new ArrayList<>(List.of(List.of("  " + GROUPS.get(group)), Columns.row("", Distribution.NAMES)));
+        series.forEach(one -> rows.add(Columns.row("", cells(one).subList(group * size, (group + 1) * size))));
+        return Columns.ofFigures(rows);
     }
 
     /** Returns a row's cells: the measured time without a leader, the paper's time, and the time without writes if it was measured. */

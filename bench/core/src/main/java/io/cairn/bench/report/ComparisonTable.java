@@ -3,7 +3,6 @@ package io.cairn.bench.report;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -29,32 +28,35 @@ public final class ComparisonTable {
         }
     }
 
+    /** Gives the rows of one comparison. */
+    private interface Layout extends Function<SeriesComparison, Stream<List<String>>> {
+    }
+
     private ComparisonTable() {
     }
 
     /** Returns the lines of the table, or none if there is nothing to compare. */
     public static List<String> lines(final List<SeriesComparison> comparisons) {
         final boolean hasVariants = comparisons.stream().map(SeriesComparison::ownName).distinct().count() > 1;
-        final Function<SeriesComparison, String> versus = one -> hasVariants ? one.ownName() + " / " + one.otherName() : one.otherName();
-        final String names = "  %-" + width(comparisons, SeriesComparison::series) + "s  %-" + width(comparisons, versus) + "s  ";
         return tables(comparisons, row -> {
-            final String start = String.format(Locale.ROOT, names, row.series(), versus.apply(row));
+            final String versus = hasVariants ? row.ownName() + " / " + row.otherName() : row.otherName();
+            final List<String> first = figures("", row.metrics().get(0), row.durability() == null ? "" : "durability " + row.durability() + "  ");
             return Stream.concat(
-                Stream.of(start + figures(row.metrics().get(0), row.durability() == null ? "" : "  durability " + row.durability())),
-                row.metrics().stream().skip(1).map(tail -> " ".repeat(start.length()) + figures(tail, "")));
+                Stream.of(Columns.row("  " + row.series(), Columns.row(versus, first))),
+                row.metrics().stream().skip(1).map(tail -> Columns.row("", Columns.row("", figures("", tail, "")))));
         });
     }
 
     /** Returns the same table with the names above the figures, for {@link NarrowText}. */
     static List<String> narrowLines(final List<SeriesComparison> comparisons) {
         return tables(comparisons, row -> Stream.concat(
-            Stream.of("  " + row.series() + ": " + row.ownName() + " against " + row.otherName()
-                + (row.durability() == null ? "" : ", durability " + row.durability())),
-            row.metrics().stream().map(metric -> "    " + figures(metric, ""))));
+            Stream.of(List.of("  " + row.series() + ": " + row.ownName() + " against " + row.otherName()
+                + (row.durability() == null ? "" : ", durability " + row.durability()))),
+            row.metrics().stream().map(metric -> figures("    ", metric, ""))));
     }
 
     /** The variants have a table of their own, so that the first one counts only the comparisons with peers. */
-    private static List<String> tables(final List<SeriesComparison> comparisons, final Function<SeriesComparison, Stream<String>> layout) {
+    private static List<String> tables(final List<SeriesComparison> comparisons, final Layout layout) {
         final Map<Boolean, List<SeriesComparison>> ofVariant = comparisons.stream().collect(Collectors.partitioningBy(SeriesComparison::isOfVariant));
         final List<String> lines = new ArrayList<>(sections(ofVariant.get(false), layout));
         if (!lines.isEmpty() && !ofVariant.get(true).isEmpty()) {
@@ -64,32 +66,28 @@ public final class ComparisonTable {
         return lines;
     }
 
-    private static List<String> sections(final List<SeriesComparison> comparisons, final Function<SeriesComparison, Stream<String>> layout) {
+    private static List<String> sections(final List<SeriesComparison> comparisons, final Layout layout) {
         if (comparisons.isEmpty()) {
             return List.of();
         }
         final Map<Section, List<SeriesComparison>> sections =
             comparisons.stream().collect(Collectors.groupingBy(Section::classify, () -> new EnumMap<>(Section.class), Collectors.toList()));
-        final List<String> lines = new ArrayList<>();
-        lines.add(SeriesComparison.title(comparisons) + " by the medians of the runs, its own figure first: slower in "
+        final List<List<String>> lines = new ArrayList<>();
+        lines.add(List.of(SeriesComparison.title(comparisons) + " by the medians of the runs, its own figure first: slower in "
             + sections.getOrDefault(Section.SLOWER, List.of()).size() + " of " + comparisons.size() + ", in the tail alone in "
             + sections.getOrDefault(Section.SLOWER_TAIL, List.of()).size() + ", undecided in "
-            + sections.getOrDefault(Section.UNDECIDED, List.of()).size());
+            + sections.getOrDefault(Section.UNDECIDED, List.of()).size()));
         sections.forEach((section, rows) -> {
-            lines.add(section.title);
+            lines.add(List.of(section.title));
             rows.stream().flatMap(layout).forEach(lines::add);
         });
-        return lines;
+        return Columns.ofText(lines);
     }
 
-    private static int width(final List<SeriesComparison> comparisons, final Function<SeriesComparison, String> text) {
-        return comparisons.stream().map(text).mapToInt(String::length).reduce(1, Math::max);
-    }
-
-    private static String figures(final MetricComparison metric, final String durability) {
-        return String.format(Locale.ROOT, "%-5s  %-14s %-20s", metric.name(), metric.verdictText(),
-            '(' + metric.format(metric.ownSpread().median()) + ", " + metric.format(metric.otherSpread().median()) + ')')
-            + durability + (metric.hasRanges() ? "  ranges " + metric.ranges() : "  no range")
-            + (metric.baseline() == null ? "" : "; " + metric.baselineRange()) + (metric.obstacle().isEmpty() ? "" : "; " + metric.obstacle());
+    private static List<String> figures(final String indent, final MetricComparison metric, final String durability) {
+        return List.of(indent + metric.name(), metric.verdictText(),
+            '(' + metric.format(metric.ownSpread().median()) + ", " + metric.format(metric.otherSpread().median()) + ')',
+            durability + (metric.hasRanges() ? "ranges " + metric.ranges() : "no range")
+                + (metric.baseline() == null ? "" : "; " + metric.baselineRange()) + (metric.obstacle().isEmpty() ? "" : "; " + metric.obstacle()));
     }
 }

@@ -3,7 +3,6 @@ package io.cairn.bench.report;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.DoubleFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -31,12 +30,9 @@ final class NarrowText {
 
     /** Returns the table of all runs together. */
     static String percentiles(final Document document) {
-        final Stream<Row> series = document.results().stream().map(result -> Row.of(result, HtmlReport.cells(result.latency(),
-            result.formatRate(result.achievedRate()), Figures.count(result.count()),
-            Figures.bytesPerOperation(result.allocatedBytesPerOperation()))));
+        final Stream<Row> series = document.results().stream().map(result -> Row.of(result, TextReport.cells(result)));
         final Stream<Row> baselines = document.baselines().stream().map(baseline -> Row.of(baseline, HtmlReport.cells(baseline.latency())));
-        return table(document.aggregation(), List.of("50%", "90%", "99%", "99.9%", "99.99%", "max", "ops/s", "count", "B/op"),
-            Stream.concat(series, baselines).toList());
+        return table(document.aggregation(), TextReport.HEADINGS, Stream.concat(series, baselines).toList());
     }
 
     /** Returns the tables of the medians and ranges of the runs, of which there must be several. */
@@ -62,31 +58,19 @@ final class NarrowText {
 
     /** Aligns the cells to the right. A name that leaves them too little room gets a line of its own. */
     private static String table(final String title, final List<String> headings, final List<Row> rows) {
-        final int[] widths = headings.stream().mapToInt(heading -> GAP + heading.length()).toArray();
-        int room = WIDTH;
-        for (int i = 0; i < widths.length; i++) {
-            for (final Row row : rows) {
-                widths[i] = Math.max(widths[i], i < row.cells().size() ? GAP + row.cells().get(i).length() : 0);
-            }
-            room -= widths[i];
-        }
-        final int nameWidth = Math.max(0, Math.min(room, rows.stream().mapToInt(row -> row.name().length()).reduce(title.length(), Math::max)));
-        final StringBuilder out = new StringBuilder(line(title, nameWidth, headings, widths));
-        final Map<String, List<Row>> groups = rows.stream().collect(Collectors.groupingBy(Row::group, LinkedHashMap::new, Collectors.toList()));
-        groups.forEach((group, members) -> {
-            out.append(group).append('\n');
-            members.forEach(row -> out.append(line(row.name(), nameWidth, row.cells(), widths)));
+        final List<List<String>> all = new ArrayList<>(List.of(Columns.row(title, headings)));
+        rows.stream().collect(Collectors.groupingBy(Row::group, LinkedHashMap::new, Collectors.toList())).forEach((group, members) -> {
+            all.add(List.of(group));
+            members.forEach(row -> all.add(Columns.row(row.name(), row.cells())));
         });
-        return out.toString();
+        final int room = WIDTH - Columns.ofFigures(all.stream().map(NarrowText::withoutName).toList()).get(0).length();
+        final List<List<String>> fitted = all.stream()
+            .flatMap(row -> row.size() > 1 && row.get(0).length() > room ? Stream.of(row.subList(0, 1), withoutName(row)) : Stream.of(row)).toList();
+        return String.join("\n", Columns.ofFigures(fitted)) + '\n';
     }
 
-    private static String line(final String name, final int nameWidth, final List<String> cells, final int[] widths) {
-        final StringBuilder out = new StringBuilder(name);
-        out.append(name.length() > nameWidth ? '\n' + " ".repeat(nameWidth) : " ".repeat(nameWidth - name.length()));
-        for (int i = 0; i < cells.size(); i++) {
-            out.append(" ".repeat(widths[i] - cells.get(i).length())).append(cells.get(i));
-        }
-        return out.append('\n').toString();
+    private static List<String> withoutName(final List<String> row) {
+        return Columns.row("", row.subList(1, row.size()));
     }
 
     /** Breaks the lines that are too long, and indents their continuations. A single word that is too long stays whole. */

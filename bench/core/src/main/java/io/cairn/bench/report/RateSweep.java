@@ -104,13 +104,12 @@ public final class RateSweep {
 
     /** Returns the headline as text that ends with an empty line, or nothing for a document with one rate. */
     String headline(final String prefix) {
-        final int width = lines.stream().mapToInt(line -> line.name().length()).max().orElse(0);
-        final StringBuilder out = new StringBuilder(prefix + title() + ":\n");
+        final List<List<String>> rows = new ArrayList<>(List.of(List.of(prefix + title() + ':')));
         for (final Line line : lines) {
-            out.append("  ").append(line.name()).append(" ".repeat(2 + width - line.name().length())).append(line.answer()).append('\n');
-            remarks(line).forEach(remark -> out.append("    ").append(remark).append('\n'));
+            rows.add(List.of("  " + line.name(), line.answer()));
+            remarks(line).forEach(remark -> rows.add(List.of("    " + remark)));
         }
-        return lines.isEmpty() ? "" : out + "\n";
+        return lines.isEmpty() ? "" : String.join("\n", Columns.ofText(rows)) + "\n\n";
     }
 
     /** Returns the cells of a heading, and for each store those of its name and of each rate. */

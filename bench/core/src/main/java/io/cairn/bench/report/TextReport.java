@@ -6,24 +6,21 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.DoubleFunction;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Renders benchmark results as text: the environment, the measured series, the baselines and the findings. */
 public final class TextReport {
-    private static final List<String> COLUMNS = List.of("50%", "90%", "99%", "99.9%", "99.99%", "max");
-    private static final int FIGURE_WIDTH = 10;
-    private static final int RATE_WIDTH = 12;
-    private static final int COUNT_WIDTH = 13;
-    private static final int BYTES_WIDTH = 8;
-    private static final int NAME_WIDTH_MIN = 24;
+    /** The headings of {@link #cells}. */
+    static final List<String> HEADINGS = List.of("50%", "90%", "99%", "99.9%", "99.99%", "max", "ops/s", "count", "B/op");
+
     private static final int SPIKES_MAX = 10;
     private static final int FACTS_WIDTH = 130;
 
     private final StringBuilder out = new StringBuilder(4096);
     /** True if the report must fit in the width of {@link NarrowText}. */
     private final boolean isNarrow;
-    private int nameWidth = NAME_WIDTH_MIN;
 
     private TextReport(final boolean isNarrow) {
         this.isNarrow = isNarrow;
@@ -83,7 +80,7 @@ public final class TextReport {
             out.append(isFirstScreen ? "" : "\n");
             final List<List<String>> rows = new ArrayList<>(pauses.rows());
             for (int i = 1; i < rows.size(); i++) {
-                rows.set(i, prepend("  " + rows.get(i).get(0), rows.get(i).subList(1, rows.get(i).size())));
+                rows.set(i, Columns.row("  " + rows.get(i).get(0), rows.get(i).subList(1, rows.get(i).size())));
             }
             columns(rows);
             out.append(PauseReport.LEGEND).append(isFirstScreen ? "\n\n" : "\n");
@@ -92,18 +89,19 @@ public final class TextReport {
 
     private String renderSingle(final Document document) {
         head(document);
-        document.results().forEach(result -> widen(result.label()));
-        document.baselines().forEach(baseline -> widen("  " + baseline.label()));
+        final List<List<String>> rows = new ArrayList<>();
         if (document.results().stream().allMatch(Result::isMicrobenchmark)) {
-            scores(document.results());
+            rows.add(List.of("", "each", "±", "99%", "per second", "B/op"));
+            document.results().forEach(result -> rows.add(scoreRow(result)));
         } else {
-            header(document.aggregation());
-            document.results().forEach(result -> row(result.label(), result));
+            rows.add(Columns.row(document.aggregation(), HEADINGS));
+            document.results().forEach(result -> rows.add(Columns.row(result.label(), cells(result))));
         }
         if (!document.baselines().isEmpty()) {
-            out.append("baselines of the machine, in this run\n");
-            baselines("", document);
+            rows.add(List.of("baselines of the machine, in this run"));
+            rows.addAll(baselineRows("", document));
         }
+        lines(Columns.ofFigures(rows));
         pauses(document, false);
         allocations(document);
         spread(document);
@@ -119,12 +117,12 @@ public final class TextReport {
         return out.toString();
     }
 
-    private void baselines(final String prefix, final Document document) {
-        for (final Baseline baseline : document.baselines()) {
-            name("  " + prefix + baseline.label());
-            HtmlReport.cells(baseline.latency()).forEach(text -> cell(text, FIGURE_WIDTH));
-            out.append('\n');
-        }
+    private static List<List<String>> baselineRows(final String prefix, final Document document) {
+        return document.baselines().stream().map(one -> Columns.row("  " + prefix + one.label(), HtmlReport.cells(one.latency()))).toList();
+    }
+
+    private void lines(final List<String> lines) {
+        lines.forEach(line -> out.append(line).append('\n'));
     }
 
     private void paragraph(final List<String> lines) {
@@ -143,23 +141,10 @@ public final class TextReport {
         out.append(comparisons.isEmpty() ? "" : "\n");
     }
 
-    private void scores(final List<Result> results) {
-        name("");
-        cell("each", FIGURE_WIDTH);
-        cell("±", FIGURE_WIDTH);
-        cell("99%", FIGURE_WIDTH);
-        cell("per second", COUNT_WIDTH + 2);
-        cell("B/op", BYTES_WIDTH);
-        out.append('\n');
-        for (final Result result : results) {
-            name(result.label());
-            cell(Figures.nanos(result.achievedRate() <= 0 ? 0 : 1e9 / result.achievedRate()), FIGURE_WIDTH);
-            cell(error(result), FIGURE_WIDTH);
-            cell(result.latency() == null ? "–" : Figures.nanos(result.latency().p99()), FIGURE_WIDTH);
-            cell(Figures.count(result.achievedRate()), COUNT_WIDTH + 2);
-            cell(Figures.bytesPerOperation(result.allocatedBytesPerOperation()), BYTES_WIDTH);
-            out.append('\n');
-        }
+    private static List<String> scoreRow(final Result result) {
+        return List.of(result.label(), Figures.nanos(result.achievedRate() <= 0 ? 0 : 1e9 / result.achievedRate()), error(result),
+            result.latency() == null ? "–" : Figures.nanos(result.latency().p99()), Figures.count(result.achievedRate()),
+            Figures.bytesPerOperation(result.allocatedBytesPerOperation()));
     }
 
     private static String error(final Result result) {
@@ -220,9 +205,7 @@ public final class TextReport {
                 out.append(" · ").append(document.profile()).append(" · ").append(document.durability());
             }
             out.append(document.aggregation().isEmpty() ? "" : " · " + document.aggregation()).append('\n');
-            widen("    " + names.get(i));
         }
-        documents.get(0).results().forEach(result -> widen(result.label()));
         settings(differences);
         out.append('\n');
         for (int i = 0; i < documents.size(); i++) {
@@ -230,19 +213,23 @@ public final class TextReport {
         }
         warnings(Caveats.collect(differences));
         headlines(differences.comparisons());
-        header("");
+        final List<List<String>> rows = new ArrayList<>(List.of(Columns.row("", HEADINGS)));
         for (final Result result : documents.get(0).results()) {
-            row(result.label(), result);
+            rows.add(Columns.row(result.label(), cells(result)));
             for (int i = 1; i < documents.size(); i++) {
                 final String name = "    " + names.get(i);
-                documents.get(i).results().stream().filter(result::isSameSeries).findFirst().ifPresent(other -> row(name, other));
+                documents.get(i).results().stream().filter(result::isSameSeries).findFirst()
+                    .ifPresent(other -> rows.add(Columns.row(name, cells(other))));
             }
         }
+        lines(Columns.ofFigures(rows));
         ratios(differences);
-        out.append("\nbaselines of the machine, in each run\n");
+        final List<List<String>> baselines = new ArrayList<>();
+        baselines.add(Columns.row("baselines of the machine, in each run", HEADINGS.subList(0, Latency.KEYS.size())));
         for (int i = 0; i < documents.size(); i++) {
-            baselines(names.get(i) + ": ", documents.get(i));
+            baselines.addAll(baselineRows(names.get(i) + ": ", documents.get(i)));
         }
+        paragraph(Columns.ofFigures(baselines));
         return out.toString();
     }
 
@@ -253,14 +240,10 @@ public final class TextReport {
             return;
         }
         final List<List<String>> rows = new ArrayList<>();
-        rows.add(prepend("settings that differ", differences.names()));
-        settings.forEach((name, values) -> rows.add(prepend("  " + name, values)));
+        rows.add(Columns.row("settings that differ", differences.names()));
+        settings.forEach((name, values) -> rows.add(Columns.row("  " + name, values)));
         out.append('\n');
         columns(rows);
-    }
-
-    private static List<String> prepend(final String first, final List<String> rest) {
-        return Stream.concat(Stream.of(first), rest.stream()).toList();
     }
 
     private void ratios(final Differences differences) {
@@ -313,38 +296,13 @@ public final class TextReport {
             spike.describeOverlaps());
     }
 
-    /** Appends rows as left-aligned columns. The last cell of a row does not affect column widths. */
     private void columns(final List<List<String>> rows) {
-        final int[] widths = new int[rows.stream().mapToInt(List::size).max().orElse(0)];
-        for (final List<String> row : rows) {
-            for (int i = 0; i < row.size() - 1; i++) {
-                widths[i] = Math.max(widths[i], row.get(i).length());
-            }
-        }
-        for (final List<String> row : rows) {
-            for (int i = 0; i < row.size() - 1; i++) {
-                out.append(row.get(i)).append(" ".repeat(widths[i] + 2 - row.get(i).length()));
-            }
-            out.append(row.get(row.size() - 1)).append('\n');
-        }
+        lines(Columns.ofText(rows));
     }
 
-    private void header(final String title) {
-        name(title);
-        COLUMNS.forEach(column -> cell(column, FIGURE_WIDTH));
-        cell("ops/s", RATE_WIDTH);
-        cell("count", COUNT_WIDTH);
-        cell("B/op", BYTES_WIDTH);
-        out.append('\n');
-    }
-
-    private void row(final String label, final Result result) {
-        name(label);
-        HtmlReport.cells(result.latency()).forEach(text -> cell(text, FIGURE_WIDTH));
-        cell(result.formatRate(result.achievedRate()), RATE_WIDTH);
-        cell(Figures.count(result.count()), COUNT_WIDTH);
-        cell(Figures.bytesPerOperation(result.allocatedBytesPerOperation()), BYTES_WIDTH);
-        out.append('\n');
+    static List<String> cells(final Result result) {
+        return HtmlReport.cells(result.latency(), result.formatRate(result.achievedRate()), Figures.count(result.count()),
+            Figures.bytesPerOperation(result.allocatedBytesPerOperation()));
     }
 
     private void allocations(final Document document) {
@@ -353,7 +311,7 @@ public final class TextReport {
             .map(result -> Json.fields(result.extraFields().get(Result.BY_THREAD)).entrySet().stream()
                 .map(thread -> thread.getKey() + ' ' + Figures.bytesPerOperation(((Number) thread.getValue()).doubleValue()) + " B")
                 .collect(Collectors.joining("; ", "  " + result.label() + ": ", ""))).toList();
-        paragraph(lines.isEmpty() ? lines : prepend("bytes allocated on the Java heap per operation, by thread", lines));
+        paragraph(lines.isEmpty() ? lines : Columns.row("bytes allocated on the Java heap per operation, by thread", lines));
     }
 
     private void spread(final Document document) {
@@ -361,45 +319,24 @@ public final class TextReport {
             return;
         }
         out.append("\nmedian of ").append(document.runs().size()).append(" runs (lowest – highest)\n");
+        final List<List<String>> rows = new ArrayList<>();
         for (final Summary summary : Summary.summarize(document.runs())) {
-            name("  " + summary.sample().label());
-            if (summary.spread("p50") != null) {
-                range("50%", summary.spread("p50"));
-                range("99%", summary.spread("p99"));
-                range("99.9%", summary.spread("p99.9"));
-            }
+            final List<String> row =
+                Columns.row("  " + summary.sample().label(), summary.spread("p50") == null ? List.of() : ranges(summary::spread));
             final Spread rate = summary.spread(Summary.RATE);
             final String median = summary.sample().formatRate(rate.median());
-            out.append("  ").append(median).append(median.endsWith("/s") ? " (" : "/s (");
-            out.append(rate.range(summary.sample()::formatRate)).append(')');
+            row.add(median + (median.endsWith("/s") ? " (" : "/s (") + rate.range(summary.sample()::formatRate) + ')');
             if (summary.spread(Summary.CORES) != null) {
-                out.append("  cores ").append(withRange(summary.spread(Summary.CORES), Figures::threeDigits, true));
+                row.add("cores " + withRange(summary.spread(Summary.CORES), Figures::threeDigits, true));
             }
-            out.append('\n');
+            rows.add(row);
         }
-        for (final Baseline baseline : document.baselines()) {
-            if (!baseline.runs().isEmpty()) {
-                name("  " + baseline.label());
-                Stream.of("p50", "p99", "p99.9").forEach(key -> range(key.substring(1) + '%', baseline.spread(key)));
-                out.append('\n');
-            }
-        }
+        document.baselines().stream().filter(baseline -> !baseline.runs().isEmpty())
+            .forEach(baseline -> rows.add(Columns.row("  " + baseline.label(), ranges(baseline::spread))));
+        columns(rows);
     }
 
-    private void range(final String title, final Spread spread) {
-        final String text = "  " + title + ' ' + Figures.nanos(spread.median()) + " (" + spread.range(Figures::nanos) + ')';
-        out.append(String.format(Locale.ROOT, "%-38s", text));
-    }
-
-    private void widen(final String label) {
-        nameWidth = Math.max(nameWidth, label.length());
-    }
-
-    private void name(final String text) {
-        out.append(text).append(" ".repeat(Math.max(0, nameWidth - text.length())));
-    }
-
-    private void cell(final String text, final int width) {
-        out.append(" ".repeat(Math.max(1, width - text.length()))).append(text);
+    private static List<String> ranges(final Function<String, Spread> spreads) {
+        return Stream.of("p50", "p99", "p99.9").map(key -> key.substring(1) + "% " + withRange(spreads.apply(key), Figures::nanos, true)).toList();
     }
 }
