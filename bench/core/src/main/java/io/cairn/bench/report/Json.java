@@ -9,13 +9,15 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.PrettyPrinter;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
+import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.core.util.Separators;
+import com.fasterxml.jackson.jr.ob.JSON;
 
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,9 +30,33 @@ public final class Json {
     private static final JsonFactory FACTORY = JsonFactory.builder()
         .disable(JsonFactory.Feature.CHARSET_DETECTION)
         .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(64).build()).build();
+    private static final JSON VALUES = JSON.std.with(JSON.Feature.WRITE_NULL_PROPERTIES).without(JSON.Feature.HANDLE_JAVA_BEANS);
     private static final DefaultPrettyPrinter INDENTED = new DefaultPrettyPrinter(Separators.createDefaultInstance()
         .withObjectFieldValueSpacing(Separators.Spacing.AFTER).withArrayValueSpacing(Separators.Spacing.AFTER)
         .withObjectEmptySeparator("").withArrayEmptySeparator("")).withArrayIndenter(null);
+
+    /** Reads every whole number as a {@code Long}, so that a value's type does not depend on its size. */
+    private static final class LongParser extends JsonParserDelegate {
+        private LongParser(final JsonParser parser) {
+            super(parser);
+        }
+
+        @Override
+        public NumberType getNumberType() {
+            return hasToken(JsonToken.VALUE_NUMBER_INT) ? NumberType.LONG : NumberType.DOUBLE;
+        }
+    }
+
+    private static final class RoundingGenerator extends JsonGeneratorDelegate {
+        private RoundingGenerator(final JsonGenerator generator) {
+            super(generator);
+        }
+
+        @Override
+        public void writeNumber(final double value) throws IOException {
+            delegate.writeObject(rounded(value));
+        }
+    }
 
     private Json() {
     }
@@ -69,12 +95,12 @@ public final class Json {
      * @throws IllegalArgumentException if the text is not valid JSON. The message gives the position.
      */
     public static Object read(final String text) {
-        try (JsonParser parser = FACTORY.createParser(text.getBytes(StandardCharsets.UTF_8))) {
+        try (JsonParser parser = new LongParser(FACTORY.createParser(text.getBytes(StandardCharsets.UTF_8)))) {
             try {
                 if (parser.nextToken() == null) {
                     throw new JsonParseException(parser, "no value");
                 }
-                final Object value = value(parser);
+                final Object value = VALUES.anyFrom(parser);
                 if (parser.nextToken() != null) {
                     throw new JsonParseException(parser, "more than one value");
                 }
@@ -89,29 +115,6 @@ public final class Json {
         }
     }
 
-    private static Object value(final JsonParser parser) throws IOException {
-        return switch (parser.currentToken()) {
-            case START_OBJECT -> {
-                final Map<String, Object> map = new LinkedHashMap<>();
-                while (parser.nextValue() != JsonToken.END_OBJECT) {
-                    map.put(parser.currentName(), value(parser));
-                }
-                yield map;
-            }
-            case START_ARRAY -> {
-                final List<Object> list = new ArrayList<>();
-                while (parser.nextToken() != JsonToken.END_ARRAY) {
-                    list.add(value(parser));
-                }
-                yield list;
-            }
-            case VALUE_NUMBER_INT -> parser.getLongValue();
-            case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
-            case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
-            default -> parser.getValueAsString();
-        };
-    }
-
     /** Returns indented JSON that ends with a line feed. Numbers are rounded to six decimal places, and unsupported types are written as strings. */
     public static String write(final Object value) {
         return text(value, INDENTED.createInstance()) + '\n';
@@ -124,33 +127,12 @@ public final class Json {
 
     private static String text(final Object value, final PrettyPrinter printer) {
         final StringWriter text = new StringWriter();
-        try (JsonGenerator out = FACTORY.createGenerator(text).setPrettyPrinter(printer)) {
-            write(out, value);
+        try (JsonGenerator out = new RoundingGenerator(FACTORY.createGenerator(text).setPrettyPrinter(printer))) {
+            VALUES.write(value, out);
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }
         return text.toString().replace("\u2028", "\\u2028").replace("\u2029", "\\u2029");
-    }
-
-    private static void write(final JsonGenerator out, final Object value) throws IOException {
-        if (value instanceof final Map<?, ?> map) {
-            out.writeStartObject();
-            for (final Map.Entry<?, ?> entry : map.entrySet()) {
-                out.writeFieldName(String.valueOf(entry.getKey()));
-                write(out, entry.getValue());
-            }
-            out.writeEndObject();
-        } else if (value instanceof final List<?> list) {
-            out.writeStartArray();
-            for (final Object item : list) {
-                write(out, item);
-            }
-            out.writeEndArray();
-        } else if (value instanceof Double || value instanceof Float) {
-            out.writeObject(rounded(((Number)value).doubleValue()));
-        } else {
-            out.writeObject(value == null || value instanceof Number || value instanceof Boolean ? value : value.toString());
-        }
     }
 
     /** Rounds to six decimal places. Returns a {@code Long} for an integral value, and null for NaN or infinity. */

@@ -8,12 +8,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,6 +66,14 @@ final class CheckHistoryTest {
         assertEquals(0, check(GOOD));
         assertTrue(out.toString().startsWith("linearizable: 6 operations on 2 keys"), out.toString());
         assertEquals("", err.toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE"})
+    void shouldReadAHistoryWithAByteOrderMark(final String charset) throws IOException {
+        final Path file = Files.writeString(directory.resolve("saved"), '\uFEFF' + GOOD.replace("\n", "\r\n"), Charset.forName(charset));
+        assertEquals(0, execute(List.of("check-history", file.toString())), err::toString);
+        assertTrue(out.toString().startsWith("linearizable: 6 operations on 2 keys"), out.toString());
     }
 
     @Test

@@ -6,11 +6,14 @@ import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -64,6 +67,14 @@ final class ReportCommandTest {
             assertTrue(page.contains(expected), expected);
         }
         assertFalse(page.contains("<b>value bytes</b>"), "the head shows only what all files share");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE"})
+    void shouldReadAResultWithAByteOrderMark(final String charset) throws IOException {
+        final String text = '\uFEFF' + Files.readString(Path.of(base())).replace("\n", "\r\n");
+        final Path saved = Files.writeString(directory.resolve("saved.json"), text, Charset.forName(charset));
+        assertReport(0, "settings and machine are the same", base(), saved.toString());
     }
 
     @Test

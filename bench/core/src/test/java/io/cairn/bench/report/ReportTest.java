@@ -6,6 +6,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,9 +89,17 @@ final class ReportTest {
         assertTrue(assertThrows(IllegalArgumentException.class, () -> Document.fromJson(Json.read("{\"schemaVersion\": 2}")))
             .getMessage().contains("newer"));
         for (final String broken : List.of("", "{", "{\"a\":}", "[1,]", "tru", "\"\\x\"", "01a", "{\"a\":1} x", "[".repeat(100), "01", "1.", "1.e5",
-            "-", "+1", "9223372036854775808", "\"\\u+123\"", "\"\\u\u0663123\"")) {
+            "-", "+1", "{\"a\":1,\"a\":2}", "9223372036854775808", "\"\\u+123\"", "\"\\u\u0663123\"")) {
             assertTrue(assertThrows(IllegalArgumentException.class, () -> Json.read(broken), broken).getMessage().contains("at character"));
         }
+    }
+
+    @Test
+    void shouldRoundNumbersAndWriteOtherTypesAsStrings() {
+        final String text = Json.writeCompact(Json.object("whole", 2.0, "third", 1 / 3.0, "nan", Double.NaN, "none", null,
+            "items", List.of(1, 0.5f, 2 / 3.0, Path.of("file"), Duration.ofSeconds(1), Thread.State.NEW)));
+        assertEquals("{'whole':2,'third':0.333333,'nan':null,'none':null,'items':[1,0.5,0.666667,'file','PT1S','NEW']}", text.replace('"', '\''));
+        assertEquals(Map.of("items", List.of(1L, 0.5)), Json.read("{\"items\": [1, 0.5]}"));
     }
 
     @Test

@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
 public final class DigestList {
     private static final Pattern LINE = Pattern.compile("\\bindex=(\\d+)\\b[^\\n]*?\\bdigest=([0-9a-f]{16})\\b");
     private static final Pattern COLUMN = Pattern.compile("\\b([0-9a-f]{16})@(\\d+)\\b");
-    private static final Pattern JSON = Pattern.compile("\"index\": ?(\\d+), ?(?:\"term\": ?\\d+, ?)?\"(?:digest|value)\": ?\"([0-9a-f]{16})\"");
+    private static final Pattern JSON =
+        Pattern.compile("\"index\":\\s*(\\d+),\\s*(?:\"term\":\\s*\\d+,\\s*)?\"(?:digest|value)\":\\s*\"([0-9a-f]{16})\"");
 
     private DigestList() {
     }

@@ -285,6 +285,7 @@ final class LogReplayTest {
         assertEquals(expected, DigestList.of("machine x\nindex=7 term=2 digest=0000000000000abc\nmember=1 index=12 digest=ffffffffffffffff\n"));
         assertEquals(expected, DigestList.of("{\"digests\": [{\"index\": 7, \"term\": 2, \"digest\": \"0000000000000abc\"}], "
             + "\"digest\": {\"index\": 12, \"value\": \"ffffffffffffffff\"}}"));
+        assertEquals(Map.of(7L, 0xabcL), DigestList.of("{\r\n  \"index\":  7,\r\n  \"digest\":  \"0000000000000abc\"\r\n}"));
         assertEquals(expected, DigestList.of("0  FOLLOWER  0000000000000abc@7\n1  ffffffffffffffff@12\n"));
         final EngineException refusal = assertThrows(EngineException.class, () -> DigestList.of(
             "index=7 digest=0000000000000abc\nindex=7 digest=0000000000000abd\n"));
