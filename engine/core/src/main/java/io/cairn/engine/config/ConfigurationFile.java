@@ -2,6 +2,8 @@ package io.cairn.engine.config;
 
 import java.io.IOException;
 import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,12 +15,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A parsed properties file, in any encoding that {@link SavedText} supports. Immutable.
+ * A parsed properties file, decoded by {@link SavedText}. Only its comments may have bytes of another encoding. Immutable.
  *
  * @hidden
  */
 public final class ConfigurationFile {
     static final ConfigurationFile NONE = new ConfigurationFile(null, new RecordingProperties(), new Properties());
+
+    private static final int CHARS_MAX = 4 << 20;
 
     private final Path path;
     private final RecordingProperties properties;
@@ -52,13 +56,21 @@ public final class ConfigurationFile {
     public static ConfigurationFile read(final Path path) {
         final RecordingProperties properties = new RecordingProperties();
         try {
-            final String text = SavedText.read(path);
+            final String text = SavedText.read(path, CHARS_MAX);
             properties.load(new StringReader(LiteralBackslashes.escape(text)));
+            properties.allValues.forEach(ConfigurationFile::requireDecoded);
             return new ConfigurationFile(path, properties, unescaped(text));
         } catch (final NoSuchFileException ex) {
             throw new ConfigException("configuration file " + path + " does not exist");
         } catch (final IOException | IllegalArgumentException ex) {
             throw new ConfigException("configuration file " + path + " cannot be read: " + ex.getMessage());
+        }
+    }
+
+    private static void requireDecoded(final String name, final List<String> values) {
+        final String setting = name + "=" + values.get(values.size() - 1);
+        if (setting.indexOf('\uFFFD') >= 0) {
+            throw new IllegalArgumentException("'" + setting.replace('\uFFFD', '?') + "' is not valid UTF-8; save the file as UTF-8");
         }
     }
 
@@ -96,11 +108,19 @@ public final class ConfigurationFile {
             return null;
         }
         final String former = unescaped.getProperty(name, "").strip().replaceAll("^[\"']|[\"']$", "");
-        final String hint = former.isEmpty() || value.equals(unescaped.getProperty(name)) ? "" : WrittenValue.literalPathHint(former);
-        if (!hint.isEmpty()) {
-            throw new ConfigException("file " + path + ": " + name + "=" + value.strip() + " was read as " + former + " so far" + hint);
+        if (!former.isEmpty() && !value.equals(unescaped.getProperty(name)) && exists(former)) {
+            throw new ConfigException("file " + path + ": " + name + "=" + value.strip() + " is " + former +
+                " if its backslashes are escapes, and that exists; write that path, or move it first");
         }
         return value.strip();
+    }
+
+    private static boolean exists(final String name) {
+        try {
+            return Files.exists(Path.of(name));
+        } catch (final InvalidPathException noFileName) {
+            return false;
+        }
     }
 
     /** Returns a value that is a number, a word or a list of them, without surrounding quotes or a trailing comment; null if the key is absent. */

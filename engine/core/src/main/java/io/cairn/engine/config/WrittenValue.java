@@ -1,6 +1,5 @@
 package io.cairn.engine.config;
 
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
@@ -28,7 +27,7 @@ final class WrittenValue {
         }
         final String meant = isQuote(value.charAt(0)) ? unquoted(value) : uncommented(value, isText);
         if (isText) {
-            check(meant, value);
+            check(meant);
         }
         return meant;
     }
@@ -72,7 +71,7 @@ final class WrittenValue {
         final int comment = commentPosition(value);
         if (comment >= 0 && isText) {
             throw new IllegalArgumentException(
-                "may end with a comment; write that on a line of its own, or quotes around the value if all of it is meant" + literalPathHint(value));
+                "may end with a comment; write that on a line of its own, or quotes around the value if all of it is meant");
         }
         if (isText && isQuote(value.charAt(value.length() - 1))) {
             throw new IllegalArgumentException("ends with a quote that it does not begin with; write all of it between two quotes, or none");
@@ -93,11 +92,11 @@ final class WrittenValue {
         return -1;
     }
 
-    private static void check(final String meant, final String written) {
+    private static void check(final String meant) {
         if (meant.startsWith("~")) {
             final boolean isOwn = meant.length() == 1 || meant.charAt(1) == '/';
             throw new IllegalArgumentException("begins with ~, which only a shell replaces; write the whole path" +
-                (isOwn ? ", such as " + System.getProperty("user.home") + meant.substring(1) : "") + literalPathHint(written));
+                (isOwn ? ", such as " + System.getProperty("user.home") + meant.substring(1) : ""));
         }
         for (int i = 0; i < meant.length(); i++) {
             final int c = meant.codePointAt(i);
@@ -110,23 +109,10 @@ final class WrittenValue {
             i += Character.charCount(c) - 1;
         }
         try {
-            final String earlier = Path.of(meant).toString().equals(written) ? "" : literalPathHint(written);
-            if (!earlier.isEmpty() && isQuote(written.charAt(0))) {
-                throw new IllegalArgumentException("has quotes that were a part of the name so far" + earlier);
-            }
+            Path.of(meant);
         } catch (final InvalidPathException ex) {
             throw new IllegalArgumentException("cannot be the name of a file here, since this JVM knows names in " +
                 System.getProperty("sun.jnu.encoding") + " alone; start it with LC_ALL=C.UTF-8", ex);
-        }
-    }
-
-    /** Returns a hint if a file exists under the literal, unparsed name, so that the user can move its data. Otherwise returns an empty string. */
-    static String literalPathHint(final String written) {
-        try {
-            final Path path = Path.of(written);
-            return Files.exists(path) ? "; data written under that literal name is in " + path.toAbsolutePath() + ": move it first" : "";
-        } catch (final InvalidPathException ex) {
-            return "";
         }
     }
 }

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Properties;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -63,7 +64,7 @@ final class WrittenValueTest {
     void shouldPointToDataUnderTheNameWithoutBackslashes() throws IOException {
         final Path former = Files.createDirectory(dir.resolve("cairnwal"));
         final String message = assertThrows(ConfigException.class, () -> read("wal.dir=" + dir + "/cairn\\wal", UTF_8)).getMessage();
-        assertTrue(message.endsWith(former + ": move it first"), message);
+        assertTrue(message.contains(" is " + former + " if its backslashes are escapes, and that exists"), message);
     }
 
     @Test
@@ -108,28 +109,26 @@ final class WrittenValueTest {
         assertEquals("/data/a #1", builder().set("wal.dir", "\"/data/a #1\"").conclude().text(ConfigKeys.WAL_DIR));
     }
 
-    /** The quotes were a part of the name once: whoever drops them now must not begin an empty log beside the one that is there. */
-    @Test
-    void shouldNameTheDirectoryThatTheQuotesLedTo() throws IOException {
-        final String written = "'" + dir.getFileName() + "-quoted'";
-        final Path made = Files.createDirectory(Path.of(written));
-        try {
-            final String message = assertThrows(ConfigException.class, () -> builder().set("wal.dir", written).conclude()).getMessage();
-            assertTrue(message.contains("has quotes that were a part of the name so far; data written under that literal name is in " +
-                made.toAbsolutePath() + ": move it first"), message);
-        } finally {
-            Files.delete(made);
-        }
-    }
-
     @Test
     void shouldReadAFileHoweverItWasSaved() throws IOException {
         final String text = "durability=os\r\n\r\nwal.dir=/data\r\n";
-        for (final Charset charset : new Charset[] {UTF_8, UTF_16LE}) {
+        for (final Charset charset : new Charset[] {UTF_8, UTF_16LE, UTF_16BE}) {
             assertEquals("os", read("\uFEFF" + text, charset).text(ConfigKeys.DURABILITY));
             assertEquals("/data", read("\uFEFF" + text, charset).text(ConfigKeys.WAL_DIR));
+            assertEquals("os", read("\uFEFF# joined files\n\uFEFF" + text, charset).text(ConfigKeys.DURABILITY));
         }
-        final String message = assertThrows(ConfigException.class, () -> read("durability=os\nwal.dir=/K\u00F6ln\n", ISO_8859_1)).getMessage();
-        assertTrue(message.endsWith(" cannot be read: line 2 is not valid UTF-8: 'wal.dir=/K\\xf6ln'; save the file as UTF-8"), message);
+        assertEquals("os", read("# Gr\u00F6\u00DFe \u00E9\n" + text, ISO_8859_1).text(ConfigKeys.DURABILITY));
+    }
+
+    private void assertUnreadable(final String reason, final String text, final Charset charset) {
+        final String message = assertThrows(ConfigException.class, () -> read(text, charset)).getMessage();
+        assertTrue(message.contains("node.properties cannot be read: " + reason), message);
+    }
+
+    @Test
+    void shouldRefuseASettingThatItCannotDecode() {
+        assertUnreadable("'wal.dir=/K?ln' is not valid UTF-8; save the file as UTF-8", "durability=os\nwal.dir=/K\u00F6ln\n", ISO_8859_1);
+        assertUnreadable("it is not text in UTF-8, or in UTF-16 with a byte-order mark", "durability=os\n", UTF_16LE);
+        assertUnreadable("it is longer than 4194304 characters", "#\n".repeat(3 << 20), UTF_8);
     }
 }

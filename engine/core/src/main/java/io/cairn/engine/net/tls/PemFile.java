@@ -1,14 +1,11 @@
 package io.cairn.engine.net.tls;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.config.SavedText;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -29,7 +26,7 @@ import java.util.regex.Pattern;
  * @param purpose the file's role in error messages, such as "CA" or "key".
  */
 record PemFile(String purpose, Path path, String text) {
-    private static final int BYTES_MAX = 4 << 20;
+    private static final int CHARS_MAX = 4 << 20;
     private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
     private static final Pattern WHITE_SPACE = Pattern.compile("\\s+");
 
@@ -38,12 +35,10 @@ record PemFile(String purpose, Path path, String text) {
 
     static PemFile read(final String purpose, final Path path) {
         final PemFile empty = new PemFile(purpose, path, "");
-        try (InputStream in = Files.newInputStream(path)) {
-            final byte[] bytes = in.readNBytes(BYTES_MAX + 1);
-            if (bytes.length > BYTES_MAX) {
-                throw empty.error("is longer than 4 MiB: name a PEM file");
-            }
-            return new PemFile(purpose, path, new String(bytes, charsetOf(bytes)));
+        try {
+            return new PemFile(purpose, path, SavedText.read(path, CHARS_MAX));
+        } catch (final SavedText.UnreadableException ex) {
+            throw empty.error("is not a PEM file: " + ex.getMessage() + ", or convert a binary one with openssl x509 or openssl pkey -inform der");
         } catch (final NoSuchFileException ex) {
             throw empty.error("does not exist: check the path");
         } catch (final AccessDeniedException ex) {
@@ -51,11 +46,6 @@ record PemFile(String purpose, Path path, String text) {
         } catch (final IOException ex) {
             throw empty.error("cannot be read (" + ex.getMessage() + "): name a PEM file");
         }
-    }
-
-    private static Charset charsetOf(final byte[] bytes) {
-        final int mark = bytes.length < 2 ? 0 : (bytes[0] & 0xFF) << Byte.SIZE | bytes[1] & 0xFF;
-        return mark == 0xFEFF || mark == 0xFFFE ? StandardCharsets.UTF_16 : StandardCharsets.ISO_8859_1;
     }
 
     /** Returns the certificates in file order, or throws if there is none. */

@@ -64,6 +64,7 @@ final class PemFileTest {
             both.replace("\n", "\r\n").getBytes(StandardCharsets.UTF_8),
             ("\uFEFF" + both.replace("\n", "\n    ")).getBytes(StandardCharsets.UTF_8),
             ("\uFEFF" + both).getBytes(StandardCharsets.UTF_16LE),
+            ("friendlyName: K\u00F6ln\n" + both).getBytes(StandardCharsets.ISO_8859_1),
             both.replace('\n', ' ').getBytes(StandardCharsets.UTF_16))) {
             final Path file = Files.write(dir.resolve("both"), saved);
             assertEquals(1, new CredentialSource(TlsSettings.ofFiles(file, file, file), false, null).current().chain().length);
@@ -79,6 +80,7 @@ final class PemFileTest {
     void shouldNameTheFileAndTheCause() {
         final TestCa.Identity own = CA.member();
         assertRefused("", own.key(), "has no BEGIN CERTIFICATE line");
+        assertRefused("0\0\1", own.key(), "convert a binary one with openssl");
         assertRefused(own.key(), own.certificate(), "has no BEGIN CERTIFICATE line");
         assertRefused(own.certificate(), own.certificate(), "has no BEGIN PRIVATE KEY line");
         assertRefused(own.certificate().substring(0, 200), own.key(), "is truncated");
