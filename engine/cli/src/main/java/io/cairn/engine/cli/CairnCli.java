@@ -19,6 +19,7 @@ import io.cairn.engine.cli.doctor.DoctorCommand;
 import io.cairn.engine.cli.files.CompactCommand;
 import io.cairn.engine.cli.files.SnapshotGroup;
 import io.cairn.engine.cli.files.WalGroup;
+import io.cairn.engine.cli.kv.DashArguments;
 import io.cairn.engine.cli.kv.KvGroup;
 import io.cairn.engine.cli.kv.WatchCommand;
 import io.cairn.engine.cli.lock.LockCommand;
@@ -118,10 +119,18 @@ public final class CairnCli {
         for (final Class<?> subcommand : subcommandsFor(arguments.length == 0 ? "" : arguments[0])) {
             cairn.addSubcommand(subcommand);
         }
+        if (cairn.getSubcommands().containsKey("kv")) {
+            // Otherwise a value such as -hello would be read as -h.
+            cairn.getSubcommands().get("kv").setPosixClusteredShortOptionsAllowed(false);
+        }
         return cairn
             .registerConverter(Path.class, CairnCli::path)
             // Take arguments literally: a key or value that starts with @ must not be expanded as an argument file.
             .setExpandAtFiles(false)
+            .setExecutionStrategy(parsed -> {
+                DashArguments.checkHelp(parsed);
+                return new CommandLine.RunLast().execute(parsed);
+            })
             .setOut(console.out())
             .setErr(console.err())
             .setCaseInsensitiveEnumValuesAllowed(true)
@@ -157,7 +166,7 @@ public final class CairnCli {
         } else if (command.getCommandSpec().subcommands().size() > 0 && message.startsWith("Missing required subcommand")) {
             message = "missing command: one of " + String.join(", ", command.getCommandSpec().subcommands().keySet());
         }
-        console.printError(message + "; see " + command.getCommandSpec().qualifiedName() + " --help");
+        console.printError(DashArguments.explain(ex).orElse(message) + "; see " + command.getCommandSpec().qualifiedName() + " --help");
         return ExitCode.USAGE;
     }
 

@@ -17,10 +17,12 @@ public final class CliRun {
     public final int code;
     public final String out;
     public final String err;
+    public final byte[] outBytes;
 
-    private CliRun(final int code, final String out, final String err) {
+    private CliRun(final int code, final byte[] out, final String err) {
         this.code = code;
-        this.out = out;
+        this.out = new String(out, StandardCharsets.UTF_8);
+        this.outBytes = out;
         this.err = err;
     }
 
@@ -29,17 +31,28 @@ public final class CliRun {
     }
 
     public static CliRun withInput(final String input, final String... arguments) {
+        return withInput(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)), arguments);
+    }
+
+    public static CliRun withInput(final InputStream in, final String... arguments) {
         final ByteArrayOutputStream out = new ByteArrayOutputStream();
         final ByteArrayOutputStream err = new ByteArrayOutputStream();
-        final InputStream in = new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8));
         final int code = CairnCli.run(new Console(in, out, err, false), arguments);
-        return new CliRun(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+        return new CliRun(code, out.toByteArray(), err.toString(StandardCharsets.UTF_8));
     }
 
     public static CliRun success(final String... arguments) {
         final CliRun run = of(arguments);
         assertEquals("", run.err);
         assertEquals(0, run.code);
+        return run;
+    }
+
+    /** A load that succeeds shows its first and last row, and nothing else, on standard error. */
+    public static CliRun loaded(final String... arguments) {
+        final CliRun run = of(arguments);
+        assertEquals(0, run.code, run.err);
+        assertTrue(run.err.matches("loaded [^\\n]+\\R"), run.err);
         return run;
     }
 

@@ -42,7 +42,7 @@ class ErrorTableTest {
         row(2, "unknown command 'gett' (did you mean get?); see cairn kv --help", "kv gett"),
         row(2, "unknown option '--bogus'; see cairn kv get --help", "kv get k --data-dir $data --bogus"),
         row(2, "unknown option '-x'; see cairn --help", "-x"),
-        row(2, "Missing required parameters: 'KEY', 'VALUE'; see cairn kv put --help", "kv put --data-dir $data"),
+        row(2, "Missing required parameter: 'KEY'; see cairn kv put --help", "kv put --data-dir $data"),
         row(2, "Missing required parameter: 'FILE'; see cairn kv load --help", "kv load --data-dir $data"),
         row(2, "Missing required parameter for option '--data-dir' (DIR)", "kv get k --data-dir"),
         row(2, "name the data directory with --data-dir, or a cluster with --cluster; see cairn kv get --help", "kv get k"),
@@ -140,7 +140,7 @@ class ErrorTableTest {
         row(1, "$none: no such file; name a file of lines, or - for standard input", "kv load $none --data-dir $data"),
         row(1, "$foreign: is a directory; name a file of lines", "kv load $foreign --data-dir $data"),
         row(1, "$nokey: line 2: the key is empty; use a key of 1 to 32768 bytes; the lines before it are loaded", "kv load $nokey --data-dir $data"),
-        row(1, "$junk: line 1: the key is longer than 32768 bytes; use a shorter key; the lines before", "kv load $junk --data-dir $data"),
+        row(1, "$junk: line 1: the key is longer than 32768 bytes; use a shorter key; nothing is loaded", "kv load $junk --data-dir $data"),
         row(1, "$large: line 1: the value is longer than the configured limit; split it or raise wal.record.max",
             "kv load $large --data-dir $data"),
         row(1, "$escape: line 1: '\\\\q' is not a valid escape: ", "kv load $escape --escaped --data-dir $data"),
@@ -177,7 +177,8 @@ class ErrorTableTest {
         Files.writeString(place("bad"), "durability=all\n");
         Files.writeString(place("nokey"), "a\tb\n\tno key\nc\td\n");
         final byte[] junk = new byte[40_960];
-        Arrays.fill(junk, (byte)0xF7);
+        Arrays.fill(junk, (byte)'k');
+        junk[junk.length - 1] = '\t';
         Files.write(place("junk"), junk);
         Files.writeString(place("large"), "key\t" + "v".repeat(5 << 20) + "\n");
         Files.writeString(place("escape"), "\\q\tv\n");

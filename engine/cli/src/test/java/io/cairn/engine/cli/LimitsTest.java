@@ -57,7 +57,7 @@ final class LimitsTest {
         final String value = "v".repeat(VALUE_BYTES_MAX);
         final String data = dir.resolve("data").toString();
         final Path file = Files.writeString(dir.resolve("lines"), "k".repeat(1_024) + "\t" + value + "\n");
-        CliRun.success("kv", "load", file.toString(), "--data-dir", data, "--profile", "small");
+        CliRun.loaded("kv", "load", file.toString(), "--data-dir", data, "--profile", "small");
         assertEquals(value + "\n", CliRun.success("kv", "get", "k".repeat(1_024), "--data-dir", data, "--profile", "small").out);
         final String refusal = CliRun.refusal(1, "kv", "put", "k", value + "v", "--data-dir", data, "--profile", "small");
         assertTrue(refusal.startsWith("cairn: VALUE_TOO_LONG: "), refusal);
@@ -66,7 +66,7 @@ final class LimitsTest {
     private void storeAndRead(final int valueBytes, final String... target) throws IOException {
         final String key = "k".repeat(Limits.KEY_BYTES_MAX);
         final String value = "v".repeat(valueBytes);
-        CliRun.success(with(target, "kv", "load", Files.writeString(dir.resolve("lines"), key + "\t" + value).toString()));
+        CliRun.loaded(with(target, "kv", "load", Files.writeString(dir.resolve("lines"), key + "\t" + value).toString()));
         assertTrue(CliRun.success(with(target, "kv", "get", key)).out.equals(value + "\n"));
         assertTrue(CliRun.success(with(target, "kv", "scan")).out.equals(key + "\t" + value + "\n"));
     }

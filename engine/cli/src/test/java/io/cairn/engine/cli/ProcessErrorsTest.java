@@ -176,6 +176,17 @@ class ProcessErrorsTest {
     }
 
     @Test
+    void shouldKnowAClosedPipeInAnyLanguage() throws IOException, InterruptedException {
+        final String french = "unset LANGUAGE; export LOCPATH=$PWD LC_ALL=fr_FR.UTF-8; ";
+        final Run probe = shell("localedef -i fr_FR -f UTF-8 \"$PWD/fr_FR.UTF-8\"; " + french + "cat none");
+        Assumptions.assumeTrue(probe.err().contains("Aucun fichier"), "the C library does not speak French here");
+        CliRun.loaded("kv", "load", lines(2_000).toString(), "--data-dir", dir.resolve("data").toString(), "--profile", "small");
+        final Run head = shell(french + "cairn kv scan --data-dir data --profile small | head -n 1");
+        assertEquals(0, head.code(), head.err());
+        assertEquals(1, shell(french + "cairn kv scan --data-dir data --profile small >/dev/full").code());
+    }
+
+    @Test
     void shouldNotMistakeAnotherFileForOneThatIsClosed() throws IOException, InterruptedException {
         assertEquals(0, shell("cairn kv put a b --data-dir data --profile small").code());
         shell("cairn kv batch --data-dir data --profile small <&-").assertOneLine(1, "standard input: Bad file descriptor");
@@ -209,7 +220,7 @@ class ProcessErrorsTest {
         assertEquals("", read("full"), "what is there can be read");
         assertTrue(read("whole").endsWith(": whole\n"), read("whole"));
         assertTrue(run.out().endsWith("acked 100000\n201\n"), run.out());
-        assertEquals("", run.err());
+        assertTrue(run.err().matches("loaded 100000 rows[^\\n]+\\n"), run.err());
     }
 
     @Test

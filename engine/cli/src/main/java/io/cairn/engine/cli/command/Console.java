@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
+import java.nio.ByteBuffer;
+import java.nio.channels.Pipe;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -17,7 +19,6 @@ public final class Console {
     private final Sink bytes;
     private final PrintWriter out;
     private final PrintWriter err;
-    private final boolean isErrTerminal;
     private final Progress progress;
     private final Interruption interruption = new Interruption();
     private volatile boolean hasFailed;
@@ -28,7 +29,6 @@ public final class Console {
         this.progress = new Progress(err, isErrTerminal);
         this.out = new PrintWriter(progress.clearingBefore(bytes), false, StandardCharsets.UTF_8);
         this.err = new PrintWriter(progress.clearingBefore(err), true, StandardCharsets.UTF_8);
-        this.isErrTerminal = isErrTerminal;
     }
 
     /** An output stream that records its first write failure and discards all later output. */
@@ -89,11 +89,6 @@ public final class Console {
         return err;
     }
 
-    /** Returns true if standard error is a terminal, so that long operations should show their progress. */
-    public boolean showsProgress() {
-        return isErrTerminal;
-    }
-
     /** Returns the progress line. Text on standard output or standard error erases it, but {@link #bytes()} does not. */
     public Progress progress() {
         return progress;
@@ -117,7 +112,21 @@ public final class Console {
 
     /** Returns true if a write to standard output failed because the reader closed the pipe. */
     public boolean isPipeClosed() {
-        return bytes.failure != null && outputError().contains("Broken pipe");
+        return bytes.failure != null && outputError().equals(closedPipeError());
+    }
+
+    /** Java gives no error number, and the text depends on the user's language. This obtains it by writing to a closed pipe. */
+    private static String closedPipeError() {
+        try {
+            final Pipe pipe = Pipe.open();
+            pipe.source().close();
+            try (Pipe.SinkChannel sink = pipe.sink()) {
+                sink.write(ByteBuffer.allocate(1));
+                return null;
+            }
+        } catch (final IOException ex) {
+            return ex.getMessage();
+        }
     }
 
     /** Prints the error line that accompanies a non-zero exit code. */

@@ -12,9 +12,10 @@ import java.util.List;
  * {@code \n}, {@code \\} or {@code \xNN}. Printable UTF-8 is written unchanged.
  */
 public final class Escapes {
-    private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
+    /** The most bytes of a field that {@link #abbreviate} shows. */
+    public static final int SHOWN_BYTES_MAX = 40;
 
-    private static final int SHOWN_BYTES_MAX = 40;
+    private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
     private Escapes() {
     }
@@ -128,7 +129,11 @@ public final class Escapes {
 
     /** Returns the escaped start of a field for use in a message, followed by "..." if it was shortened. */
     public static String abbreviate(final byte[] source, final int offset, final int length) {
-        final int end = offset + Math.min(length, SHOWN_BYTES_MAX);
+        int end = offset + Math.min(length, SHOWN_BYTES_MAX);
+        // Half a character would make all of the text look binary.
+        for (int i = 0; i < 3 && end < offset + length && (source[end] & 0xC0) == 0x80; i++) {
+            end--;
+        }
         return toEscapedString(java.util.Arrays.copyOfRange(source, offset, end)) + (length > SHOWN_BYTES_MAX ? "..." : "");
     }
 

@@ -9,6 +9,7 @@ import io.cairn.engine.cli.command.Json;
 import io.cairn.engine.cli.store.KvSource;
 import io.cairn.engine.cli.store.KvTarget;
 import io.cairn.engine.client.AsyncKeyValue;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
@@ -17,6 +18,7 @@ import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.KeyValueReplies;
+import io.cairn.fsm.key.RangeBounds;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.lease.LeaseListing;
 import org.agrona.DirectBuffer;
@@ -30,6 +32,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * Implements the {@code cairn kv} commands that perform a single operation and print its result. Not thread-safe.
@@ -47,6 +50,15 @@ final class KvCommands implements ReplyHandler {
      * @param isEscaped whether keys and values use the escape sequences of {@code kv batch}.
      */
     record Format(boolean isJson, boolean isEscaped) {
+        /** Returns the bytes of a key or value that was given as an argument. */
+        byte[] bytes(final String text) {
+            final byte[] given = Arguments.encode(text);
+            try {
+                return isEscaped ? Escapes.unescape(given, 0, given.length) : given;
+            } catch (final IllegalArgumentException ex) {
+                throw new CliFailure(ex.getMessage());
+            }
+        }
     }
 
     private final KvSource source;
@@ -73,9 +85,9 @@ final class KvCommands implements ReplyHandler {
         this.format = format;
     }
 
-    void put(final String keyText, final String valueText, final long ttlMs) {
+    void put(final String keyText, final byte[] valueBytes, final long ttlMs) {
         final UnsafeBuffer key = key(keyText);
-        final UnsafeBuffer value = new UnsafeBuffer(read(valueText));
+        final UnsafeBuffer value = new UnsafeBuffer(valueBytes);
         call(client -> client.put(tableId, BatchLine.bytes(key), BatchLine.bytes(value), ttlMs));
         printIndex();
     }
@@ -84,6 +96,18 @@ final class KvCommands implements ReplyHandler {
         final UnsafeBuffer key = key(keyText);
         call(client -> client.delete(tableId, key, 0, key.capacity()));
         printIndex();
+    }
+
+    /** Deletes the rows of a range in one command, and prints their number. */
+    void deleteRange(final KeyRange range) {
+        final byte[] from = Arrays.compareUnsigned(range.prefix(), range.from()) > 0 ? range.prefix() : range.from();
+        final byte[] to = Stream.of(RangeBounds.prefixEnd(range.prefix()), range.to()).filter(bound -> bound.length > 0)
+            .min(Arrays::compareUnsigned).orElse(range.to());
+        call(client -> client.deleteRange(
+            tableId, BatchLine.bytes(new UnsafeBuffer(from)), BatchLine.bytes(new UnsafeBuffer(to)), Integer.MAX_VALUE));
+        final long removed = replies.wrap(new UnsafeBuffer(body), 0, body.length).removed();
+        console.printLine(format.isJson() ? new Json().object().put("removed", removed).put("index", index).endObject().toString() :
+            "OK index=" + index + " removed=" + removed);
     }
 
     /** Ends a lease, and waits until its keys are gone. */
@@ -144,8 +168,8 @@ final class KvCommands implements ReplyHandler {
 
     void compareAndSet(final String keyText, final String expectedText, final String valueText, final long ttlMs) {
         final UnsafeBuffer key = key(keyText);
-        final UnsafeBuffer expected = new UnsafeBuffer(read(expectedText));
-        final UnsafeBuffer value = new UnsafeBuffer(read(valueText));
+        final UnsafeBuffer expected = new UnsafeBuffer(format.bytes(expectedText));
+        final UnsafeBuffer value = new UnsafeBuffer(format.bytes(valueText));
         final int length = encoder.encodeCompareAndSet(
             scratch, 0, tableId, BatchLine.bytes(key), BatchLine.bytes(expected), BatchLine.bytes(value), ttlMs);
         call(client -> client.command(scratch, 0, length));
@@ -157,24 +181,24 @@ final class KvCommands implements ReplyHandler {
         }
     }
 
-    void scan(final String prefixText, final long limit, final boolean reverse) {
-        final byte[] prefix = read(prefixText);
+    void scan(final KeyRange range, final long limit, final boolean isKeysOnly) {
         final ByteArrayOutputStream lines = new ByteArrayOutputStream(FLUSH_BYTES * 2);
         final Json json = format.isJson() ? new Json().object().array("rows") : null;
         final long[] rows = {0};
-        final KvSource.Scanned state = source.scan(tableId, prefix, reverse, (key, value) -> {
+        final KvSource.Scanned state = source.scan(tableId, range, (key, value) -> {
             if (console.interruption().isRequested()) {
                 throw new CliFailure("interrupted");
             }
             rows[0]++;
             if (json == null) {
-                if (!format.isEscaped() && !fitsOneLine(key, value)) {
-                    throw new CliFailure("the row '" + Escapes.abbreviate(key, 0, key.length) + "' has a line break, or a tab in its key, so its " +
-                        "line would be read as other rows; use --escaped or --json");
+                if (!format.isEscaped()) {
+                    requirePlainLine(key, isKeysOnly ? null : value);
                 }
                 append(lines, key);
-                lines.write('\t');
-                append(lines, value);
+                if (!isKeysOnly) {
+                    lines.write('\t');
+                    append(lines, value);
+                }
                 lines.write('\n');
                 if (lines.size() >= FLUSH_BYTES) {
                     print(lines);
@@ -182,7 +206,9 @@ final class KvCommands implements ReplyHandler {
             } else {
                 json.object();
                 putBytes(json, "key", key);
-                putBytes(json, "value", value);
+                if (!isKeysOnly) {
+                    putBytes(json, "value", value);
+                }
                 json.endObject();
             }
             return rows[0] < limit && !console.hasOutputFailed();
@@ -197,9 +223,20 @@ final class KvCommands implements ReplyHandler {
         print(lines);
     }
 
-    /** A carriage return at the end of a value would be taken for part of the line ending. */
-    private static boolean fitsOneLine(final byte[] key, final byte[] value) {
-        return !contains(key, '\t') && !contains(key, '\n') && !contains(value, '\n') && (value.length == 0 || value[value.length - 1] != '\r');
+    /**
+     * Refuses a row whose line {@code kv load} would read as other rows. A carriage return at its end would be taken for part of the line ending.
+     *
+     * @param value null if only the key is printed.
+     */
+    private static void requirePlainLine(final byte[] key, final byte[] value) {
+        final byte[] last = value == null ? key : value;
+        final boolean hasBreak = contains(key, '\n') || contains(last, '\n') || last.length > 0 && last[last.length - 1] == '\r';
+        final String problem = hasBreak ? "has a line break" : contains(key, '\t') ? "has a tab in its key" :
+            LineInput.beginsWithMark(key) ? "begins like a byte-order mark or gzip data" : null;
+        if (problem != null) {
+            throw new CliFailure("the row '" + Escapes.abbreviate(key, 0, key.length) + "' " + problem +
+                ", so its line would be read as other rows; use --escaped or --json");
+        }
     }
 
     private static boolean contains(final byte[] field, final char wanted) {
@@ -218,20 +255,8 @@ final class KvCommands implements ReplyHandler {
             "index=" + digest.index() + " digest=" + value);
     }
 
-    private byte[] read(final String text) {
-        final byte[] given = Arguments.encode(text);
-        if (!format.isEscaped()) {
-            return given;
-        }
-        try {
-            return Escapes.unescape(given, 0, given.length);
-        } catch (final IllegalArgumentException ex) {
-            throw new CliFailure(ex.getMessage());
-        }
-    }
-
     private UnsafeBuffer key(final String text) {
-        final byte[] key = read(text);
+        final byte[] key = format.bytes(text);
         final int problem = KvTarget.checkKeyLength(key.length);
         if (problem != ApplyStatus.OK) {
             throw new KeyValueException(problem);

@@ -9,17 +9,20 @@ import io.cairn.engine.cli.store.KvNode;
 import io.cairn.engine.cli.store.KvSource;
 import io.cairn.engine.cli.store.KvTarget;
 import io.cairn.engine.cli.store.StoreOptions;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.Limits;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,14 +30,16 @@ import java.util.List;
 /** Implements the {@code cairn kv} commands, which read and write the keys of a cluster or a local data directory. */
 @Command(
     name = "kv",
-    description = "Reads and writes the keys of a cluster, or of a data directory that no other process has open.",
+    description = "Reads and writes the keys of a cluster or of a data directory.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
         "",
-        "Write commands create the directory. get, scan and tables open it read-only where they can, so several may run at once.",
-        "Keys and values are bytes; arguments are used exactly as typed."
+        "Write commands create the directory. get, scan and tables only read it, also while a program has it open.",
+        "Keys and values are bytes; arguments are used exactly as typed. If one begins with a dash, put -- before the arguments."
     })
 public final class KvGroup extends Subcommand {
+    static final String VALUE_FILE = "--value-file";
+
     @Mixin
     private StoreOptions store;
 
@@ -77,16 +82,40 @@ public final class KvGroup extends Subcommand {
     }
 
     private KvCommands commands(final KvSource node, final boolean createsTable) {
-        return new KvCommands(node, tableId(node, createsTable), root.console(), new KvCommands.Format(root.isJson(), isEscaped));
+        return new KvCommands(node, tableId(node, createsTable), root.console(), format());
+    }
+
+    private KvCommands.Format format() {
+        return new KvCommands.Format(root.isJson(), isEscaped);
     }
 
     @Command(name = "put", description = "Sets a key.")
     void put(
         @Parameters(paramLabel = "KEY", description = "1 to 32,768 bytes.") final String key,
-        @Parameters(paramLabel = "VALUE", description = "Any bytes; may be empty.") final String value,
-        @Mixin final TtlOption ttl) {
+        @Parameters(paramLabel = "VALUE", arity = "0..1", description = "Any bytes; may be empty.") final String value,
+        @Option(names = VALUE_FILE, paramLabel = "FILE",
+            description = "Instead of VALUE: all bytes of this file, never unescaped; - for standard input.") final String valueFile,
+        @Mixin final TtlOption ttl) throws IOException {
+        if (value == null && valueFile == null) {
+            throw usageError("give a VALUE or " + VALUE_FILE + "; " + DashArguments.REMEDY);
+        }
+        if (value != null && valueFile != null) {
+            throw usageError("give a VALUE or " + VALUE_FILE + ", not both");
+        }
+        final byte[] bytes = value == null ? readValue(valueFile) : format().bytes(value);
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            commands(node, true).put(key, value, ttl.ms());
+            commands(node, true).put(key, bytes, ttl.ms());
+        }
+    }
+
+    private byte[] readValue(final String name) throws IOException {
+        // The buffer keeps FileInputStream from seeking, which a named pipe refuses.
+        try (InputFile file = InputFile.open(name, "the file with the value", root.console())) {
+            final byte[] bytes = new BufferedInputStream(file.stream()).readNBytes(Limits.VALUE_BYTES_CAP + 1);
+            if (bytes.length > Limits.VALUE_BYTES_CAP) {
+                throw new CliFailure(name + ": is longer than " + Limits.VALUE_BYTES_CAP + " bytes, the most that a value can have; split it");
+            }
+            return bytes;
         }
     }
 
@@ -97,24 +126,38 @@ public final class KvGroup extends Subcommand {
         }
     }
 
-    @Command(name = "delete", aliases = "del", description = "Deletes a key if it exists.")
-    void delete(@Parameters(paramLabel = "KEY") final String key) {
+    @Command(name = "delete", aliases = "del",
+        description = "Deletes a key if it exists. Or deletes a range of keys atomically, and prints how many rows it removed.")
+    void delete(@Parameters(paramLabel = "KEY", arity = "0..1") final String key, @Mixin final RangeOptions keys) {
+        if (key == null && !keys.isGiven()) {
+            throw usageError("give a KEY, or a range with --prefix, --from or --to");
+        }
+        if (key != null && keys.isGiven()) {
+            throw usageError("give a KEY or a range, not both");
+        }
+        final KeyRange range = key == null ? keys.rangeToDelete(command(), format()) : null;
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            commands(node, false).delete(key);
+            if (key == null) {
+                commands(node, false).deleteRange(range);
+            } else {
+                commands(node, false).delete(key);
+            }
         }
     }
 
     @Command(name = "scan", description = "Prints keys and values in byte order, one pair per line, separated by a tab. Rows with a line break, or " +
         "a tab in the key, need --escaped or --json.")
     void scan(
-        @Option(names = "--prefix", paramLabel = "PREFIX", description = "Only keys with this prefix.") final String prefix,
+        @Mixin final RangeOptions keys,
+        @Option(names = "--keys-only", description = "Print the keys without their values.") final boolean isKeysOnly,
         @Option(names = "--limit", paramLabel = "N", description = "At most N rows.") final Long limit,
         @Option(names = "--reverse", description = "From the last key to the first.") final boolean reverse) {
         if (limit != null && limit < 1) {
             throw usageError("--limit=" + limit + " is out of bounds; it takes rows from 1");
         }
+        final KeyRange range = keys.range(command(), format());
         try (KvSource node = store.openSource(command(), root.console())) {
-            commands(node, false).scan(prefix == null ? "" : prefix, limit == null ? Long.MAX_VALUE : limit, reverse);
+            commands(node, false).scan(reverse ? range.reversed() : range, limit == null ? Long.MAX_VALUE : limit, isKeysOnly);
         }
     }
 
@@ -186,18 +229,19 @@ public final class KvGroup extends Subcommand {
 
     @Command(
         name = "load",
-        description = "Puts every line of a file: key, tab, value. A line without a tab is a key with an empty value; empty lines are skipped.",
+        description = "Puts every line of a file: key, tab, value. It stops at a line without a tab; empty lines are skipped.",
         footer = {
             "",
             "Prints 'acked N' as it goes: the first N lines are durable at the configured level. A load that was interrupted can be repeated.",
-            "Byte-order marks, UTF-16, gzip and Windows line endings are detected. Ambiguous input is reported with the option that",
-            "resolves it. For binary values use --escaped, or --charset=bytes, which reads the file unchanged."
+            "At the end it shows its first and last row on standard error, since a header or a wrong separator looks like data.",
+            "The file is text in UTF-8, or in what its byte-order mark or --charset says, and may be compressed with gzip.",
+            "For binary values use --escaped, or --charset=bytes, which reads the file unchanged."
         })
     void load(
         @Parameters(paramLabel = "FILE", description = "The file; - for standard input.") final String file,
         @Mixin final LineInput input,
         @Option(names = "--cells", paramLabel = "WHAT", description = "Parse lines as spreadsheet cells, quoted where needed and separated by tab, "
-            + "comma or semicolon; none: quotes are part of keys and values.") final Cells.Separator cells,
+            + "comma or semicolon; none: quotes and further tabs are data.") final Separator cells,
         @Option(names = "--skip", paramLabel = "N", defaultValue = "0", description = "Skip the first N lines, such as a header.")
         final long skip,
         @Mixin final SortOptions sort,
@@ -209,9 +253,9 @@ public final class KvGroup extends Subcommand {
             throw usageError("--skip=" + skip + " is out of bounds; it takes lines from 0");
         }
         final SortedLineWriter.Destination sorted = sort.destination(command(), table);
-        try (KvLoad load = new KvLoad(file, root.console(), root.isJson(), new KvLoad.InputFormat(input, isEscaped, cells, skip));
-            KvTarget node = open(KvNode.Purpose.WRITE)) {
-            load.run(node, tableId(node, true), ttl.ms(), sorted);
+        final KvLoad.InputFormat format = new KvLoad.InputFormat(input, isEscaped, cells, skip);
+        try (InputFile lines = InputFile.open(file, "a file of lines", root.console()); KvTarget node = open(KvNode.Purpose.WRITE)) {
+            new KvLoad(lines, root.console(), root.isJson(), format).run(node, tableId(node, true), ttl.ms(), sorted);
         }
     }
 

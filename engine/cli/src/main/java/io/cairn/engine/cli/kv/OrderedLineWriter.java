@@ -23,7 +23,7 @@ final class OrderedLineWriter implements LineWriter, ReplyHandler {
     private final AsyncKeyValue client;
     private final int tableId;
     private final long ttlMs;
-    private final LoadProgress progress;
+    private final LoadReport report;
     private final IdleStrategy backoff = KvTarget.newIdleStrategy();
     private long[] lineNumbers = new long[1 << 13];
     private long[] correlationIds = new long[1 << 13];
@@ -34,12 +34,12 @@ final class OrderedLineWriter implements LineWriter, ReplyHandler {
     private long rejectedLine = Long.MAX_VALUE;
 
     /** @param ttlMs the time to live of each key; 0 for no expiry. */
-    OrderedLineWriter(final String name, final KvTarget node, final int tableId, final long ttlMs, final LoadProgress progress) {
+    OrderedLineWriter(final String name, final KvTarget node, final int tableId, final long ttlMs, final LoadReport report) {
         this.name = name;
         this.node = node;
         this.tableId = tableId;
         this.ttlMs = ttlMs;
-        this.progress = progress;
+        this.report = report;
         client = node.newClient();
     }
 
@@ -67,7 +67,7 @@ final class OrderedLineWriter implements LineWriter, ReplyHandler {
     @Override
     public void beforeBlocking() {
         finish();
-        progress.printAcked(ackedLine, false);
+        report.printAcked(ackedLine, false);
     }
 
     @Override
@@ -103,18 +103,18 @@ final class OrderedLineWriter implements LineWriter, ReplyHandler {
 
     private int poll() {
         final int count = client.poll(this, POLL_LIMIT);
-        progress.onAcked(ackedLine, count == 0);
+        report.onAcked(ackedLine, count == 0);
         return count;
     }
 
     private void await() {
         if (poll() > 0) {
             backoff.reset();
-            progress.show(ackedLine);
+            report.show(ackedLine);
             return;
         }
         if (!node.isServing() && client.poll(this, POLL_LIMIT) == 0) {
-            progress.printAcked(ackedLine, true);
+            report.printAcked(ackedLine, true);
             throw new CliFailure(name + ": stopped after line " + ackedLine + ": " + node.stopReason());
         }
         backoff.idle();

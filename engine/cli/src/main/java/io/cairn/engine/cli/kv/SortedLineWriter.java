@@ -23,7 +23,7 @@ final class SortedLineWriter implements LineWriter {
     private final KeyValueTable table;
     private final BulkLoader loader;
     private final Duration timeToLive;
-    private final LoadProgress progress;
+    private final LoadReport report;
     private final Console console;
     private long lastLine;
     private Refusal refusal;
@@ -33,10 +33,10 @@ final class SortedLineWriter implements LineWriter {
     }
 
     SortedLineWriter(
-        final String name, final KvTarget node, final Destination to, final long ttlMs, final LoadProgress progress, final Console console) {
+        final String name, final KvTarget node, final Destination to, final long ttlMs, final LoadReport report, final Console console) {
         this.name = name;
         this.node = node;
-        this.progress = progress;
+        this.report = report;
         this.console = console;
         timeToLive = Duration.ofMillis(ttlMs);
         store = node.keyValueStore();
@@ -60,14 +60,14 @@ final class SortedLineWriter implements LineWriter {
         }
         lastLine = line;
         if (line % SHOW_INTERVAL_LINES == 0) {
-            progress.show(line);
+            report.show(line);
         }
         return true;
     }
 
     @Override
     public void beforeBlocking() {
-        progress.show(lastLine);
+        report.show(lastLine);
     }
 
     @Override
@@ -78,7 +78,7 @@ final class SortedLineWriter implements LineWriter {
                 if (done.rowsWritten() < done.rowsPut()) {
                     checkNotInterrupted();
                 }
-                progress.showWritten(done);
+                report.showWritten(done);
             });
         } catch (final KeyValueException | EngineException ex) {
             throw stopped(ex.getMessage());

@@ -93,7 +93,7 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
         }
         final String[] names = dir.toFile().list();
         if (names == null) {
-            throw new CliFailure(dir + ": cannot be read; check its permissions");
+            throw new CliFailure(dir + ": cannot be read" + (Files.isReadable(dir) ? "" : "; check its permissions"));
         }
         RestoreMarker.check(new MappedStorageIo(), dir);
         if (BackupDirectory.isBackup(new MappedStorageIo(), dir)) {

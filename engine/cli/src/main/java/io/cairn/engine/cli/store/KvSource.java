@@ -1,5 +1,6 @@
 package io.cairn.engine.cli.store;
 
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.versions.Version;
@@ -26,11 +27,13 @@ public interface KvSource extends AutoCloseable {
     record Scanned(long index, StreamPosition position) {
     }
 
-    /** Scans all rows whose keys start with the prefix, in key order or its reverse. */
-    default Scanned scan(final int tableId, final byte[] prefix, final boolean reverse, final Rows rows) {
+    /** Scans all rows within the prefix and the bounds of a range, in its direction. */
+    default Scanned scan(final int tableId, final KeyRange keys, final Rows rows) {
         try (Version version = version()) {
-            final ScanRange range = new ScanRange().reverse(reverse);
-            range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
+            final ScanRange range = new ScanRange().reverse(keys.isReversed());
+            range.prefix().wrap(new UnsafeBuffer(keys.prefix()), 0, keys.prefix().length);
+            range.from().wrap(new UnsafeBuffer(keys.from()), 0, keys.from().length);
+            range.to().wrap(new UnsafeBuffer(keys.to()), 0, keys.to().length);
             VersionScan.rows(version, tableId, range, row -> rows.onRow(row.key(), row.value()));
             return new Scanned(version.index(), version.position());
         }

@@ -79,7 +79,7 @@ final class KvClusterTest {
             lines.append(String.format("key-%04d\tvalue-%d%n", i, i));
         }
         final Path file = Files.writeString(dir.resolve("lines"), lines.toString());
-        assertTrue(kv("load", file.toString()).endsWith("acked 3000\n"));
+        assertTrue(CliRun.loaded(arguments("load", file.toString())).out.endsWith("acked 3000\n"));
         assertEquals(lines.toString(), kv("scan", "--prefix", "key-"));
         assertEquals("key-2999\tvalue-2999\n", kv("scan", "--prefix", "key-", "--reverse", "--limit", "1"));
         assertTrue(kv("delete", "key-0000").startsWith("OK index="));
@@ -95,6 +95,22 @@ final class KvClusterTest {
         final StorageEngine leader = members.engine(members.leader());
         final String digest = kv("digest");
         assertTrue(digest.endsWith(String.format(" digest=%016x%n", leader.digest(false).value())), digest);
+    }
+
+    @Test
+    @Tag("full")
+    void shouldScanAndDeleteRangesAndPutAValueFromAFile() throws IOException {
+        final String file = Files.writeString(dir.resolve("rows"), "a,1\nb1,2\nb2,3\nb3,4\nc,5\nd\n").toString();
+        final CliRun load = CliRun.of(arguments("load", file, "--cells=comma"));
+        assertTrue(load.code == 1 && load.out.endsWith("acked 5\n") && load.err.contains("line 6: 'd' has no comma"), load.err);
+        assertEquals("b2\t3\nb3\t4\n", kv("scan", "--from", "b2", "--to", "c"));
+        assertEquals("b2\nb1\n", kv("scan", "--prefix", "b", "--to", "b3", "--reverse", "--keys-only"));
+        assertTrue(CliRun.refusal(2, arguments("delete", "--from", "")).contains("--from is empty"));
+        assertTrue(kv("delete", "--prefix", "b", "--from", "b2").matches("OK index=\\d+ removed=2\\R"));
+        assertTrue(kv("delete", "--prefix", "b", "--from", "c").matches("OK index=\\d+ removed=0\\R"));
+        assertEquals("a\nb1\nc\n", kv("scan", "--keys-only"));
+        kv("put", "file", "--value-file", file);
+        assertEquals(Files.readString(Path.of(file)) + "\n", kv("get", "file"));
     }
 
     @Test

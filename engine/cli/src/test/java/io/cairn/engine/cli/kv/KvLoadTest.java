@@ -39,7 +39,7 @@ final class KvLoadTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"a\\tb\t1\n", "a\\nb\t1\n", "a\t1\\n2\n", "a\t1\\x0d\n"})
+    @ValueSource(strings = {"a\\tb\t1\n", "a\\nb\t1\n", "a\t1\\n2\n", "a\t1\\x0d\n", "\\xef\\xbb\\xbfa\t1\n", "\\xff\\xfea\t1\n"})
     void shouldScanARowThatALoadWouldMisreadOnlyWithEscapes(final String line) {
         assertEquals(0, kv("data", line, "load - --escaped").code);
         final CliRun plain = kv("data", "", "scan");
@@ -55,20 +55,30 @@ final class KvLoadTest {
     }
 
     @Test
-    void shouldWarnAlthoughSomeLinesHaveTheSeparatorOfTheCells() {
-        final String most = kv("data", "a|1,5\nb|2\nc|3\n", "load - --cells=comma").err;
-        assertTrue(most.contains("no comma between cells in 2 of 3 rows, first in line 2"), most);
-        final String few = kv("data", "a;1,5\nb;2,5\nc;3\n", "load - --cells=comma").err;
-        assertTrue(few.contains("no comma between cells in 1 of 3 rows, first in line 3"), few);
+    void shouldEndWithTheFirstAndLastRowAsItSplitThem() {
+        assertEquals("loaded 3 rows, from 'name;price' = 'unit' to 'pear;2' = '5'; --skip leaves out a header, and --cells chooses the separator\n",
+            kv("data", "name;price,unit\napple;1,5\n\npear;2,5\n\n", "load - --cells=comma").err);
+        assertEquals("loaded 1 row, 'a\\tb' = 'x" + "\u00F6".repeat(19) + "...'; --skip leaves out a header\n",
+            kv("data", "a\\tb\tx" + "\u00F6".repeat(30), "load - --escaped").err);
+        final CliRun json = kv("data", "title\n", "load - --skip=2 --json");
+        assertEquals("loaded no rows\n", json.err);
+        assertTrue(json.out.replaceAll("\\s", "").startsWith("{\"acked\":1,"), json.out);
     }
 
     @Test
-    void shouldWarnIfNoLineHasTheSeparatorOfTheCells() {
-        final CliRun run = kv("data", "a;1\nb;2\n", "load - --cells=comma");
-        assertEquals(0, run.code);
-        assertTrue(run.err.contains("warning: -: no line has a comma between cells"), run.err);
-        assertEquals("a;1\t\nb;2\t\n", kv("data", "", "scan").out);
-        assertEquals("", kv("data", "a\nb,\n", "load - --cells=comma").err);
+    void shouldStoreOnlyTheRowsBeforeALineWithoutItsSeparator() {
+        final CliRun run = kv("data", "title\na,\"1\n2\"\n\nb;3\nc,4\n", "load - --cells=comma --skip=1");
+        assertEquals(1, run.code);
+        assertTrue(run.out.endsWith("acked 4\n"), run.out);
+        assertEquals("cairn: -: line 5: 'b;3' has no comma between key and value; use --cells=semicolon if that separates them; the lines before it "
+            + "are loaded\n", run.err);
+        assertEquals("a\t1\\n2\n", kv("data", "", "scan --escaped").out);
+    }
+
+    @Test
+    void shouldWarnOfAValueThatKeepsItsQuotes() {
+        assertTrue(kv("data", "a\t1\nb\t\"x, y\"\n", "load -").err.contains("warning: -: the value of line 2 was loaded with its quotes"));
+        assertEquals("\"x, y\"\n", kv("data", "", "get b").out);
     }
 
     @Test
@@ -78,6 +88,6 @@ final class KvLoadTest {
         assertEquals(0, run.code);
         assertTrue(run.err.contains("warning: -: line 2 has more than two columns"), run.err);
         assertEquals("2\tthird\n", kv("data", "", "get b").out);
-        assertEquals("", kv("data", input, "load - --cells=none").err);
+        assertTrue(kv("data", input, "load - --cells=none").err.startsWith("loaded 2 rows"));
     }
 }

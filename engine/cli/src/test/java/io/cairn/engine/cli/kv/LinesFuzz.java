@@ -76,7 +76,8 @@ public final class LinesFuzz implements FuzzTarget {
 
     /** As a load reads its file. */
     private static void load(final byte[] file) {
-        try (ByteLines lines = new ByteLines(new ByteArrayInputStream(file), ByteLines.LineEnding.LF)) {
+        try {
+            final ByteLines lines = new ByteLines(new ByteArrayInputStream(file), ByteLines.LineEnding.LF, null);
             final ByteArrayOutputStream joined = new ByteArrayOutputStream();
             while (lines.next()) {
                 joined.write(lines.buffer(), lines.offset(), lines.length());

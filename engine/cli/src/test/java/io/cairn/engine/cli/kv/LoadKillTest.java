@@ -124,7 +124,7 @@ class LoadKillTest {
             final int code = victim.await();
             // It may have been done before; any other end is a failure of its own.
             assertTrue(code == 137 || code == 0, where + "exit code " + code + ": " + victim.errors());
-            assertEquals("", victim.errors(), where);
+            assertEquals("", victim.errors().replaceFirst("^loaded .*\\R?", ""), where);
             kills += code == 137 ? 1 : 0;
             return acknowledged;
         }

@@ -1,7 +1,7 @@
 package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.cli.CliRun;
-import io.cairn.engine.cli.command.Escapes;
+import io.cairn.fsm.Bytes;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -11,6 +11,8 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,21 +24,19 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/**
- * Lines as Windows, spreadsheets and editors save them: read as they were meant where that is clear, otherwise named.
- */
+/** Lines as Windows, spreadsheets and editors save them give the rows of a clean file, or a message that names the remedy. */
 final class SavedFilesTest {
     private static final String TEXT = "color\tblue\nJ\u00F6rg\t\uD83D\uDE00 M\u00FCnchen\n\nlast\t\n";
+    private static final List<String> ROWS = List.of("color=blue", "J\u00F6rg=\uD83D\uDE00 M\u00FCnchen", "last=");
 
     @TempDir
     private Path dir;
 
-    private static byte[] zipped(final byte[] content) throws IOException {
+    static byte[] zipped(final byte[] content) throws IOException {
         final ByteArrayOutputStream out = new ByteArrayOutputStream();
         try (GZIPOutputStream gzip = new GZIPOutputStream(out)) {
             gzip.write(content);
@@ -44,171 +44,181 @@ final class SavedFilesTest {
         return out.toByteArray();
     }
 
-    private static List<String> lines(final InputStream source, final String... options) throws IOException {
-        final List<String> all = new ArrayList<>();
+    private static byte[] joined(final byte[] first, final byte[] second) {
+        final byte[] both = Arrays.copyOf(first, first.length + second.length);
+        System.arraycopy(second, 0, both, first.length, second.length);
+        return both;
+    }
+
+    private static RowReader reader(final InputStream source, final Separator cells, final String... options) throws IOException {
         final LineInput input = new LineInput();
         new CommandLine(input).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(options);
-        try (ByteLines lines = input.lines(source)) {
-            while (lines.next()) {
-                all.add(new String(lines.toArray(), UTF_8));
+        return new KvLoad.InputFormat(input, false, cells, 0).rows(input.lines(source));
+    }
+
+    private static List<String> rows(final InputStream source, final Separator cells, final String... options) throws IOException {
+        final RowReader reader = reader(source, cells, options);
+        final List<String> rows = new ArrayList<>();
+        final Bytes key = new Bytes();
+        final Bytes value = new Bytes();
+        while (reader.next(key, value)) {
+            if (!key.isEmpty() || !value.isEmpty()) {
+                rows.add(new String(key.toArray(), UTF_8) + "=" + new String(value.toArray(), UTF_8));
             }
         }
-        return all;
+        return rows;
     }
 
-    private static List<String> lines(final byte[] file, final String... options) throws IOException {
-        return lines(new ByteArrayInputStream(file), options);
+    private static List<String> rows(final byte[] file, final Separator cells, final String... options) throws IOException {
+        return rows(new ByteArrayInputStream(file), cells, options);
     }
 
-    /** As through a pipe: a byte at a time. */
+    private static List<String> rows(final String file, final Separator cells, final String... options) throws IOException {
+        return rows(file.getBytes(UTF_8), cells, options);
+    }
+
+    /** As through a pipe: a byte at a time, and never any available. */
     private static InputStream trickle(final byte[] file) {
-        return new InputStream() {
-            private int position;
-
+        return new ByteArrayInputStream(file) {
             @Override
-            public int read() {
-                return position == file.length ? -1 : file[position++] & 0xFF;
+            public synchronized int read(final byte[] target, final int offset, final int length) {
+                return super.read(target, offset, Math.min(1, length));
             }
 
             @Override
-            public int read(final byte[] target, final int offset, final int length) {
-                final int value = read();
-                if (value < 0) {
-                    return -1;
-                }
-                target[offset] = (byte)value;
-                return 1;
+            public synchronized int available() {
+                return 0;
             }
         };
     }
 
-    /** A file, unlike an array, cannot be asked for more once it is closed. */
     @Test
-    @Tag("full")
-    void shouldLoadAFileWithoutAFinalLineFeed() throws IOException {
-        final String text = "a\t1\nb\t2";
-        final Path file = dir.resolve("pairs");
-        for (final byte[] content : new byte[][] {zipped(text.getBytes(UTF_8)), ("\uFEFF" + text).getBytes(UTF_16LE), text.getBytes(UTF_8)}) {
-            assertEquals(List.of("a\t1", "b\t2"), lines(Files.newInputStream(Files.write(file, content))));
-        }
-        final String data = dir.resolve("data").toString();
-        CliRun.success("kv", "load", file.toString(), "--data-dir", data, "--profile", "small");
-        assertEquals("2\n", CliRun.success("kv", "get", "b", "--data-dir", data, "--profile", "small").out);
-    }
-
-    @Test
-    void shouldReadTheSameLinesHoweverTheyWereSaved() throws IOException {
-        final List<String> expected = List.of(TEXT.split("\n", -1)).subList(0, 4);
-        final String windows = TEXT.replace("\n", "\r\n");
+    void shouldReadTheSameRowsHoweverTheyWereSaved() throws IOException {
+        final String windows = "\uFEFF" + TEXT.replace("\n", "\r\n");
         for (final byte[] file : new byte[][] {
-            TEXT.getBytes(UTF_8), ("\uFEFF" + TEXT).getBytes(UTF_8), ("\uFEFF" + TEXT).getBytes(UTF_16LE), ("\uFEFF" + windows).getBytes(UTF_16BE),
-            windows.getBytes(UTF_8), windows.substring(0, windows.length() - 2).getBytes(UTF_8), zipped(("\uFEFF" + windows).getBytes(UTF_16LE))}) {
-            assertEquals(expected, lines(file));
-            assertEquals(expected, lines(trickle(file)));
+            TEXT.getBytes(UTF_8), TEXT.substring(0, TEXT.length() - 1).getBytes(UTF_8), windows.getBytes(UTF_8), windows.getBytes(UTF_16LE),
+            windows.getBytes(UTF_16BE), windows.getBytes("UTF-32LE"), windows.getBytes("UTF-32BE"), zipped(windows.getBytes(UTF_16LE)),
+            TEXT.replaceFirst("\n", "\r\n").getBytes(UTF_8), TEXT.replace("\n", "\r\r\n").getBytes(UTF_8),
+            windows.replace("last", "\uFEFFlast").getBytes(UTF_8), ("  \n\t\t\n" + TEXT).getBytes(UTF_8),
+            joined(zipped(TEXT.substring(0, 5).getBytes(UTF_8)), zipped(TEXT.substring(5).getBytes(UTF_8)))}) {
+            for (final Separator cells : new Separator[] {null, Separator.TAB}) {
+                assertEquals(ROWS, rows(file, cells));
+                assertEquals(ROWS, rows(trickle(file), cells));
+            }
         }
-        assertEquals(expected, lines(TEXT.getBytes("GB18030"), "--charset=GB18030"));
-        assertEquals(expected, lines(TEXT.replace('\n', '\r').getBytes(UTF_8), "--line-ends=cr"));
+        assertEquals(ROWS, rows(TEXT.getBytes("GB18030"), null, "--charset=GB18030"));
+        assertEquals(ROWS, rows(TEXT.getBytes(UTF_16LE), null, "--charset=UTF-16LE"));
+        assertEquals(ROWS, rows(windows, null, "--charset=windows-1252"));
+        assertEquals(ROWS, rows(TEXT.replace('\n', '\r'), null, "--line-ends=cr"));
+        assertEquals(List.of(), rows("", null));
     }
 
     @Test
-    void shouldKeepACarriageReturnThatNotAllLinesHave() throws IOException {
-        assertEquals(List.of("a\t1", "b\t2\r", "c\t3"), lines("a\t1\nb\t2\r\nc\t3\n".getBytes(UTF_8)));
-        assertEquals(List.of("a\t1\r", "b\t2"), lines("a\t1\r\nb\t2\n".getBytes(UTF_8)));
-        assertEquals(List.of("a\t1", "b\t2"), lines("a\t1\r\nb\t2\n".getBytes(UTF_8), "--line-ends=crlf"));
-        assertEquals(List.of("a\t1\r", "b\t2\r"), lines("a\t1\r\nb\t2\r\n".getBytes(UTF_8), "--line-ends=lf"));
-        final String bytes = "\uFEFFa\r\nb\r\n";
-        assertEquals(List.of("\uFEFFa\r", "b\r"), lines(bytes.getBytes(UTF_8), "--charset=bytes"));
+    void shouldReadCellsAsSpreadsheetsSaveThem() throws IOException {
+        assertEquals(List.of("a=1", "b;=say \"hi\"\n\nbye", "c=", "d=5\" disk"),
+            rows("a;1;;\r\n\uFEFF\"b;\";\"say \"\"hi\"\"\n\r\nbye\"\r\n;;\r\nc;\r\nd;5\" disk", Separator.SEMICOLON));
+        final String longValue = "v\u00F6".repeat(100_000);
+        assertEquals(List.of("a=" + longValue, "b=2"), rows("a," + longValue + "\nb,2\n", Separator.COMMA));
     }
 
     @Test
-    void shouldTakeAKeyThatBeginsAsAMarkDoesForWhatItIs() throws IOException {
-        final ByteArrayInputStream source = new ByteArrayInputStream("\u00FF\u00FEk\t\0v\n\u00FF\u00FEl\t\1\n".getBytes(ISO_8859_1));
-        try (ByteLines lines = new LineInput().lines(source)) {
-            assertTrue(lines.next());
-            assertEquals("\u00FF\u00FEk\t\0v", new String(lines.toArray(), ISO_8859_1));
+    void shouldKeepWhatAnOptionCallsData() throws IOException {
+        assertEquals(List.of("a=1\r", "b=2\r3"), rows("a\t1\r\nb\t2\r3\n", null, "--line-ends=lf"));
+        assertEquals(List.of("a=1\r", "b=2\r3"), rows("a,1\r\nb,2\r3\n", Separator.COMMA, "--line-ends=lf"));
+        assertEquals(List.of("\uFEFFa=\0\r"), rows("\uFEFFa\t\0\r\n", null, "--charset=bytes"));
+        assertEquals(List.of("\"a\"=\"\"\"\""), rows("\"a\"\t\"\"\"\"\n", Separator.NONE));
+        assertEquals(List.of(" =", "a=\"\\\"json\\\"\""), rows(" \t\na\t\"\\\"json\\\"\"\n", null));
+    }
+
+    @Test
+    void shouldReturnARowWithoutWaitingForMoreInput() throws IOException {
+        final InputStream silent = new InputStream() {
+            @Override
+            public int read() {
+                throw new AssertionError("a pipe would block here");
+            }
+        };
+        for (final byte[] line : new byte[][] {"a\t\n".getBytes(UTF_8), "\uFEFFa\t\n".getBytes(UTF_8), "\uFEFFa\t\r\n".getBytes(UTF_16LE)}) {
+            for (final Separator cells : new Separator[] {null, Separator.TAB}) {
+                final Bytes key = new Bytes();
+                assertTrue(reader(new SequenceInputStream(new ByteArrayInputStream(line), silent), cells).next(key, new Bytes()));
+                assertEquals("a", new String(key.toArray(), UTF_8));
+            }
         }
     }
 
-    /** What a scan writes is what a load reads, whatever the first key is. */
-    @Test
-    void shouldGiveBackAKeyThatBeginsWithAByteOrderMark() throws IOException {
-        final byte[] key = "\uFEFFkey".getBytes(UTF_8);
-        final String line = lines(Escapes.toEscapedString(key).getBytes(UTF_8)).get(0);
-        assertArrayEquals(key, Escapes.fields(line.getBytes(UTF_8)).get(0));
-    }
-
-    private static void refused(final String message, final byte[] file) {
-        final String said = assertThrows(IOException.class, () -> lines(file)).getMessage();
+    private static void assertRefused(final String message, final byte[] file, final Separator cells, final String... options) {
+        final String said = LineInput.describe(assertThrows(IOException.class, () -> rows(file, cells, options)));
         assertTrue(said.contains(message), said);
     }
 
+    private static void assertRefused(final String message, final String file, final Separator cells, final String... options) {
+        assertRefused(message, file.getBytes(ISO_8859_1), cells, options);
+    }
+
     @Test
-    void shouldNameWhatItDoesNotRead() throws IOException {
-        refused("a spreadsheet (xlsx, ods): save it as text", "PK\3\4rest".getBytes(ISO_8859_1));
-        refused("compressed with zstd: unpack it first", "(\u00B5/\u00FDrest".getBytes(ISO_8859_1));
-        refused("UTF-16LE without a byte-order mark", TEXT.getBytes(UTF_16LE));
-        refused("use --line-ends=cr", "a\t1\rb\t2\r".getBytes(UTF_8));
+    void shouldNameTheOptionForWhatIsNotText() throws IOException {
+        assertRefused("'J\\xf6rg\\t1' is not valid UTF-8; name its encoding, such as --charset=windows-1252", "J\u00F6rg\t1\n", null);
+        assertRefused("--charset=UTF-16LE", TEXT.getBytes(UTF_16LE), null);
+        assertRefused("save a spreadsheet as text, or use --charset=bytes", "PK\3\4\24\0rest", Separator.COMMA);
+        assertRefused("is not text in windows-1252", "a\t\u0081\n", null, "--charset=windows-1252");
+        assertRefused("is not text in UTF-16LE", "\u00FF\u00FEa\0\t\0b", null);
+        assertRefused("use --line-ends=cr", "a\t1\rb\t2\r", null);
+        assertRefused("use --line-ends=cr", "a,1\rb,2\r", Separator.COMMA);
+        assertRefused("leave out --line-ends=cr", "a\t1\r\nb\t2\r\n", null, "--line-ends=cr");
         final byte[] whole = zipped(TEXT.getBytes(UTF_8));
-        refused("the compressed data is damaged or truncated", Arrays.copyOf(whole, whole.length - 12));
-        // More than is looked at with the first line.
-        refused("line 100001 ends with a line feed alone", ("key\tvalue\r\n".repeat(100_000) + "last\tvalue\nrest").getBytes(UTF_8));
+        assertRefused("the compressed data is damaged or truncated", Arrays.copyOf(whole, whole.length - 12), null);
     }
 
-    private CliRun load(final byte[] file, final String... options) throws IOException {
-        final List<String> arguments = new ArrayList<>(List.of(
-            "kv", "load", Files.write(dir.resolve("file"), file).toString(), "--data-dir", dir.resolve("data").toString(), "--profile", "small"));
-        arguments.addAll(List.of(options));
-        return CliRun.of(arguments.toArray(String[]::new));
+    @Test
+    void shouldRefuseARowThatIsNotAKeyAndAValue() {
+        assertRefused("'a,\"1, 2\"' has no tab between key and value; use --cells=comma", "a,\"1, 2\"\n", null);
+        assertRefused("use --cells=semicolon", "a;1,5\n", Separator.NONE, "--charset=bytes");
+        assertRefused("use --cells=tab", "a\t1\n", Separator.COMMA);
+        assertRefused("or use --skip=2 if it is a title", "\nPrices\na\t1\n", null);
+        assertRefused("or use --skip=2 if it is a title", ",\nPrices\na,1\n", Separator.COMMA);
+        assertRefused("'b' has no tab between key and value; put one after the key", "a\t1\nb\n", null);
+        assertRefused("use --cells=tab if it continues a quoted cell", "a\t\"1\n2\"\n", null);
+        assertRefused("has quoted cells; use --cells=tab", "\"a\"\t1\n", null);
+        assertRefused("has quoted cells; use --cells=tab", "a\t\"say \"\"hi\"\"\"\n", null);
+        assertRefused("there are 3 cells", "a,1,x,\n", Separator.COMMA);
+        assertRefused("does not end with one", "a,\"1\nb,2\n", Separator.COMMA);
+        assertRefused("does not end with one", "a,\"1\"2\n", Separator.COMMA);
     }
 
-    private void load(final int code, final String acked, final String error, final String file, final String... options) throws IOException {
-        final CliRun run = load(file.getBytes(ISO_8859_1), options);
-        assertEquals(code, run.code, run.err);
-        assertTrue(run.out.endsWith("acked " + acked + "\n"), run.out);
-        assertTrue(error.isEmpty() ? run.err.isEmpty() : run.err.contains(error) && run.err.lines().count() == 1, run.err);
-    }
-
-    private String scan() {
-        return CliRun.success("kv", "scan", "--escaped", "--data-dir", dir.resolve("data").toString(), "--profile", "small").out;
+    private CliRun kv(final byte[] input, final String... words) {
+        final List<String> arguments = new ArrayList<>(List.of("kv", "--data-dir", dir.resolve("data").toString(), "--profile", "small"));
+        arguments.addAll(List.of(words));
+        return CliRun.withInput(new ByteArrayInputStream(input), arguments.toArray(String[]::new));
     }
 
     @Test
     @Tag("full")
-    void shouldLoadWhatIsClearAndNameTheRest() throws IOException {
-        load(1, "1", "line 2: 'J\\xf6rg\\t1' is not valid UTF-8; specify its encoding, such as --charset=windows-1252", "a\t1\nJ\u00F6rg\t1\n");
-        load(0, "2", "", "a\t1\nJ\u00F6rg\t1\n", "--charset=windows-1252");
-        load(0, "2", "", "bin\0\t\u00FF\u00FE\n\u00F6\t\r\n");
-        assertEquals("J\u00F6rg\t1\na\t1\nbin\\x00\t\\xff\\xfe\n\\xf6\t\\x0d\n", scan());
-        load(1, "0", "use --cells=semicolon", "key;value\nb;2\n");
-        load(0, "4", "", "key;value\nb;\"2;\"\"3\"\"\n4\"\n;\n", "--cells=semicolon", "--skip=1");
-        load(1, "1", "use --cells=tab", "c\t3\nd\t\"say \"\"hi\"\"\"\n");
-        load(0, "2", "", "c\t\"json\"\nd\t{\"a\": \"\"}\n");
-        load(0, "3", "'Title' was loaded as a key; if it is a title, use --skip=1", "Title\n\t\ne\t5\n");
-        load(0, "2", "line 2 ends with a carriage return, which was kept as data", "f\t6\ng\t7\r\n");
-        final String rows = scan();
-        assertTrue(rows.contains("\nb\t2;\"3\"\\n4\n") && rows.contains("\nc\t\"json\"\n") && rows.contains("\ng\t7\\x0d\n"), rows);
+    void shouldLoadTheLinesBeforeOneThatIsNotInItsCharset() throws IOException {
+        final String file = Files.writeString(dir.resolve("file"), "Gr\u00F6\u00DFe\na\t1\nb\t\u00F6\u0081\nc\t3", ISO_8859_1).toString();
+        for (final Charset charset : List.of(UTF_8, Charset.forName("windows-1252"))) {
+            final CliRun run = kv(new byte[0], "load", file, "--skip=1", "--charset=" + charset);
+            assertTrue(run.code == 1 && run.out.endsWith("acked 2\n") && run.err.startsWith("cairn: " + file + ": line 3: "), run.err);
+        }
+        assertEquals("a\t1\n", kv(new byte[0], "scan").out);
+        final CliRun skipped = kv("name\tprice\ra\t2\r".getBytes(UTF_8), "load", "-", "--skip=1");
+        assertTrue(skipped.code == 1 && skipped.err.contains("--line-ends=cr") && skipped.err.contains("nothing is loaded"), skipped.err);
     }
 
     @Test
     void shouldReadABatchAsWindowsSavesIt() {
-        final String[] batch = {"kv", "batch", "--data-dir", dir.resolve("data").toString(), "--profile", "small"};
-        final CliRun run = CliRun.withInput("\uFEFFput\tk\tv\r\nget\tk\r\n", batch);
+        final CliRun run = kv("\uFEFFget\tk\nput\tk\tv\r\nget\tk\r\n".getBytes(UTF_16LE), "batch");
         assertEquals("", run.err);
         assertTrue(run.out.endsWith("\nVAL\tv\n"), run.out);
-        assertTrue(CliRun.withInput("get\tk\nput\tk\tv\r\nget\tk\n", batch).out.endsWith("\nVAL\tv\\x0d\n"));
     }
 
     @Test
-    void shouldWarnAboutLinesAroundTheData() {
-        final String data = dir.resolve("around").toString();
-        for (final List<String> sample : List.of(
-            List.of("name\tcity\nAda\tLondon\nGrace\tNew York\n", "none", "'name city'; if it is a header"),
-            List.of("apples,3\npears,4\nTotal,7\n", "comma", "line 3, 'Total', looks like a total row"),
-            List.of("```csv\napples,3\npears,4\n```\n", "comma", "line 1 looks like a code fence"),
-            List.of("apples,3\rpears,4\r", "comma", "use --line-ends=cr"))) {
-            final CliRun run = CliRun.withInput(sample.get(0), "kv", "--data-dir", data, "--profile=small", "load", "--cells=" + sample.get(1), "-");
-            assertTrue(run.err.contains(sample.get(2)), run.err);
-        }
-        assertEquals("", CliRun.withInput("total\t1\ntotally\t2\n", "kv", "--data-dir", data, "--profile=small", "load", "-").err);
+    void shouldStopABatchAtALineThatIsNotText() {
+        final byte[] input = "put\ta\t1\n\nput\ta\t\u00F6\nput\ta\t3\n".getBytes(ISO_8859_1);
+        final CliRun run = kv(input, "batch");
+        assertEquals(1, run.code);
+        assertTrue(run.err.contains("--charset=windows-1252") && run.err.endsWith("line 3 and those after it were not executed\n"), run.err);
+        assertEquals("1\n", kv(new byte[0], "get", "a").out);
+        assertEquals(3, kv(input, "batch", "--charset=bytes").out.lines().count());
     }
 }
