@@ -163,7 +163,7 @@ final class ArchiveTest {
         final String managed = bom.substring(bom.indexOf("<dependencies>"), bom.indexOf("</dependencies>"));
         final Set<String> named = ARTIFACT.matcher(managed).results().map(found -> found.group(1))
             .collect(Collectors.toCollection(TreeSet::new));
-        for (final String library : List.of("agrona", "aeron-client", "aeron-driver", "aeron-archive", "aeron-cluster", "jnr-ffi")) {
+        for (final String library : List.of("agrona", "aeron-client", "aeron-driver", "aeron-archive", "aeron-cluster", "jffi")) {
             built.add(library);
             final String version = element(library.replaceAll("aeron-.*", "aeron") + ".version");
             assertTrue(bom.replaceAll("\\s", "").contains(">" + library + "</artifactId><version>" + version + "<"), library + " " + version);
