@@ -92,7 +92,8 @@ public interface Codec<T> {
 
     /**
      * Returns a codec for chronicle-bytes objects, which calls {@code writeMarshallable} and {@code readMarshallable}. It has no name.
-     * The first call opens the package {@code java.lang.reflect} to that library, as {@code --add-opens} would, because the library needs it.
+     * Start the JVM with {@code --add-opens java.base/java.lang.reflect=ALL-UNNAMED}. Otherwise the library logs an error, and the codec throws an
+     * {@link IllegalStateException} for a class whose inaccessible fields it would read by reflection.
      *
      * <p>Fields are stored by position, without their names: if you reorder them, stored values are read into the wrong fields. The codec refuses to
      * encode a Java record, with an {@link IllegalArgumentException}, because it could not read it back.

@@ -3,10 +3,7 @@ package io.cairn.engine.client;
 import net.openhft.chronicle.bytes.Bytes;
 import net.openhft.chronicle.bytes.BytesMarshallable;
 import net.openhft.chronicle.core.io.IORuntimeException;
-import org.agrona.UnsafeApi;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -20,16 +17,13 @@ import java.util.stream.Stream;
 
 /** Implements {@link Codec#marshallable}. It is a separate class so that other codecs do not load chronicle-bytes. */
 final class MarshallableCodec<T extends BytesMarshallable> implements Codec<T> {
+    private static final int CAUSES_MAX = 32;
     private static final ClassValue<Optional<Class<?>>> UNREADABLE_RECORD = new ClassValue<>() {
         @Override
         protected Optional<Class<?>> computeValue(final Class<?> type) {
             return findRecord(type, new HashSet<>());
         }
     };
-
-    static {
-        openReflectionToChronicle();
-    }
 
     private final Supplier<T> factory;
 
@@ -76,61 +70,69 @@ final class MarshallableCodec<T extends BytesMarshallable> implements Codec<T> {
             .anyMatch(method -> "readMarshallable".equals(method.getName()) && method.getDeclaringClass() == BytesMarshallable.class);
     }
 
-    /**
-     * Does what {@code --add-opens java.base/java.lang.reflect} does, for the module of chronicle-core alone. That library logs an error at its first
-     * use otherwise. This takes the JDK's {@code Unsafe}, which the one required flag exports.
-     */
-    private static void openReflectionToChronicle() {
-        final Module base = Field.class.getModule();
-        final Module chronicle = IORuntimeException.class.getModule();
-        if (base.isOpen(Field.class.getPackageName(), chronicle)) {
-            return;
-        }
-        try {
-            final Field field = MethodHandles.Lookup.class.getDeclaredField("IMPL_LOOKUP");
-            final var lookup = (MethodHandles.Lookup)UnsafeApi.getReference(UnsafeApi.staticFieldBase(field), UnsafeApi.staticFieldOffset(field));
-            lookup.findVirtual(Module.class, "implAddOpens", MethodType.methodType(void.class, String.class, Module.class))
-                .invokeExact(base, Field.class.getPackageName(), chronicle);
-        } catch (final Throwable unsupported) {
-            // On a JDK without these members the library logs its error, and checkAccess names the flag if a codec needs it.
-        }
-    }
-
     @Override
     public byte[] encode(final T value) {
         requireReadable(value.getClass());
-        final Bytes<byte[]> bytes = Bytes.allocateElasticOnHeap();
         try {
-            value.writeMarshallable(bytes);
-            return bytes.toByteArray();
-        } catch (final AssertionError | IORuntimeException ex) {
+            return write(value);
+        } catch (final RuntimeException | AssertionError | LinkageError ex) {
             checkAccess(ex);
             throw ex;
-        } finally {
-            bytes.releaseLast();
         }
     }
 
     @Override
     public T decode(final byte[] stored) {
-        final Bytes<byte[]> bytes = Bytes.wrapForRead(stored);
         try {
-            final T value = factory.get();
-            value.readMarshallable(bytes);
-            return value;
-        } catch (final AssertionError | IORuntimeException ex) {
+            return read(stored);
+        } catch (final RuntimeException | AssertionError | LinkageError ex) {
             checkAccess(ex);
             throw ex;
+        }
+    }
+
+    private byte[] write(final T value) {
+        final Bytes<byte[]> bytes = Bytes.allocateElasticOnHeap();
+        try {
+            value.writeMarshallable(bytes);
+            return bytes.toByteArray();
         } finally {
             bytes.releaseLast();
         }
     }
 
-    /** Turns a reflective access failure, which chronicle-bytes wraps in another exception, into a message with the remedy. */
-    private static void checkAccess(final Throwable error) {
-        if (error.getCause() instanceof IllegalAccessException denied) {
-            throw new IllegalStateException(denied.getMessage() + ": implement writeMarshallable and readMarshallable, or start the JVM with " +
-                "--add-opens java.base/java.lang.reflect=ALL-UNNAMED", denied);
+    private T read(final byte[] stored) {
+        final Bytes<byte[]> bytes = Bytes.wrapForRead(stored);
+        try {
+            final T value = factory.get();
+            value.readMarshallable(bytes);
+            return value;
+        } finally {
+            bytes.releaseLast();
         }
+    }
+
+    /** Names the flag if the JVM has denied an access to chronicle-bytes, which wraps that failure in others. */
+    private static void checkAccess(final Throwable error) {
+        final Module library = IORuntimeException.class.getModule();
+        final boolean isOpen = Field.class.getModule().isOpen(Field.class.getPackageName(), library);
+        Throwable cause = error;
+        for (int depth = 0; cause != null && depth < CAUSES_MAX; depth++, cause = cause.getCause()) {
+            if (cause instanceof IllegalAccessException && !isOpen) {
+                throw new IllegalStateException("Codec.marshallable cannot use reflection (" + cause.getMessage() + "): start the JVM with " +
+                    "--add-opens java.base/java.lang.reflect=" + (library.isNamed() ? library.getName() : "ALL-UNNAMED"), error);
+            }
+            if (isUnsafeDenied(cause)) {
+                throw new IllegalStateException(
+                    "Codec.marshallable needs sun.misc.Unsafe, which this JVM denies: start it with --sun-misc-unsafe-memory-access=allow", error);
+            }
+        }
+    }
+
+    /** A class that failed to initialize reports that again later, with another type of cause but the first one's stack. */
+    private static boolean isUnsafeDenied(final Throwable cause) {
+        final StackTraceElement[] stack = cause.getStackTrace();
+        return (cause instanceof UnsupportedOperationException || cause instanceof ExceptionInInitializerError) &&
+            stack.length > 0 && "sun.misc.Unsafe".equals(stack[0].getClassName());
     }
 }

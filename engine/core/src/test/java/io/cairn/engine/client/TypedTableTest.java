@@ -44,19 +44,6 @@ final class TypedTableTest {
         }
     }
 
-    /** Marshalled by reflection, although the tests have no --add-opens flag. */
-    static final class Reflected implements BytesMarshallable {
-        private String text = "text";
-    }
-
-    @Test
-    void shouldMarshalByReflectionWithTheRequiredFlagAlone() {
-        final Codec<Reflected> codec = Codec.marshallable(Reflected::new);
-        final Reflected value = new Reflected();
-        value.text = "changed";
-        assertEquals("changed", codec.decode(codec.encode(value)).text);
-    }
-
     private static Order order(final String customer, final long cents) {
         final Order order = new Order();
         order.customer = customer;
