@@ -117,34 +117,11 @@ ensure_charset() {
     { export LC_ALL=$locale; } 2>/dev/null
 }
 
-# Prints the JVM options in its argument, one a line, with those of the files that they name. The second argument bounds the nesting of files.
-expand_options() {
-    local rest=$1 word file
-    local pattern='^[[:space:]]*(("[^"]*"|'"'[^']*'"'|[^[:space:]])+)(.*)$'
-    while [[ $rest =~ $pattern ]]; do
-        word=${BASH_REMATCH[1]//[\"\']/} rest=${BASH_REMATCH[3]}
-        case $word in
-            @* | -XX:VMOptionsFile=* | -XX:Flags=*)
-                [[ $word == @* ]] && file=${word#@} || file=${word#*=}
-                # Only a regular file: a pipe could not be read again by Java.
-                if [ "$2" -gt 0 ] && [ -f "$file" ] && [ -r "$file" ]; then
-                    expand_options "$(tr '\r' '\n' <"$file" | sed 's/#.*//')" $(($2 - 1))
-                fi
-                ;;
-            *) printf '%s\n' "$word" ;;
-        esac
-    done
-}
-
-# Java refuses two collectors. If the environment chooses another one, ours leaves the flags, with the young generation that was sized for it.
+# Java refuses two collectors. If a variable mentions another one, ours leaves the flags, with the young generation that was sized for it.
 yield_collector() {
-    local options="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${CAIRN_JVM_OPTS:-} ${_JAVA_OPTIONS:-}" word chosen= kept=()
-    [[ $options == *[![:space:]]* ]] || return 0
-    while read -r word; do
-        [[ ! $word =~ ^(-XX:)?\+(Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC)$ ]] || chosen=-XX:+${BASH_REMATCH[2]}
-        [ "$word" != -XX:+AggressiveHeap ] || chosen=-XX:+UseParallelGC
-    done <<<"$(expand_options "$options" 2)"
-    [[ -n $chosen && " ${flags[*]} " != *" $chosen "* ]] || return 0
+    local options="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${CAIRN_JVM_OPTS:-} ${_JAVA_OPTIONS:-}" word kept=()
+    local pattern='-XX:[+](Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC|AggressiveHeap)'
+    [[ $options =~ $pattern && " ${flags[*]} " != *" ${BASH_REMATCH[0]} "* ]] || return 0
     for word in "${flags[@]}"; do
         case $word in
             -XX:+Use*GC | -Xmn*) ;;

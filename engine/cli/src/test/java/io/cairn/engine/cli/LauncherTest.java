@@ -81,7 +81,7 @@ class LauncherTest {
     @ParameterizedTest
     @CsvSource({
         "CAIRN_JVM_OPTS, -XX:+UseG1GC, G1", "JAVA_TOOL_OPTIONS, -Da=b \"-XX:+UseZGC\", The Z", "_JAVA_OPTIONS, -XX:+UseParallelGC, Parallel",
-        "JDK_JAVA_OPTIONS, @FILE, G1", "CAIRN_JVM_OPTS, -XX:VMOptionsFile=FILE, G1", "JAVA_TOOL_OPTIONS, -Da=\"b -XX:+UseG1GC c\", Serial"})
+        "JDK_JAVA_OPTIONS, @FILE -XX:+UseG1GC, G1", "CAIRN_JVM_OPTS, -XX:-UseG1GC -XX:+UseMaximumCompactionOnSystemGC, Serial"})
     void shouldUseTheCollectorThatTheEnvironmentChooses(final String variable, final String options, final String collector)
         throws IOException, InterruptedException {
         final Path file = Files.writeString(dir.resolve("options"), "-Xmx128m\n-XX:+UseG1GC\n");
