@@ -8,6 +8,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.micrometer.CairnMetrics;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -124,6 +125,24 @@ final class CairnTest {
             Members.await(() -> registry.get("cairn.applied.index").gauge().value() >= index);
         }
         assertEquals(List.of(), registry.getMeters());
+    }
+
+    @Test
+    void shouldGiveMetersTheBaseUnitWithWhichTheirNamesEnd() {
+        final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        try (Cairn cairn = Cairn.temporary()) {
+            new CairnMetrics(cairn.engine()).bindTo(registry);
+        }
+        final Set<String> units = new HashSet<>();
+        for (final Meter meter : registry.getMeters()) {
+            final Meter.Id id = meter.getId();
+            if (id.getType() != Meter.Type.TIMER && id.getBaseUnit() != null) {
+                assertTrue(id.getName().endsWith("." + id.getBaseUnit()), id.getName());
+                units.add(id.getBaseUnit());
+            }
+        }
+        assertEquals(Set.of("bytes", "seconds"), units);
+        assertNull(registry.get("cairn.applied.index").gauge().getId().getBaseUnit());
     }
 
     @Test

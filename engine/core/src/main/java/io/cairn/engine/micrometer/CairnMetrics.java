@@ -119,10 +119,16 @@ public final class CairnMetrics implements MeterBinder, AutoCloseable {
         final Tags all = sample.agent() == null ? tags : tags.and("agent", sample.agent().label());
         final double divisor = counter.unit() == EngineCounter.Unit.NANOSECONDS ? NS_PER_SECOND : 1;
         final ToDoubleFunction<StorageEngine> value = unused -> status().counters().get(at).value() / divisor;
+        // The name ends with the unit, so Prometheus' naming convention does not append it again.
+        final String unit = switch (counter.unit()) {
+            case NONE -> null;
+            case BYTES -> "bytes";
+            case NANOSECONDS -> "seconds";
+        };
         if (counter.kind() == EngineCounter.Kind.COUNTER) {
-            return FunctionCounter.builder(name, engine, value).description(counter.help()).tags(all)::register;
+            return FunctionCounter.builder(name, engine, value).description(counter.help()).baseUnit(unit).tags(all)::register;
         }
-        return Gauge.builder(name, engine, value).description(counter.help()).tags(all)::register;
+        return Gauge.builder(name, engine, value).description(counter.help()).baseUnit(unit).tags(all)::register;
     }
 
     private static String toDottedName(final String name, final String suffix) {
