@@ -32,7 +32,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -172,28 +171,20 @@ final class DistantClientTest {
         }
     }
 
-    /** Aeron's timeouts are scaled down for the member. The secret puts a filter on its port, which has a record of each stream too. */
+    /** Aeron gives up a stream after 10 s. The secret puts a filter on its port, which has a record of each stream too. */
     @Test
     void shouldKeepASilentClientBeyondTheTimeoutsOfTheDriver() {
         final SharedSecret secret = new SharedSecret(Arrays.copyOf(value(0), 32));
-        final List<String> timeouts = List.of("aeron.image.liveness.timeout", "aeron.publication.connection.timeout");
-        member = new DistantMember(dir, engine -> engine.set("client.timeout", "5s"));
+        member = new DistantMember(dir, engine -> engine.set("client.timeout", "14s"));
         member.members.cluster(cluster -> cluster.member(0, member.endpoint()).authenticator(secret));
-        // The filter reads Aeron's timeout once, and must not keep the short one for other tests.
-        assertDoesNotThrow(() -> Class.forName("io.cairn.engine.net.auth.AdmittedStream"));
-        timeouts.forEach(name -> System.setProperty(name, "1s"));
-        try {
-            member.members.restart(0);
-        } finally {
-            timeouts.forEach(System::clearProperty);
-        }
+        member.members.restart(0);
         try (CairnClient client = CairnClient.connect(member.context().authenticator(secret)); ChangeStream watch = client.subscribe(1)) {
             Members.await(() -> watch.poll(new KeyValueChanges(change -> { }), 1) >= 0 && member.members.remoteClients(0) == 1);
             final long heardAfterNs = System.nanoTime();
             client.keyValueStore().count();
             member.relay.drop(port -> true);
             Members.await(() -> member.members.remoteClients(0) == 0);
-            assertTrue(System.nanoTime() - heardAfterNs >= Duration.ofMillis(4_900).toNanos());
+            assertTrue(System.nanoTime() - heardAfterNs >= Duration.ofMillis(13_900).toNanos());
         }
     }
 

@@ -15,7 +15,7 @@ final class AdmittedStream {
      * Time from a stream's last datagram until its memory is certainly free: one liveness timeout for the image to become inactive, one for it to
      * linger, and one as a margin for the cleanup.
      */
-    static final long EXPIRY_NS = 3 * Configuration.imageLivenessTimeoutNs();
+    static final long EXPIRY_NS = 3 * Configuration.IMAGE_LIVENESS_TIMEOUT_DEFAULT_NS;
 
     private final int sessionId;
     private final int streamId;

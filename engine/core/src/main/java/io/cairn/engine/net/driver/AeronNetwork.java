@@ -170,7 +170,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     private Aeron connect() {
-        final Aeron.Context context = new Aeron.Context()
+        final Aeron.Context context = (mode == DriverMode.EXTERNAL ? new Aeron.Context() : AeronDefaults.client())
             .aeronDirectoryName(directory.toString())
             .useConductorAgentInvoker(true)
             .errorHandler(this::onError);
@@ -425,7 +425,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     private MediaDriver launch() {
-        final MediaDriver.Context context = new MediaDriver.Context()
+        final MediaDriver.Context context = AeronDefaults.driver()
             .aeronDirectoryName(directory.toString())
             .threadingMode(switch (mode) {
                 case INVOKER -> ThreadingMode.INVOKER;

@@ -2,8 +2,10 @@ package io.cairn.engine.net.driver;
 
 import io.aeron.Aeron;
 import io.aeron.AeronCounters;
+import io.aeron.CommonContext;
 import io.aeron.Publication;
 import io.aeron.Subscription;
+import io.aeron.driver.Configuration;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.cairn.engine.client.EngineException;
@@ -23,9 +25,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -34,6 +42,7 @@ import java.util.function.Supplier;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -82,6 +91,72 @@ final class AeronNetworkTest {
             invoke();
         }
         return network.current();
+    }
+
+    /** Returns the numbers, flags and texts in a context, by name. */
+    private static Map<String, String> settings(final CommonContext context) throws IllegalAccessException {
+        final Map<String, String> settings = new TreeMap<>();
+        for (Class<?> type = context.getClass(); type != null; type = type.getSuperclass()) {
+            for (final Field field : type.getDeclaredFields()) {
+                final Class<?> kind = field.getType();
+                if (!Modifier.isStatic(field.getModifiers()) && (kind.isPrimitive() || kind.isEnum() || kind == String.class || kind == Long.class)) {
+                    field.setAccessible(true);
+                    settings.put(field.getName(), String.valueOf(field.get(context)));
+                }
+            }
+        }
+        return settings;
+    }
+
+    private List<Map<String, String>> settingsOfANewNetwork() throws ReflectiveOperationException {
+        final Aeron client = launch(DriverMode.INVOKER, () -> dir.resolve("aeron"));
+        final Field driver = AeronNetwork.class.getDeclaredField("driver");
+        driver.setAccessible(true);
+        final List<Map<String, String>> settings = List.of(settings(client.context()), settings(((MediaDriver)driver.get(network)).context()));
+        network.close();
+        network = null;
+        return settings;
+    }
+
+    @Test
+    void shouldUseAeronsOwnDefaults() throws IllegalAccessException {
+        assertEquals(settings(new MediaDriver.Context()), settings(AeronDefaults.driver()));
+        assertEquals(settings(new Aeron.Context()), settings(AeronDefaults.client()));
+    }
+
+    /** Sets every property that Aeron names, so that one that a later version adds is noticed. */
+    @Test
+    void shouldIgnoreTheApplicationsProperties() throws ReflectiveOperationException {
+        final List<Map<String, String>> expected = settingsOfANewNetwork();
+        final List<String> names = new ArrayList<>();
+        for (final Class<?> type : List.of(Configuration.class, Aeron.Configuration.class, CommonContext.class)) {
+            for (final Field field : type.getFields()) {
+                if (field.getName().endsWith("_PROP_NAME")) {
+                    names.add((String)field.get(null));
+                }
+            }
+        }
+        assertFalse(names.isEmpty());
+        final Properties before = System.getProperties();
+        try {
+            // A number also turns off every flag that is on by default. The second round turns on the others.
+            for (final boolean areFlagsOn : new boolean[] {false, true}) {
+                System.setProperties((Properties)before.clone());
+                names.forEach(name -> System.setProperty(name, areFlagsOn && isFlag(name) ? "true" : "33"));
+                System.setProperty(Configuration.GROUP_RECEIVER_CONSIDERATION_PROP_NAME, "true");
+                final List<Map<String, String>> actual = settingsOfANewNetwork();
+                for (int i = 0; i < expected.size(); i++) {
+                    final Map<String, String> found = actual.get(i);
+                    expected.get(i).forEach((name, value) -> assertEquals(value, found.get(name), name));
+                }
+            }
+        } finally {
+            System.setProperties(before);
+        }
+    }
+
+    private static boolean isFlag(final String name) {
+        return name.matches(".*(print|windows|experimental|spies|touch|warn\\.if|delete|enabled).*");
     }
 
     @ParameterizedTest
