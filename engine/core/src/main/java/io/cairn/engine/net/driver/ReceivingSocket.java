@@ -127,9 +127,10 @@ final class ReceivingSocket extends ReceiveChannelEndpoint {
         return last;
     }
 
+    /** Aeron need not accept Cairn's frames, which have its extension type. */
     @Override
     public boolean isValidFrame(final UnsafeBuffer buffer, final int length) {
-        return !isDispatched && super.isValidFrame(buffer, length);
+        return !isDispatched && (ExtensionFrames.isValid(buffer, length) || super.isValidFrame(buffer, length));
     }
 
     /** Called by the driver's conductor, before a member's socket is opened. The gate is null unless it is the client port. */

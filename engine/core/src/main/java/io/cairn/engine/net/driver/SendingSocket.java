@@ -97,6 +97,12 @@ final class SendingSocket extends SendChannelEndpoint {
         return shared == null ? super.receive(buffer) : null;
     }
 
+    /** Aeron need not accept Cairn's frames, which have its extension type. */
+    @Override
+    public boolean isValidFrame(final UnsafeBuffer buffer, final int length) {
+        return ExtensionFrames.isValid(buffer, length) || super.isValidFrame(buffer, length);
+    }
+
     @Override
     public void registerForSend(final NetworkPublication publication) {
         super.registerForSend(publication);
