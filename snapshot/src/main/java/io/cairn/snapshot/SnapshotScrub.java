@@ -230,7 +230,8 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
         }
         unverified.remove(name);
         if (outcome == SnapshotRepair.Outcome.READABLE) {
-            onNotice.accept("the snapshot " + name + " can be read, but its parity or a repaired file could not be written; free disk space");
+            onNotice.accept("the snapshot " + name + " can be read, but its parity or a repaired file could not be written; " +
+                "check the disk and its free space");
             postpone(name);
         } else {
             unprotected.remove(name);

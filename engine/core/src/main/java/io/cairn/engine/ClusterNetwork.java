@@ -12,6 +12,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.config.MemberIds;
 import io.cairn.engine.config.ThreadChoice;
+import io.cairn.engine.net.BindFailure;
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.net.auth.PeerAuthenticator;
@@ -158,17 +159,8 @@ record ClusterNetwork(
     /** Translates a media driver's error message into one that tells the operator what to do. */
     private static String explainDriverError(final String said) {
         final Matcher endpoint = ENDPOINT.matcher(said);
-        final String place = endpoint.find() ? endpoint.group(1) : "one of them";
-        if (said.contains("Address already in use")) {
-            return place + " is taken by another process: end that one, or give this member another address";
-        }
-        if (said.contains("Cannot assign requested address")) {
-            return place + " is not an address of this machine; if it is forwarded to this one, set cluster.bind to a local address or 0.0.0.0";
-        }
-        if (said.contains("UnknownHostException")) {
-            return "the name in " + place + " is not known here";
-        }
-        return said.replaceFirst("^.*ERROR - ", "").replaceFirst(" \\(at [^:]*\\)", "");
+        final String cause = endpoint.find() ? BindFailure.explain(endpoint.group(1)) : null;
+        return cause != null ? cause : said.replaceFirst("^.*ERROR - ", "").replaceFirst(" \\(at [^:]*\\)", "");
     }
 
     /** Returns the HOST:PORT to listen on: {@code cluster.bind} if it is set, otherwise this member's entry in the member list. */
@@ -181,8 +173,8 @@ record ClusterNetwork(
         final boolean hasPort = bind.lastIndexOf(':') > bind.lastIndexOf(']');
         final String local = hasPort ? bind : Endpoints.of(bind, Endpoints.port(advertised));
         if (!TransportChannels.isMemberPort(Endpoints.port(local))) {
-            throw new EngineException("cluster.bind=" + bind + " is not a valid address: write HOST or HOST:PORT, with ten free ports from PORT on "
-                + "and an IPv6 address in brackets, such as 0.0.0.0, 0.0.0.0:24000 or [::]");
+            throw new EngineException("cluster.bind=" + bind + " is not a valid address: write HOST or HOST:PORT, with ten free ports from PORT on, "
+                + "such as 0.0.0.0, 0.0.0.0:24000 or [::]" + Endpoints.ipv6Hint(bind));
         }
         return local;
     }

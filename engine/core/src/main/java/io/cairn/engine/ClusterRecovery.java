@@ -12,6 +12,7 @@ import io.cairn.engine.storage.StoredMachine;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.LogIncarnation;
 import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -188,7 +189,9 @@ public final class ClusterRecovery {
                 RecordDescriptor.CONFIGURATION, ConfigurationCodec.FLAG_NEW_HISTORY, index, term, timestampMs, crc, payload, 0, payload.capacity());
         }
         if (index != result) {
-            throw new EngineException("the log takes no entry (" + result + "): free some space, then recover again");
+            final StorageException cause = log.allocator().spaceFailure();
+            throw new EngineException("the log takes no entry (" + (cause == null ? "result " + result : cause.getMessage()) +
+                "): check its disk, then recover again", cause);
         }
         log.publish();
         log.force();

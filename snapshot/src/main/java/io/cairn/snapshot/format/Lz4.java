@@ -1,6 +1,7 @@
 package io.cairn.snapshot.format;
 
 import io.cairn.wal.io.Fallbacks;
+import io.cairn.wal.io.UnpackDirectory;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
@@ -39,8 +40,8 @@ public final class Lz4 {
             return factory;
         } catch (final LinkageError | AssertionError | RuntimeException unavailable) {
             final boolean isRemoved = Lz4Classes.firstMissing("JNI") != null;
-            Fallbacks.report("lz4", "the native LZ4 library did not load (" + unavailable + "), so pages are compressed more slowly, in Java; " +
-                (isRemoved ? Lz4Classes.REMEDY : "set java.io.tmpdir to a writable directory that allows execution"));
+            Fallbacks.report("lz4", "the native LZ4 library did not load (" + unavailable + "), so pages are compressed more slowly, in Java" +
+                (isRemoved ? "; " + Lz4Classes.REMEDY : UnpackDirectory.advice("java.io.tmpdir")));
             return LZ4Factory.safeInstance();
         }
     }

@@ -2,6 +2,7 @@ package io.cairn.snapshot.format;
 
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.snapshot.parity.RepairingFile;
+import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
@@ -94,8 +95,9 @@ public record MachineFiles(StorageIo io, Path dir, List<StoredFile> files, Funct
         try {
             return (repairs.apply(relativePath(name)) == null ? stored : temporaryCopy(name)).toString();
         } catch (final IOException e) {
-            throw new StorageException(StorageException.Kind.IO, stored,
-                "it is damaged, and its repaired copy cannot be written (" + e.getMessage() + "); make room in java.io.tmpdir", e);
+            final Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
+            throw new StorageException(StorageException.Kind.IO, stored, "it is damaged, and its repaired copy cannot be written to " + temporary +
+                " (" + FileRefusal.reason(temporary, e) + "); set -Djava.io.tmpdir to another directory", e);
         }
     }
 

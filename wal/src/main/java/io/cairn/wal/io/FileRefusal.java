@@ -78,6 +78,11 @@ public final class FileRefusal {
         return failure != null && (isError(failure, PosixMemory.EDQUOT) || isOverQuota(failure.getCause()));
     }
 
+    /** Returns true if a message, such as one from another process in the same locale, contains the system's text for a full disk. */
+    public static boolean mentionsFullDisk(final String message) {
+        return message.contains(PosixMemory.errorText(PosixMemory.ENOSPC));
+    }
+
     /** Returns the message of a failure, which may be null, if its cause is a lack of inodes. Otherwise returns null. */
     public static String describeLackOfInodes(final StorageException failure) {
         return failure != null && failure.getMessage().endsWith(NO_INODES) ? failure.getMessage() : null;

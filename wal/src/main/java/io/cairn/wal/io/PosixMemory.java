@@ -23,6 +23,7 @@ public final class PosixMemory {
 
     /** jffi loads this class by name, so tools that minimize a jar remove it. */
     private static final String STUB_LOADER = "com.kenai.jffi.internal.StubLoader";
+    private static final String JFFI_DIRECTORY = "jffi.extract.dir";
     private static final int EFAULT = 14;
     private static final int EHWPOISON = 133;
     private static final int O_RDONLY = 0;
@@ -56,7 +57,7 @@ public final class PosixMemory {
         try {
             return new CLibrary();
         } catch (final RuntimeException | LinkageError failure) {
-            return reportUnavailable();
+            return reportUnavailable(failure);
         } finally {
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
@@ -64,16 +65,21 @@ public final class PosixMemory {
         }
     }
 
-    private static CLibrary reportUnavailable() {
+    private static CLibrary reportUnavailable(final Throwable failure) {
         final boolean isRemoved = isMissing(STUB_LOADER);
+        final String advice = isRemoved ? "; keep all classes of jffi in a minimized jar (docs/examples/shaded)" :
+            UnpackDirectory.advice(System.getProperty(JFFI_DIRECTORY) == null ? "java.io.tmpdir" : JFFI_DIRECTORY);
+        final String cause = isRemoved ? " without the class " + STUB_LOADER : advice.isEmpty() ? " (" + rootCause(failure) + ")" : "";
         Fallbacks.report(
             Fallbacks.NATIVE_CODE,
-            "native code could not be loaded " + (isRemoved ? "without the class " + STUB_LOADER : "from " + System.getProperty("java.io.tmpdir")) +
-                ", so rings and buffers use direct memory," +
-                " which -XX:MaxDirectMemorySize bounds (by default -Xmx), the cache never shrinks, and fallocate, madvise and huge pages are off;" +
-                (isRemoved ? " keep all classes of jffi in a minimized jar (docs/examples/shaded)" :
-                    " set -Djava.io.tmpdir to a writable directory that is not mounted noexec"));
+            "native code could not be loaded" + cause + ", so rings and buffers use direct memory, which -XX:MaxDirectMemorySize bounds" +
+                " (by default -Xmx), the cache never shrinks, and fallocate, madvise and huge pages are off" + advice);
         return null;
+    }
+
+    /** jffi puts whole stack traces into its messages, so only the first line is returned. */
+    private static String rootCause(final Throwable failure) {
+        return failure.getCause() == null ? failure.toString().lines().findFirst().orElse("") : rootCause(failure.getCause());
     }
 
     private static boolean isMissing(final String className) {

@@ -1,6 +1,8 @@
 package io.cairn.bench.cluster;
 
 import io.cairn.bench.process.Programs;
+import io.cairn.wal.io.FileRefusal;
+import io.cairn.wal.io.StorageException;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,7 +39,7 @@ public record SmallDisk(Path directory) implements AutoCloseable {
                 position += channel.write(block, position);
             }
         } catch (final IOException ex) {
-            if (!String.valueOf(ex.getMessage()).contains("No space left")) {
+            if (FileRefusal.of(directory, "it cannot be filled", ex).kind() != StorageException.Kind.NO_SPACE) {
                 throw new UncheckedIOException(ex);
             }
             // The member used the remaining space first. The disk is full, as intended.

@@ -8,6 +8,7 @@ import io.cairn.engine.net.tls.TlsRole;
 import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Role;
+import io.cairn.wal.io.FileRefusal;
 
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +25,7 @@ final class Operator implements AutoCloseable {
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(15);
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** Cairn's own words, which are the same in every locale. */
     private static final Pattern NO_SPACE = Pattern.compile("(?i)no space|make room");
 
     private final TortureCluster cluster;
@@ -73,7 +75,8 @@ final class Operator implements AutoCloseable {
     /** Asks a member for a snapshot. Returns true if it answers that the snapshot or its log has found the disk full. */
     boolean reportsNoSpaceAtSnapshot(final int id) {
         final AdminReply reply = sendRequest(id, AdminRequest.withOperation(AdminRequest.SNAPSHOT), STATUS_TIMEOUT).join();
-        return reply != null && (NO_SPACE.matcher(reply.text()).find() || reply.status().notice().contains("is full"));
+        return reply != null &&
+            (FileRefusal.mentionsFullDisk(reply.text()) || NO_SPACE.matcher(reply.text()).find() || reply.status().notice().contains("is full"));
     }
 
     void awaitHealth() {

@@ -1,5 +1,7 @@
 package io.cairn.engine.net;
 
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.regex.Pattern;
@@ -51,11 +53,20 @@ public final class Endpoints {
         }
     }
 
-    /** Returns a suffix for the error message about a rejected endpoint: advice to add brackets if it looks like an IPv6 address, else empty. */
+    /** Returns a suffix for the error message about a rejected endpoint: advice to add brackets if it has a bare IPv6 address, else empty. */
     public static String ipv6Hint(final String endpoint) {
         final String host = host(endpoint);
-        return host.indexOf(':') < 0 || host.startsWith("[") ? "" : "; put an IPv6 address in brackets: [" + host + "]" +
-            endpoint.substring(host.length());
+        final String mended = "[" + host + "]" + endpoint.substring(host.length());
+        final String advice = isIpv6(host) && port(mended) >= 0 ? mended : isIpv6(endpoint) ? "[" + endpoint + "]:PORT" : null;
+        return advice == null ? "" : "; put an IPv6 address in brackets: " + advice;
+    }
+
+    private static boolean isIpv6(final String text) {
+        try {
+            return ("[" + text + "]").equals(new URI("//[" + text + "]").getHost());
+        } catch (final URISyntaxException malformed) {
+            return false;
+        }
     }
 
     /** Returns true if the host is a literal IP address, which needs no DNS lookup. */

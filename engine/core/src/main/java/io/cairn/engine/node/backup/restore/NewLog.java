@@ -15,6 +15,7 @@ import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.WalContext;
 import io.cairn.wal.WriteAheadLog;
+import io.cairn.wal.io.StorageException;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -118,9 +119,10 @@ public final class NewLog implements AutoCloseable {
             result = attempt.getAsLong();
         }
         if (result != index) {
+            final StorageException cause = log.allocator().spaceFailure();
             throw new EngineException(dir + ": entry " + index + (result == WriteAheadLog.TOO_LARGE ?
                 " has " + length + " bytes, more than wal.record.max; run this again with the settings of the original node" :
-                " cannot be written; free some disk space and run this again"));
+                " cannot be written (" + (cause == null ? "result " + result : cause.getMessage()) + "); check the disk and run this again"));
         }
     }
 
