@@ -1,6 +1,7 @@
 package io.cairn.streams;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.cairn.wal.platform.ControlGroup;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.streams.StreamsConfig;
 
@@ -37,7 +38,8 @@ record StreamsSettings(
     private static final long CHANGED_BYTES = 64L << 20;
     private static final long BYTES_PER_SECOND = 128L << 20;
     /** The cgroup memory limit. It is read only once, because a process may open thousands of stores. */
-    private static final long CGROUP_LIMIT_BYTES = ControlGroup.memoryBytes(Path.of("/"));
+    private static final long CGROUP_LIMIT_BYTES =
+        ControlGroup.of(Path.of("/"), "memory").stream().mapToLong(ControlGroup::memoryLimitBytes).min().orElse(Long.MAX_VALUE);
 
     static StreamsSettings fromConfig(final Map<String, Object> configuration) {
         return new StreamsSettings(

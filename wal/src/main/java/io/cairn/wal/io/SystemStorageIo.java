@@ -1,5 +1,6 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.KernelFiles;
 import io.cairn.wal.platform.OperatingSystem;
 import io.cairn.wal.platform.PrivateFiles;
 
@@ -29,7 +30,6 @@ import java.util.stream.Stream;
  * <p>Thread-safe. The only state is the process's directory locks.
  */
 final class SystemStorageIo implements StorageIo {
-    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final String UNKNOWN_BOOT = "unknown-" + System.currentTimeMillis() + "-" + Long.toHexString(System.nanoTime());
     private static final int ATTRIBUTE_SECONDS = 5;
     private static final Set<StandardOpenOption> CREATION = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
@@ -219,19 +219,15 @@ final class SystemStorageIo implements StorageIo {
 
     @Override
     public String bootId() {
-        return bootId(BOOT_ID);
+        return bootId(KernelFiles.BOOT_ID);
     }
 
     /**
      * Reads the kernel's boot id. If it is unavailable, returns an id unique to this process, so that every restart counts as a possible power loss.
      */
     static String bootId(final Path file) {
-        try {
-            final String id = Files.readString(file).trim();
-            return id.isEmpty() ? UNKNOWN_BOOT : id;
-        } catch (final IOException unreadable) {
-            return UNKNOWN_BOOT;
-        }
+        final String id = KernelFiles.text(file);
+        return id.isEmpty() ? UNKNOWN_BOOT : id;
     }
 
     @Override

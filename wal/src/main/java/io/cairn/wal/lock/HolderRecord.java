@@ -1,7 +1,9 @@
 package io.cairn.wal.lock;
 
+import io.cairn.wal.platform.KernelFiles;
+import io.cairn.wal.platform.ProcessStat;
+
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,9 +21,6 @@ import java.util.regex.Pattern;
  */
 final class HolderRecord {
     private static final Pattern LINE = Pattern.compile("\nholder (\\d+) (\\d+) (-?\\d+) (\\S+) (\\S+)\n");
-    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
-    private static final int STATE_FIELD = 3;
-    private static final int START_FIELD = 22;
 
     private HolderRecord() {
     }
@@ -30,7 +29,9 @@ final class HolderRecord {
     static String ofThisProcess(final Path file, final int fd) {
         try {
             final String pid = ownPid();
-            return "\nholder " + pid + " " + startTicks(pid) + " " + fd + " " + bootId() + " " + fileKey(file) + "\n";
+            final String start = startTicks(pid);
+            final String boot = bootId();
+            return start.isEmpty() || boot.isEmpty() ? "" : "\nholder " + pid + " " + start + " " + fd + " " + boot + " " + fileKey(file) + "\n";
         } catch (final IOException unknown) {
             return "";
         }
@@ -79,19 +80,17 @@ final class HolderRecord {
         return Files.readSymbolicLink(Path.of("/proc/self")).toString();
     }
 
-    private static String bootId() throws IOException {
-        return Files.readString(BOOT_ID).strip();
+    private static String bootId() {
+        return KernelFiles.text(KernelFiles.BOOT_ID);
     }
 
     private static String fileKey(final Path file) throws IOException {
         return String.valueOf(Files.readAttributes(file, BasicFileAttributes.class).fileKey());
     }
 
-    /** Returns a process's start time in clock ticks since boot, or an empty string for a zombie process. */
-    private static String startTicks(final String pid) throws IOException {
-        final String stat = Files.readString(Path.of("/proc", pid, "stat"), StandardCharsets.ISO_8859_1);
-        // Parse from the last parenthesis, because the second field is the program's name in parentheses and may contain any character.
-        final String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ");
-        return fields.length <= START_FIELD - STATE_FIELD || "Z".equals(fields[0]) ? "" : fields[START_FIELD - STATE_FIELD];
+    /** Returns a process's start time in clock ticks since boot, or an empty string if it has ended. */
+    private static String startTicks(final String pid) {
+        final ProcessStat stat = ProcessStat.read(Path.of("/proc", pid));
+        return stat == null || stat.isZombie() ? "" : Long.toString(stat.startTicks());
     }
 }

@@ -1,11 +1,10 @@
 package io.cairn.bench.load;
 
+import io.cairn.wal.platform.ProcessStat;
+
 import java.io.File;
-import java.io.IOException;
 import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -18,8 +17,6 @@ import java.util.stream.Stream;
 public final class CompilerTime {
     /** The unit of the times in {@code /proc}, which is the same for all kernel configurations. */
     private static final long TICK_NS = TimeUnit.MILLISECONDS.toNanos(10);
-    /** The position of {@code utime} among the fields after the thread's name. {@code stime} follows it. */
-    private static final int USER_TIME_FIELD = 11;
 
     /** Keeps the last reading of threads that have ended, so that the total never falls. */
     private final Map<String, Long> ticksByThread = new HashMap<>();
@@ -45,14 +42,9 @@ public final class CompilerTime {
     }
 
     private void read(final File thread) {
-        try {
-            final String stat = Files.readString(thread.toPath().resolve("stat"), StandardCharsets.ISO_8859_1);
-            if (stat.contains(" CompilerThre")) {
-                final String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-                ticksByThread.put(thread.getPath(), Long.parseLong(fields[USER_TIME_FIELD]) + Long.parseLong(fields[USER_TIME_FIELD + 1]));
-            }
-        } catch (final IOException ended) {
-            // The thread has ended since it was listed, and its last reading stays.
+        final ProcessStat stat = ProcessStat.read(thread.toPath());
+        if (stat != null && stat.name().contains(" CompilerThre")) {
+            ticksByThread.put(thread.getPath(), stat.processorTicks());
         }
     }
 }

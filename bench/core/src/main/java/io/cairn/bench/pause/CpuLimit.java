@@ -1,12 +1,11 @@
 package io.cairn.bench.pause;
 
-import java.io.IOException;
-import java.nio.file.Files;
+import io.cairn.wal.platform.ControlGroup;
+import io.cairn.wal.platform.KernelFiles;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * The CPU limit of a control group, of version 1 or 2: its processes may run for {@code quotaNs} in each {@code periodNs}, and are then throttled.
@@ -18,58 +17,30 @@ record CpuLimit(Path directory, boolean isVersion2, long quotaNs, long periodNs,
     private static final String ALLOWED = "Cpus_allowed:";
 
     /**
-     * Returns the lowest limit of this process's group and its ancestors, or null if there is none.
+     * Returns the limits of this process's group and its ancestors. Any of them may pause it, because other processes can use up an ancestor's
+     * quota, and the kernel counts a pause only for the group whose quota ran out.
      *
      * @param system the directory that contains {@code proc} and {@code sys}.
      */
-    static CpuLimit find(final Path system) {
+    static List<CpuLimit> findAll(final Path system) {
         final int processors = countProcessors(system);
-        return groupsOf(system).stream().map(group -> read(group, processors)).filter(Objects::nonNull)
-            .min(Comparator.comparingDouble(CpuLimit::cores)).orElse(null);
-    }
-
-    /** In a container, the group's path may not exist, because the mount is that group. It is then found as the last ancestor. */
-    private static List<Path> groupsOf(final Path system) {
-        final List<Path> groups = new ArrayList<>();
-        for (final String membership : lines(system.resolve("proc/self/cgroup"))) {
-            final String[] fields = membership.split(":", 3);
-            final boolean mayLimit = fields.length == 3 && (fields[1].isEmpty() || List.of(fields[1].split(",")).contains("cpu"));
-            if (mayLimit) {
-                final Path mount = system.resolve("sys/fs/cgroup").resolve(fields[1].isEmpty() ? "" : "cpu");
-                for (Path group = Path.of(mount + fields[2]).normalize(); group != null && group.startsWith(mount); group = group.getParent()) {
-                    groups.add(group);
-                }
+        final List<CpuLimit> limits = new ArrayList<>();
+        for (final ControlGroup group : ControlGroup.of(system, "cpu")) {
+            final ControlGroup.CpuQuota quota = group.cpuQuota();
+            if (quota != null) {
+                limits.add(
+                    new CpuLimit(group.directory(), group.isVersion2(), NS_PER_US * quota.quotaUs(), NS_PER_US * quota.periodUs(), processors));
             }
         }
-        return groups;
-    }
-
-    private static CpuLimit read(final Path group, final int processors) {
-        final List<String> version2 = lines(group.resolve("cpu.max"));
-        final List<String> version1 = new ArrayList<>(lines(group.resolve("cpu.cfs_quota_us")));
-        version1.addAll(lines(group.resolve("cpu.cfs_period_us")));
-        final String text = String.join(" ", version2.isEmpty() ? version1 : version2).strip();
-        if (!text.matches("[1-9]\\d{0,14} [1-9]\\d{0,14}")) {
-            return null;
-        }
-        final String[] micros = text.split(" ");
-        return new CpuLimit(group, !version2.isEmpty(), NS_PER_US * Long.parseLong(micros[0]), NS_PER_US * Long.parseLong(micros[1]), processors);
+        return limits;
     }
 
     /** The JVM's own count is lowered by the quota. */
     private static int countProcessors(final Path system) {
-        final int allowed = lines(system.resolve("proc/self/status")).stream().filter(line -> line.startsWith(ALLOWED))
+        final int allowed = KernelFiles.lines(system.resolve("proc/self/status")).stream().filter(line -> line.startsWith(ALLOWED))
             .flatMapToInt(line -> line.substring(ALLOWED.length()).chars()).map(digit -> Integer.bitCount(Math.max(0, Character.digit(digit, 16))))
             .sum();
         return allowed > 0 ? allowed : Runtime.getRuntime().availableProcessors();
-    }
-
-    private static List<String> lines(final Path file) {
-        try {
-            return Files.readAllLines(file);
-        } catch (final IOException missing) {
-            return List.of();
-        }
     }
 
     double cores() {

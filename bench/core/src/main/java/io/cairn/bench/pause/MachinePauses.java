@@ -6,12 +6,14 @@ import io.cairn.bench.report.PauseEffect;
 import org.HdrHistogram.Histogram;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,7 +21,7 @@ import java.util.stream.Stream;
 /** The pauses that a CPU quota has imposed on one measurement, and their effect on its calls. */
 public final class MachinePauses {
     /** The result of a measurement that nobody watched. */
-    public static final MachinePauses UNKNOWN = new MachinePauses(0, 0, 0, null, List.of());
+    public static final MachinePauses UNKNOWN = new MachinePauses(0, 0, 0, wakeUp -> null, List.of());
 
     /** Pauses decide a percentile only if they raise it by more than this factor. */
     private static final double RAISED_MIN = 1.25;
@@ -34,7 +36,7 @@ public final class MachinePauses {
     private final double cores;
     private final List<LateWakeUp> wakeUps;
     private final List<Pause> pauses;
-    /** The limit of the control group in cores if that has caused most of the pauses, and otherwise 0. */
+    /** If control groups have caused most of the pauses, the limit in cores of the one that has caused the most. Otherwise 0. */
     private final double limitCores;
     /** The due times of calls that a pause may have delayed: the end of each stretch, by its start. */
     private final NavigableMap<Long, Long> reaches = new TreeMap<>();
@@ -42,16 +44,19 @@ public final class MachinePauses {
     /** The longest pause. Pauses count as one if each begins before the backlog of the last has drained. */
     private final long longestNs;
 
-    MachinePauses(final long startNs, final long endNs, final double cores, final CpuLimit limit, final List<LateWakeUp> wakeUps) {
+    /** @param cause returns the limit that has throttled a wake-up. */
+    MachinePauses(
+        final long startNs, final long endNs, final double cores, final Function<LateWakeUp, CpuLimit> cause, final List<LateWakeUp> wakeUps) {
         this.startNs = startNs;
         this.endNs = endNs;
         this.cores = cores;
         this.wakeUps = wakeUps;
-        final List<Pause> throttled = wakeUps.stream().filter(wakeUp -> wakeUp.throttledNs() > 0)
-            .map(wakeUp -> new Pause(wakeUp.wokeNs() - limit.pauseNs(wakeUp.throttledNs(), wakeUp.wokeNs() - wakeUp.dueNs()), wakeUp.wokeNs()))
-            .toList();
+        final Map<CpuLimit, List<Pause>> byLimit = wakeUps.stream().filter(wakeUp -> wakeUp.throttledNs() > 0).collect(Collectors.groupingBy(
+            cause, LinkedHashMap::new, Collectors.mapping(wakeUp -> throttledPause(wakeUp, cause.apply(wakeUp)), Collectors.toList())));
+        final List<Pause> throttled = byLimit.values().stream().flatMap(List::stream).toList();
         final List<Pause> outside = PeriodicPauses.find(wakeUps.stream().filter(wakeUp -> wakeUp.throttledNs() == 0).toList());
-        limitCores = totalNs(throttled) > totalNs(outside) ? limit.cores() : 0;
+        limitCores = totalNs(throttled) > totalNs(outside) ?
+            Collections.max(byLimit.keySet(), Comparator.comparingLong(limit -> totalNs(byLimit.get(limit)))).cores() : 0;
         pauses = join(Stream.concat(throttled.stream(), outside.stream()));
         join(pauses.stream().map(pause -> new Pause(pause.reachStartNs(), pause.reachEndNs())))
             .forEach(reach -> reaches.put(reach.startNs(), reach.endNs()));
@@ -59,6 +64,10 @@ public final class MachinePauses {
         longestNs = pauses.stream()
             .collect(Collectors.groupingBy(pause -> reaches.floorKey(pause.startNs()), Collectors.summingLong(Pause::lengthNs)))
             .values().stream().reduce(0L, Math::max);
+    }
+
+    private static Pause throttledPause(final LateWakeUp wakeUp, final CpuLimit limit) {
+        return new Pause(wakeUp.wokeNs() - limit.pauseNs(wakeUp.throttledNs(), wakeUp.wokeNs() - wakeUp.dueNs()), wakeUp.wokeNs());
     }
 
     /** Returns the stretches of time in order, with those that overlap as one. */

@@ -8,13 +8,15 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
  * Watches one measurement for pauses, as jHiccup does: a thread sleeps for 1 ms at a time, and notes when it wakes late. It also notes what may
- * explain that: a collection, a wait for a processor, or the throttling of its control group. It allocates only when its notes outgrow their array.
+ * explain that: a collection, a wait for a processor, or the throttling of a control group. It allocates only when its notes outgrow their array.
  */
 public final class PauseDetector implements AutoCloseable {
     /** Shorter delays are the normal inaccuracy of a timer. */
@@ -23,7 +25,7 @@ public final class PauseDetector implements AutoCloseable {
 
     /** Reading {@code cpu.stat} can take tens of microseconds, so a thread that is on time does it only now and then. */
     private static final int WAKE_UPS_PER_POLL = 4;
-    private static final int FIELDS = 5;
+    private static final int FIELDS = 6;
     private static final int NOTES = 8_192;
     private static final long TIMEOUT_NS = TimeUnit.MINUTES.toNanos(1);
     private static final OperatingSystemMXBean SYSTEM = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
@@ -31,9 +33,8 @@ public final class PauseDetector implements AutoCloseable {
     private static final GarbageCollectorMXBean[] COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans().stream()
         .filter(collector -> !collector.getName().endsWith("Cycles")).toArray(GarbageCollectorMXBean[]::new);
 
-    /** Null if the process has no CPU limit. */
-    private final CpuLimit limit;
-    /** The fields of each {@link LateWakeUp}. Owned by the thread until it has ended. */
+    private final List<CpuLimit> limits;
+    /** The fields of each {@link LateWakeUp}, and the position of the limit that throttled it. Owned by the thread until it has ended. */
     private final LongArrayList notes;
     private final long processorBeforeNs = SYSTEM.getProcessCpuTime();
     private final Thread thread;
@@ -42,7 +43,7 @@ public final class PauseDetector implements AutoCloseable {
     private long startNs;
 
     private PauseDetector(final boolean isEnabled) {
-        limit = isEnabled ? CpuLimit.find(Path.of("/")) : null;
+        limits = isEnabled ? CpuLimit.findAll(Path.of("/")) : List.of();
         notes = new LongArrayList(isEnabled ? FIELDS * NOTES : 0, LongArrayList.DEFAULT_NULL_VALUE);
         thread = isEnabled ? Threads.startDaemon("pause-detector", this::run) : null;
     }
@@ -63,14 +64,13 @@ public final class PauseDetector implements AutoCloseable {
 
     private void run() {
         try (KernelCounter queued = new KernelCounter(Path.of("/proc/thread-self/schedstat"), " ");
-            KernelCounter throttled = limit == null ? null : limit.openThrottledTime()) {
-            watch(queued, throttled);
+            Throttling throttling = new Throttling(limits)) {
+            watch(queued, throttling);
         }
     }
 
-    private void watch(final KernelCounter queued, final KernelCounter throttled) {
+    private void watch(final KernelCounter queued, final Throttling throttling) {
         long queuedBeforeNs = queued.read();
-        long throttledBefore = throttled == null ? 0 : throttled.read();
         long collectionsBefore = collections();
         long previousNs = System.nanoTime();
         startNs = previousNs;
@@ -81,18 +81,17 @@ public final class PauseDetector implements AutoCloseable {
             final long queuedNs = queued.read();
             final long collections = collections();
             final boolean isLate = nowNs - previousNs - SLEEP_NS >= LATE_NS_MIN;
-            final boolean isPollDue = throttled != null && (isLate || count % WAKE_UPS_PER_POLL == 0);
-            final long throttledNow = isPollDue ? Math.max(throttledBefore, throttled.read()) : throttledBefore;
-            if (isLate || throttledNow > throttledBefore) {
+            final long throttledNs = isLate || count % WAKE_UPS_PER_POLL == 0 ? throttling.poll() : 0;
+            if (isLate || throttledNs > 0) {
                 notes.addLong(previousNs + SLEEP_NS);
                 notes.addLong(nowNs);
                 notes.addLong(queuedNs == KernelCounter.UNKNOWN ? -1 : queuedNs - queuedBeforeNs);
-                notes.addLong(throttledNow - throttledBefore);
+                notes.addLong(throttledNs);
                 notes.addLong(collections - collectionsBefore);
+                notes.addLong(throttling.limitIndex());
             }
             previousNs = nowNs;
             queuedBeforeNs = queuedNs;
-            throttledBefore = throttledNow;
             collectionsBefore = collections;
         }
     }
@@ -113,13 +112,17 @@ public final class PauseDetector implements AutoCloseable {
         }
         final long endNs = System.nanoTime();
         final double cores = (double) (SYSTEM.getProcessCpuTime() - processorBeforeNs) / (endNs - startNs);
-        final long unitNs = limit == null ? 0 : limit.throttledUnitNs();
         final List<LateWakeUp> wakeUps = new ArrayList<>();
+        final Map<LateWakeUp, CpuLimit> causes = new HashMap<>();
         for (int at = 0; at < notes.size(); at += FIELDS) {
-            wakeUps.add(new LateWakeUp(
-                notes.getLong(at), notes.getLong(at + 1), notes.getLong(at + 2), unitNs * notes.getLong(at + 3), notes.getLong(at + 4) > 0));
+            final LateWakeUp wakeUp =
+                new LateWakeUp(notes.getLong(at), notes.getLong(at + 1), notes.getLong(at + 2), notes.getLong(at + 3), notes.getLong(at + 4) > 0);
+            wakeUps.add(wakeUp);
+            if (wakeUp.throttledNs() > 0) {
+                causes.put(wakeUp, limits.get((int) notes.getLong(at + 5)));
+            }
         }
-        return new MachinePauses(startNs, endNs, cores, limit, wakeUps);
+        return new MachinePauses(startNs, endNs, cores, causes::get, wakeUps);
     }
 
     @Override

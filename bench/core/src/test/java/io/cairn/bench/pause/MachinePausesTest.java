@@ -50,7 +50,7 @@ final class MachinePausesTest {
 
     private MachinePauses pauses(final CpuLimit limit) {
         wakeUps.sort(Comparator.comparingLong(LateWakeUp::dueNs));
-        return new MachinePauses(START_NS, START_NS + PERIODS * PERIOD_NS, 0.5, limit, wakeUps);
+        return new MachinePauses(START_NS, START_NS + PERIODS * PERIOD_NS, 0.5, wakeUp -> limit, wakeUps);
     }
 
     private PauseEffect effect(final CpuLimit limit, final LongUnaryOperator waitNs) {
@@ -157,6 +157,21 @@ final class MachinePausesTest {
         assertEquals(0.5, effect.limitCores());
         assertNull(effect.betweenNs().get("p99"));
         assertTrue(effect.decides("p99"));
+    }
+
+    @Test
+    void shouldCountThePausesOfEveryGroupAndNameTheLimitThatCausedMost() {
+        final CpuLimit own = new CpuLimit(Path.of("own"), true, 60 * MS, PERIOD_NS, 1);
+        final CpuLimit parent = new CpuLimit(Path.of("parent"), true, 70 * MS, PERIOD_NS, 1);
+        inEachPeriod(endNs -> new LateWakeUp(endNs - 55 * MS, endNs - 50 * MS, 0, 5 * MS, false));
+        inEachPeriod(endNs -> new LateWakeUp(endNs - 20 * MS, endNs, 0, 20 * MS, false));
+
+        final PauseEffect effect =
+            new MachinePauses(START_NS, START_NS + PERIODS * PERIOD_NS, 0.5, wakeUp -> wakeUp.throttledNs() == 5 * MS ? own : parent, wakeUps)
+                .effectOn(Latency.of(new long[6], List.of()), List.of(), series -> true);
+
+        assertEquals(0.25, effect.share(), 0.001);
+        assertEquals(0.7, effect.limitCores());
     }
 
     /** One thread calls back to back. Its p99 happens to be higher just after the pauses, but they have met only 200 calls. */

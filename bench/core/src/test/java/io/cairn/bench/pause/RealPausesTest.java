@@ -114,7 +114,7 @@ final class RealPausesTest {
 
     private Finding runLimited(final double cores, final int processors, final int threads) throws IOException {
         assumeTrue(Programs.succeeds(Duration.ofMinutes(1), List.of("taskset", "--version")), "needs Linux and its program taskset");
-        assumeTrue(CpuLimit.find(Path.of("/")) == null, "the test itself has a CPU limit");
+        assumeTrue(CpuLimit.findAll(Path.of("/")).isEmpty(), "the test itself has a CPU limit");
         createGroup(Math.round(cores * PERIOD_US));
         start(List.of("taskset", "-c", firstProcessors(processors)), Integer.toString(threads), "1", group.toString());
         assertEquals(0, Programs.await(child, Duration.ofMinutes(2)), Files.readString(directory.resolve("err")));

@@ -2,6 +2,7 @@ package io.cairn.bench.peers.capacity;
 
 import io.cairn.bench.cli.BenchException;
 import io.cairn.bench.cli.Failures;
+import io.cairn.wal.platform.ControlGroup;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,8 +14,6 @@ import java.util.List;
  * Limits the memory of child processes, including their page cache, through a cgroup nested in this process's own. The cgroup is removed on close.
  */
 final class MemoryLimit implements AutoCloseable {
-    private static final Path ROOT = Path.of("/sys/fs/cgroup");
-
     private final Path group;
     private final Thread cleanup = new Thread(this::removeQuietly, "cgroup-cleanup");
 
@@ -26,11 +25,10 @@ final class MemoryLimit implements AutoCloseable {
     MemoryLimit(final String name, final long bytes) {
         Path made = null;
         try {
-            final List<String[]> lines = Files.readAllLines(Path.of("/proc/self/cgroup")).stream().map(line -> line.split(":", 3)).toList();
-            final String[] version1 = lines.stream().filter(parts -> "memory".equals(parts[1])).findFirst().orElse(null);
-            final Path own = version1 != null ? Path.of(ROOT + "/memory" + version1[2]) : Path.of(ROOT + lines.get(lines.size() - 1)[2]);
-            made = Files.createDirectory(own.resolve("cairn-bench-" + ProcessHandle.current().pid() + "-" + name));
-            Files.writeString(made.resolve(version1 != null ? "memory.limit_in_bytes" : "memory.max"), Long.toString(bytes));
+            final ControlGroup own = ControlGroup.of(Path.of("/"), "memory").stream().findFirst()
+                .orElseThrow(() -> new IOException("no control groups are mounted"));
+            made = Files.createDirectory(own.directory().resolve("cairn-bench-" + ProcessHandle.current().pid() + "-" + name));
+            Files.writeString(made.resolve(own.isVersion2() ? "memory.max" : "memory.limit_in_bytes"), Long.toString(bytes));
         } catch (final IOException ex) {
             if (made != null) {
                 made.toFile().delete();

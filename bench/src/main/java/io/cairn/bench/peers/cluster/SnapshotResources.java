@@ -4,6 +4,7 @@ import com.sun.management.HotSpotDiagnosticMXBean;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.engine.config.ProcessLimits;
+import io.cairn.wal.platform.KernelFiles;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,20 +28,12 @@ record SnapshotResources(long memoryBytes, long directBytes, long diskBytes, boo
 
     static SnapshotResources measure(final Path directory) {
         try {
-            return new SnapshotResources(Math.min(availableBytes(), ProcessLimits.current().freeBytes()), directBytesMax(),
+            final long availableBytes = KernelFiles.meminfoBytes(Path.of("/"), "MemAvailable");
+            return new SnapshotResources(Math.min(availableBytes, ProcessLimits.current().freeBytes()), directBytesMax(),
                 Files.getFileStore(directory).getUsableSpace(), "tmpfs".equals(MachineFacts.fileSystem(directory)));
         } catch (final IOException ex) {
             throw new UncheckedIOException(ex);
         }
-    }
-
-    private static long availableBytes() throws IOException {
-        final Path file = Path.of("/proc/meminfo");
-        if (!Files.isReadable(file)) {
-            return Long.MAX_VALUE;
-        }
-        return Files.readAllLines(file).stream().filter(line -> line.startsWith("MemAvailable:"))
-            .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10).findFirst().orElse(Long.MAX_VALUE);
     }
 
     /** Returns the JVM's direct memory limit, which defaults to the maximum heap size. */

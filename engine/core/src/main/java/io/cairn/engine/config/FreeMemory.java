@@ -1,13 +1,13 @@
 package io.cairn.engine.config;
 
+import io.cairn.wal.platform.ControlGroup;
+
 import java.nio.file.Path;
 import java.util.List;
 
 import static io.cairn.engine.config.ProcessLimits.UNLIMITED;
-import static io.cairn.engine.config.ProcessLimits.lines;
-import static io.cairn.engine.config.ProcessLimits.meminfoBytes;
-import static io.cairn.engine.config.ProcessLimits.readFirstNumber;
-import static io.cairn.engine.config.ProcessLimits.statistic;
+import static io.cairn.wal.platform.KernelFiles.meminfoBytes;
+import static io.cairn.wal.platform.KernelFiles.statistic;
 
 /**
  * Reads how much more memory this process can take before Linux kills it or holds it back. Swap does not count, because the kernel may never use it,
@@ -15,38 +15,32 @@ import static io.cairn.engine.config.ProcessLimits.statistic;
  */
 final class FreeMemory {
     private final Path system;
-    private final List<Path> groups;
+    private final List<ControlGroup> groups;
 
     /** @param system the directory that contains {@code proc} and {@code sys}. */
     FreeMemory(final Path system) {
         this.system = system;
-        groups = ProcessLimits.cgroupDirectories(
-            system, lines(system.resolve("proc/self/cgroup")), lines(system.resolve("proc/self/mountinfo")), "memory");
+        groups = ControlGroup.of(system, "memory");
     }
 
     /** Returns the least that the machine or a cgroup has left, counting cached files as free. If unknown, it is {@link ProcessLimits#UNLIMITED}. */
     long bytes() {
-        long bytes = meminfoBytes(system, "MemAvailable:");
-        for (final Path group : groups) {
-            final List<String> statistics = lines(group.resolve("memory.stat"));
-            final long cachedBytes = total(statistics, "inactive_file") + total(statistics, "active_file") + total(statistics, "slab_reclaimable");
-            final long version1Limit = statistic(statistics, "hierarchical_memory_limit", UNLIMITED);
-            final long version1BothLimit = statistic(statistics, "hierarchical_memsw_limit", UNLIMITED);
-            final long version2Limit = Math.min(readFirstNumber(group.resolve("memory.max")), readFirstNumber(group.resolve("memory.high")));
-            bytes = Math.min(bytes, left(version1Limit, group.resolve("memory.usage_in_bytes"), cachedBytes));
-            bytes = Math.min(bytes, left(version1BothLimit, group.resolve("memory.memsw.usage_in_bytes"), cachedBytes));
-            bytes = Math.min(bytes, left(version2Limit, group.resolve("memory.current"), cachedBytes));
+        long bytes = meminfoBytes(system, "MemAvailable");
+        for (final ControlGroup group : groups) {
+            final long limitBytes = group.memoryLimitBytes();
+            // The limit of version 1 for memory and swap together is never the only one.
+            if (limitBytes != UNLIMITED) {
+                final List<String> statistics = group.memoryStatistics();
+                final long cachedBytes = group.cachedFileBytes(statistics) + statistic(statistics, "slab_reclaimable", 0);
+                final long withSwapBytes = statistic(statistics, "hierarchical_memsw_limit", UNLIMITED);
+                bytes = Math.min(bytes, left(limitBytes, group.memoryUsedBytes(), cachedBytes));
+                bytes = Math.min(bytes, left(withSwapBytes, group.number("memory.memsw.usage_in_bytes"), cachedBytes));
+            }
         }
         return bytes;
     }
 
-    /** Version 1 has a separate line that includes the subgroups. */
-    private static long total(final List<String> statistics, final String name) {
-        return statistic(statistics, "total_" + name, statistic(statistics, name, 0));
-    }
-
-    private static long left(final long limitBytes, final Path usage, final long cachedBytes) {
-        final long usedBytes = limitBytes == UNLIMITED ? UNLIMITED : readFirstNumber(usage);
-        return usedBytes == UNLIMITED ? limitBytes : Math.max(0, limitBytes - Math.max(0, usedBytes - cachedBytes));
+    static long left(final long limitBytes, final long usedBytes, final long cachedBytes) {
+        return limitBytes == UNLIMITED || usedBytes == UNLIMITED ? limitBytes : Math.max(0, limitBytes - Math.max(0, usedBytes - cachedBytes));
     }
 }

@@ -1,9 +1,8 @@
 package io.cairn.engine.storage;
 
-import java.io.FileInputStream;
+import io.cairn.wal.platform.MountEntry;
+
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -16,10 +15,6 @@ import java.nio.file.Path;
  * @param device may differ after a remount.
  */
 record Mount(String point, String root, String device) {
-    private static final String TABLE = "/proc/self/mountinfo";
-    private static final int DEVICE_FIELD = 2;
-    private static final int ROOT_FIELD = 3;
-    private static final int POINT_FIELD = 4;
     private static final int LINKS_MAX = 40;
     /** A system that does not tell has all paths on this mount. */
     private static final Mount UNKNOWN = new Mount("/", "/", "");
@@ -27,7 +22,7 @@ record Mount(String point, String root, String device) {
     static Mount of(final Path path) {
         try {
             final Path existing = nearestExisting(path);
-            final Mount listed = find(readTable(), RecordedPath.textOf(existing));
+            final Mount listed = find(RecordedPath.textOf(existing));
             return listed != null ? listed : ofDevice(existing);
         } catch (final IOException | UnsupportedOperationException unknown) {
             return UNKNOWN;
@@ -60,26 +55,14 @@ record Mount(String point, String root, String device) {
         return at.toRealPath();
     }
 
-    private static String readTable() {
-        try (InputStream table = new FileInputStream(TABLE)) {
-            return new String(table.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (final IOException none) {
-            return "";
-        }
-    }
-
     /** Returns the last of the deepest mounts at or above a real path, or null if the table has none. */
-    static Mount find(final String table, final String path) {
+    private static Mount find(final String path) {
         final String below = escape(path).concat("/");
         Mount found = null;
-        for (final String line : table.split("\n")) {
-            final String[] fields = line.split(" ", POINT_FIELD + 2);
-            if (fields.length > POINT_FIELD) {
-                final String point = fields[POINT_FIELD];
-                final boolean isAbove = "/".equals(point) || below.startsWith(point.concat("/"));
-                if (isAbove && (found == null || point.length() >= found.point.length())) {
-                    found = new Mount(point, fields[ROOT_FIELD], fields[DEVICE_FIELD]);
-                }
+        for (final MountEntry entry : MountEntry.table(Path.of("/"))) {
+            final boolean isAbove = "/".equals(entry.point()) || below.startsWith(entry.point().concat("/"));
+            if (isAbove && (found == null || entry.point().length() >= found.point.length())) {
+                found = new Mount(entry.point(), entry.root(), entry.device());
             }
         }
         return found;

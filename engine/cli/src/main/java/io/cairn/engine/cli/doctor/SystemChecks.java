@@ -4,13 +4,14 @@ import io.cairn.engine.JvmFlags;
 import io.cairn.engine.cli.doctor.DoctorCommand.Finding;
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.net.driver.DriverDirectory;
+import io.cairn.wal.io.UnpackDirectory;
+import io.cairn.wal.platform.KernelFiles;
+import io.cairn.wal.platform.OpenFileLimit;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.SystemUtil;
 
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,6 @@ final class SystemChecks {
     private static final long MAP_COUNT_MIN = 65_530;
     private static final long FREE_BYTES_MIN = 1L << 30;
     private static final int CORES_MIN = 2;
-    private static final int TEXT_BYTES_MAX = 64 * 1024;
 
     private final Path systemRoot;
     private final Path directory;
@@ -114,8 +114,7 @@ final class SystemChecks {
     }
 
     private OptionalLong meminfo(final String name) {
-        return readText("proc/meminfo").orElse("").lines().filter(line -> line.startsWith(name + ":"))
-            .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")) << 10).findFirst();
+        return present(KernelFiles.meminfoBytes(systemRoot, name));
     }
 
     private void checkHugePages() {
@@ -148,12 +147,10 @@ final class SystemChecks {
     }
 
     private void checkOpenFiles() {
-        for (final String line : readText("proc/self/limits").orElse("").split("\n")) {
-            if (line.startsWith("Max open files")) {
-                final String soft = line.substring("Max open files".length()).strip().split("\\s+")[0];
-                final boolean isOk = "unlimited".equals(soft) || Long.parseLong(soft) >= OPEN_FILES_MIN;
-                addFinding("open files", soft, isOk, "ulimit -n 65536: every segment and every client needs a file descriptor");
-            }
+        final long limit = OpenFileLimit.read(systemRoot);
+        if (limit != OpenFileLimit.UNKNOWN) {
+            addFinding("open files", limit == KernelFiles.NONE ? "unlimited" : Long.toString(limit), limit >= OPEN_FILES_MIN,
+                "ulimit -n 65536: every segment and every client needs a file descriptor");
         }
     }
 
@@ -181,30 +178,20 @@ final class SystemChecks {
 
     private void checkTemporaryDirectory() {
         final Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
-        String options = "";
-        for (final String line : readText("proc/self/mounts").orElse("").split("\n")) {
-            final String[] fields = line.split(" ");
-            final boolean isEnclosingMount = fields.length > 3 && temporary.startsWith(fields[1]);
-            if (isEnclosingMount && (options.isEmpty() || !"/".equals(fields[1]))) {
-                options = fields[3];
-            }
-        }
-        final boolean isOk = !List.of(options.split(",")).contains("noexec") && Files.isWritable(temporary);
-        addFinding("temporary files", temporary.toString(), isOk,
-            "-Djava.io.tmpdir=DIR in CAIRN_JVM_OPTS with a writable DIR not mounted noexec: native libraries are unpacked and loaded there");
+        final String fault = UnpackDirectory.fault(temporary);
+        addFinding("temporary files", temporary.toString(), fault == null,
+            "-Djava.io.tmpdir=DIR in CAIRN_JVM_OPTS: native libraries are unpacked and loaded there, but " + fault);
     }
 
     private Optional<String> readText(final String path) {
-        // Use one large read. Files.readString starts with a single byte if a /proc file reports size 0, and a sysctl file then returns EOF.
-        try (InputStream stream = Files.newInputStream(systemRoot.resolve(path))) {
-            return Optional.of(new String(stream.readNBytes(TEXT_BYTES_MAX), StandardCharsets.UTF_8).strip());
-        } catch (final IOException ex) {
-            return Optional.empty();
-        }
+        return Optional.of(KernelFiles.text(systemRoot.resolve(path))).filter(text -> !text.isEmpty());
     }
 
     private OptionalLong readNumber(final String path) {
-        final Optional<String> text = readText(path);
-        return text.isPresent() && text.get().matches("\\d{1,18}") ? OptionalLong.of(Long.parseLong(text.get())) : OptionalLong.empty();
+        return present(KernelFiles.number(systemRoot.resolve(path)));
+    }
+
+    private static OptionalLong present(final long number) {
+        return number == KernelFiles.NONE ? OptionalLong.empty() : OptionalLong.of(number);
     }
 }
