@@ -16,6 +16,7 @@ import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -74,6 +75,16 @@ final class CheckHistoryTest {
         final Path file = Files.writeString(directory.resolve("saved"), '\uFEFF' + GOOD.replace("\n", "\r\n"), Charset.forName(charset));
         assertEquals(0, execute(List.of("check-history", file.toString())), err::toString);
         assertTrue(out.toString().startsWith("linearizable: 6 operations on 2 keys"), out.toString());
+    }
+
+    @Test
+    void shouldRefuseAKeyInAnotherEncodingButReadAnEscapedReplacementCharacter() throws IOException {
+        final Path file = Files.writeString(directory.resolve("saved"), GOOD.replace("\"n\"", "\"é\""), StandardCharsets.ISO_8859_1);
+        assertEquals(1, execute(List.of("check-history", file.toString())));
+        assertTrue(err.toString().contains("line 7: not valid UTF-8"), err.toString());
+
+        final Operation operation = HistoryFile.read(new StringReader(BAD_LINE.replace("\"k\"", "\"\\ufffd\""))).get(0);
+        assertEquals(List.of(operation), HistoryFile.read(new StringReader(HistoryFile.line(operation))));
     }
 
     @Test
