@@ -52,7 +52,9 @@ final class CellRows implements RowReader {
             throw new IOException("there are " + count + " cells, but only a key and a value can be loaded; remove the others, or quote a value " +
                 "that contains the separator");
         }
-        if (count == 1 && cells.get(0).isBlank()) {
+        // Excel names the separator in a first line such as "sep=;".
+        final boolean namesSeparator = lines.lineNumber() == 1 && count == 2 && "sep=".equals(cells.get(0)) && cells.get(1).isEmpty();
+        if (namesSeparator || count == 1 && cells.get(0).isBlank()) {
             key.clear();
             value.clear();
             return true;

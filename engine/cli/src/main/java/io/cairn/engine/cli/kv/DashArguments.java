@@ -38,12 +38,15 @@ public final class DashArguments {
             arguments(command).stream().allMatch(DashArguments::isGiven)) {
             return Optional.empty();
         }
-        final Optional<byte[]> unknown = command.getUnmatchedArguments().stream().filter(word -> word.startsWith("-")).findFirst()
-            .map(Arguments::encode);
-        final List<String> similar = failure instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
-        final String suggestion = similar.isEmpty() ? "" : " (did you mean " + similar.get(0) + "?)";
-        return unknown.map(word -> "unknown option '" + Escapes.abbreviate(word, 0, word.length) + "'" + suggestion + "; " + REMEDY)
-            .or(() -> lacksArgument && isCutShort(command) ? Optional.of(failure.getMessage() + "; " + REMEDY) : Optional.empty());
+        final Optional<String> unknown = command.getUnmatchedArguments().stream().filter(word -> word.startsWith("-")).findFirst();
+        if (unknown.isEmpty()) {
+            return lacksArgument && isCutShort(command) ? Optional.of(failure.getMessage() + "; " + REMEDY) : Optional.empty();
+        }
+        final List<String> similar = failure instanceof UnmatchedArgumentException unmatched && unknown.get().matches("--[a-z].*") ?
+            unmatched.getSuggestions() : List.of();
+        final byte[] word = Arguments.encode(unknown.get());
+        return Optional.of("unknown option '" + Escapes.abbreviate(word, 0, word.length) + "'" +
+            (similar.isEmpty() ? "" : " (did you mean " + similar.get(0) + "?)") + "; " + REMEDY);
     }
 
     /** Returns true if a {@code kv} command has some of its arguments, but lacks one that has no default. */

@@ -74,7 +74,8 @@ final class TabRows implements RowReader {
 
     /** Refuses quotes as only a spreadsheet writes them. A value that is merely quoted may be a JSON string. */
     private void checkForCells(final byte[] line, final int start, final int tab, final int end) throws IOException {
-        if (isQuoted(line, start, tab) || isQuoted(line, tab + 1, end) && hasDoubledQuote(line, tab + 2, end - 1)) {
+        final boolean isValueCell = isQuoted(line, tab + 1, end) && (lines.tabCount() > 1 || hasDoubledQuote(line, tab + 2, end - 1));
+        if (isValueCell || isQuoted(line, start, tab)) {
             throw new IOException("'" + Escapes.abbreviate(line, start, end - start) + "' has quoted cells; " + QUOTES_REMEDY);
         }
         if (firstQuotedLine == 0 && tab + 1 < end && line[tab + 1] == '"') {

@@ -117,6 +117,7 @@ final class SavedFilesTest {
     void shouldReadCellsAsSpreadsheetsSaveThem() throws IOException {
         assertEquals(List.of("a=1", "b;=say \"hi\"\n\nbye", "c=", "d=5\" disk"),
             rows("a;1;;\r\n\uFEFF\"b;\";\"say \"\"hi\"\"\n\r\nbye\"\r\n;;\r\nc;\r\nd;5\" disk", Separator.SEMICOLON));
+        assertEquals(List.of("a=1", "sep=="), rows("sep=,\r\na,1\r\nsep=,\r\n", Separator.COMMA));
         final String longValue = "v\u00F6".repeat(100_000);
         assertEquals(List.of("a=" + longValue, "b=2"), rows("a," + longValue + "\nb,2\n", Separator.COMMA));
     }
@@ -181,6 +182,7 @@ final class SavedFilesTest {
         assertRefused("use --cells=tab if it continues a quoted cell", "a\t\"1\n2\"\n", null);
         assertRefused("has quoted cells; use --cells=tab", "\"a\"\t1\n", null);
         assertRefused("has quoted cells; use --cells=tab", "a\t\"say \"\"hi\"\"\"\n", null);
+        assertRefused("has quoted cells; use --cells=tab", "a\t\"1\t2\"\n", null);
         assertRefused("there are 3 cells", "a,1,x,\n", Separator.COMMA);
         assertRefused("does not end with one", "a,\"1\nb,2\n", Separator.COMMA);
         assertRefused("does not end with one", "a,\"1\"2\n", Separator.COMMA);
