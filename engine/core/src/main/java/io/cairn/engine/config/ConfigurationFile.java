@@ -54,23 +54,34 @@ public final class ConfigurationFile {
      * @throws ConfigException if the file is missing or unreadable; the message names the file, the line if known, and the remedy.
      */
     public static ConfigurationFile read(final Path path) {
-        final RecordingProperties properties = new RecordingProperties();
         try {
-            final String text = SavedText.read(path, CHARS_MAX);
-            properties.load(new StringReader(LiteralBackslashes.escape(text)));
-            properties.allValues.forEach(ConfigurationFile::requireDecoded);
-            return new ConfigurationFile(path, properties, unescaped(text));
+            return parse(path, SavedText.read(path, CHARS_MAX));
         } catch (final NoSuchFileException ex) {
             throw new ConfigException("configuration file " + path + " does not exist");
-        } catch (final IOException | IllegalArgumentException ex) {
-            throw new ConfigException("configuration file " + path + " cannot be read: " + ex.getMessage());
+        } catch (final IOException ex) {
+            throw unreadable(path, ex.getMessage());
         }
     }
 
-    private static void requireDecoded(final String name, final List<String> values) {
-        final String setting = name + "=" + values.get(values.size() - 1);
-        if (setting.indexOf('\uFFFD') >= 0) {
-            throw new IllegalArgumentException("'" + setting.replace('\uFFFD', '?') + "' is not valid UTF-8; save the file as UTF-8");
+    /** Like {@link #read}, for text that is already decoded. The path only names it in messages. */
+    public static ConfigurationFile parse(final Path path, final String text) {
+        final RecordingProperties properties = new RecordingProperties();
+        try {
+            properties.load(new StringReader(LiteralBackslashes.escape(text)));
+            properties.stringPropertyNames().forEach(name -> requireDecoded(name, properties.getProperty(name)));
+            return new ConfigurationFile(path, properties, unescaped(text));
+        } catch (final IOException | IllegalArgumentException ex) {
+            throw unreadable(path, ex.getMessage());
+        }
+    }
+
+    private static ConfigException unreadable(final Path path, final String reason) {
+        return new ConfigException("configuration file " + path + " cannot be read: " + reason);
+    }
+
+    private static void requireDecoded(final String name, final String value) {
+        if ((name + WrittenValue.withoutComment(value)).indexOf('\uFFFD') >= 0) {
+            throw new IllegalArgumentException("'" + (name + "=" + value).replace('\uFFFD', '?') + "' is not valid UTF-8; save the file as UTF-8");
         }
     }
 
@@ -99,6 +110,11 @@ public final class ConfigurationFile {
             }
         });
         return warnings;
+    }
+
+    /** Returns every value that the file gives a key, in order, including any quotes and comments. */
+    public List<String> rawValues(final String name) {
+        return List.copyOf(properties.allValues.getOrDefault(name, List.of()));
     }
 
     /** Returns the raw value, including any quotes and comment, or null if the key is absent. */

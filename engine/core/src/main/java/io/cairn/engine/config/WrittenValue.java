@@ -32,6 +32,15 @@ final class WrittenValue {
         return meant;
     }
 
+    /** Returns the value without quotes or a comment, or all of it if it is malformed. */
+    static String withoutComment(final String written) {
+        try {
+            return read(written, false);
+        } catch (final IllegalArgumentException reportedWhenRead) {
+            return written;
+        }
+    }
+
     /** Trims white space, including the non-breaking and zero-width spaces that come with text copied from a web page. */
     private static String trim(final String text) {
         int start = 0;

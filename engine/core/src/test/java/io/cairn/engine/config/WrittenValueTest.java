@@ -118,6 +118,7 @@ final class WrittenValueTest {
             assertEquals("os", read("\uFEFF# joined files\n\uFEFF" + text, charset).text(ConfigKeys.DURABILITY));
         }
         assertEquals("os", read("# Gr\u00F6\u00DFe \u00E9\n" + text, ISO_8859_1).text(ConfigKeys.DURABILITY));
+        assertEquals("os", read("durability=os # caf\u00E9\n", ISO_8859_1).text(ConfigKeys.DURABILITY));
     }
 
     private void assertUnreadable(final String reason, final String text, final Charset charset) {
@@ -128,6 +129,7 @@ final class WrittenValueTest {
     @Test
     void shouldRefuseASettingThatItCannotDecode() {
         assertUnreadable("'wal.dir=/K?ln' is not valid UTF-8; save the file as UTF-8", "durability=os\nwal.dir=/K\u00F6ln\n", ISO_8859_1);
+        assertUnreadable("'wal.dir=\"/a #?\"' is not valid UTF-8", "wal.dir=\"/a #\u00F6\"", ISO_8859_1);
         assertUnreadable("it is not text in UTF-8, or in UTF-16 with a byte-order mark", "durability=os\n", UTF_16LE);
         assertUnreadable("it is longer than 4194304 characters", "#\n".repeat(3 << 20), UTF_8);
     }
