@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.directory.HeldSpace;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
@@ -8,11 +9,10 @@ import org.agrona.MutableDirectBuffer;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
@@ -132,23 +132,19 @@ final class OpenChain implements AutoCloseable {
     }
 
     private void checkSpace() {
-        final List<SnapshotManifest> open;
+        final Map<String, Long> openBytes = new HashMap<>();
         lock.lock();
         try {
-            open = elements.values().stream().map(Element::manifest).toList();
+            elements.forEach((name, element) -> openBytes.put(name, element.manifest.lengthBytes()));
         } finally {
             lock.unlock();
         }
-        final long freeBytes = open.isEmpty() ? Long.MAX_VALUE : io.usableSpaceBytes(dir);
-        if (freeBytes / 2 < open.stream().mapToLong(SnapshotManifest::lengthBytes).sum()) {
-            final Set<String> present = new HashSet<>(io.list(dir));
-            final long deletedBytes = open.stream().filter(each -> !present.contains(each.name())).mapToLong(SnapshotManifest::lengthBytes).sum();
-            if (deletedBytes > 0) {
-                isUrgent = true;
-            }
-            if (deletedBytes > freeBytes && holds == SnapshotCopy.Holds.NONE) {
-                revoke();
-            }
+        final HeldSpace space = HeldSpace.measure(io, dir, openBytes);
+        if (space.deletedBytes() > 0) {
+            isUrgent = true;
+        }
+        if (space.isNeededByNode() && holds == SnapshotCopy.Holds.NONE) {
+            revoke();
         }
     }
 

@@ -90,11 +90,27 @@ record JudgedLog(
         return judge(storageIo, dir, new SegmentDirectory(storageIo, dir, files.clusterId, false), files.metadata, coveredIndex);
     }
 
+    /**
+     * Lists the files. A real directory is read in pieces, so a segment that gets its final name meanwhile can be missed under both names. The next
+     * listing then differs.
+     */
+    private static List<String> list(final StorageIo storageIo, final Path dir) {
+        List<String> names = storageIo.list(dir);
+        for (int count = 1; storageIo.isSystem() && count < JUDGEMENTS_MAX; count++) {
+            final List<String> again = storageIo.list(dir);
+            if (again.equals(names)) {
+                break;
+            }
+            names = again;
+        }
+        return names;
+    }
+
     private static JudgedLog judge(
         final StorageIo storageIo, final Path dir, final SegmentDirectory directory, final LogMetadata metadata, final long coveredIndex) {
         final RecoveredLog log = new RecoveredLog(metadata, directory);
         try {
-            log.addFiles(storageIo.list(dir));
+            log.addFiles(list(storageIo, dir));
             final RecoveryReport report = new RecoveryReport();
             final LogJudgement judgement = new LogJudgement(metadata, directory, log, report, coveredIndex, true);
             final WalException refusal = judgement.judge();

@@ -19,7 +19,7 @@ import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.node.LibraryVersions;
 import io.cairn.engine.node.backup.restore.ReadPoint;
 import io.cairn.engine.node.events.ApiEvents;
-import io.cairn.engine.readonly.StoppedNode;
+import io.cairn.engine.readonly.ReadOnlyNode;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.threads.Threads;
 import org.agrona.CloseHelper;
@@ -88,16 +88,20 @@ public final class Cairn implements KeyValueStore {
     }
 
     /**
-     * Opens the key-value store of a stopped or killed single node without changing any file, so it may be on a read-only file system. Any number of
-     * readers can share it, also in other processes; they and a writer refuse each other. Keys expire as in a running node. Writes fail with
-     * {@code READ_ONLY}. No thread is started, and the caller must close the store.
+     * Opens the key-value store of a running, stopped or killed single node without changing any file, so it may be on a read-only file system. It
+     * shows one state, with every write that was acknowledged before the call, and under {@code durability=group} with none that a crash could undo.
+     * For a newer state, open it again. Keys expire as in a running node, and writes fail with {@code READ_ONLY}. The caller must close the store.
+     *
+     * <p>It takes no lock, so a writer on this machine may run, start or stop meanwhile. It keeps the files of one snapshot open, and so their disk
+     * space after the writer has deleted them. If those take more than the volume has free, a daemon thread closes them, and reads then throw an
+     * {@link EngineException}.
      *
      * <p>The log after the last snapshot is replayed into memory. The pages that it changes may fill three quarters of {@code state.cache.size}.
      *
      * <p>The directory may also be a backup, of a node or a cluster; {@link Backup#openUntil} reads it at an earlier point.
      *
      * @throws EngineException if there is no such store, or the log changes more than that.
-     * @throws io.cairn.wal.io.StorageException of kind {@code LOCKED} if a writer has the directory open.
+     * @throws io.cairn.wal.io.StorageException of kind {@code LOCKED} on Windows, where readers and a writer refuse each other.
      * @throws io.cairn.wal.WalException if the log is damaged so that a writable open would refuse it; see {@link #salvage}.
      */
     public static KeyValueStore openReadOnly(final EngineContext context) {
@@ -106,7 +110,7 @@ public final class Cairn implements KeyValueStore {
 
     /**
      * Like {@link #openReadOnly(EngineContext)}, but reads as much of a damaged directory as it can verify. The store may lack acknowledged
-     * writes. A read of a lost key throws, and {@link KeyValueStore#exportTo} leaves those keys out.
+     * writes. A read of a lost key throws, and {@link KeyValueStore#exportTo} leaves those keys out. A salvage and a writer refuse each other.
      *
      * @param onWarning receives one line for each piece of damage, each lost range of keys, and each run of entries that is missing or not applied.
      */
@@ -120,8 +124,8 @@ public final class Cairn implements KeyValueStore {
         LibraryVersions.checkCompression();
         JvmFlags.check();
         final NodeSettings settings = context.conclude();
-        final StoppedNode node =
-            StoppedNode.open(settings.dataDirectory(), settings.configuration(), settings.storageIo(), settings.epochClock(), isSalvaging, until);
+        final ReadOnlyNode node =
+            ReadOnlyNode.open(settings.dataDirectory(), settings.configuration(), settings.storageIo(), settings.epochClock(), isSalvaging, until);
         node.onWarning(onWarning);
         settings.configuration().inputWarnings().forEach(ApiEvents::onReadOnlyWarning);
         return EmbeddedKeyValueStore.readOnly(node, node);

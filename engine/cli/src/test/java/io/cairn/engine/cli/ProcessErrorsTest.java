@@ -91,7 +91,10 @@ class ProcessErrorsTest {
             assertEquals("OK\tindex=2", holder.readLine());
             final String line = "cairn: " + data + ": the directory is in use by process " + holder.process().pid() +
                 "; stop that process, or choose another directory";
-            assertEquals(line, CliRun.refusal(1, "kv", "get", "a", "--data-dir", data.toString()));
+            assertEquals("b\n", CliRun.success("kv", "get", "a", "--data-dir", data.toString()).out);
+            assertEquals("a\tb\n", CliRun.success("kv", "scan", "--data-dir", data.toString()).out);
+            assertTrue(CliRun.success("kv", "tables", "--data-dir", data.toString()).out.contains("default"));
+            assertTrue(CliRun.success("export", "--data-dir", data.toString(), dir.resolve("export").toString()).out.contains(" rows=1 "));
             assertEquals(line, CliRun.refusal(1, "kv", "load", lines(1).toString(), "--data-dir", data.toString()));
             assertEquals(line, CliRun.refusal(1, "snapshot", "take", data.toString()));
             final String replay = CliRun.refusal(1, "wal", "replay", data.toString());

@@ -1,2 +1,2 @@
-/** Reads the directory of a stopped node without changing it. This package is internal. */
+/** Reads the directory of a running or stopped node without changing it. This package is internal. */
 package io.cairn.engine.readonly;

@@ -30,6 +30,7 @@ public final class LogReplayContext {
     private long to = Long.MAX_VALUE;
     private boolean isSalvaging;
     private boolean allowsLostPages;
+    private boolean allowsWriter;
 
     /** Creates a context that replays the entire log through the built-in state machine. */
     public LogReplayContext() {
@@ -126,5 +127,19 @@ public final class LogReplayContext {
 
     boolean allowsLostPages() {
         return allowsLostPages;
+    }
+
+    /**
+     * Accepts the directory of a single node that is running. What that node deletes meanwhile shows as damage.
+     *
+     * @hidden
+     */
+    public LogReplayContext allowWriter() {
+        allowsWriter = true;
+        return this;
+    }
+
+    boolean allowsWriter() {
+        return allowsWriter;
     }
 }

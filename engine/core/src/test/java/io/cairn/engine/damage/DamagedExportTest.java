@@ -11,7 +11,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.export.ExportReader;
 import io.cairn.engine.fixture.Parity;
-import io.cairn.engine.readonly.StoppedNode;
+import io.cairn.engine.readonly.ReadOnlyNode;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.wal.LogReader;
@@ -160,7 +160,7 @@ final class DamagedExportTest {
         final EffectiveConfiguration configuration =
             EffectiveConfiguration.builder().set("state.cache.size", hasSmallCache ? "1m" : "32m").conclude();
         final List<String> warnings = new ArrayList<>();
-        try (StoppedNode node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, false)) {
+        try (ReadOnlyNode node = ReadOnlyNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, false)) {
             node.onWarning(warnings::add);
             return new Outcome(export(EmbeddedKeyValueStore.readOnly(node, null)), warnings, null);
         } catch (final EngineException | WalException | SnapshotException | StorageException refusal) {

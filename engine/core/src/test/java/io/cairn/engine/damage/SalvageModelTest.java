@@ -5,7 +5,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.damage.ChainDamage.Target;
 import io.cairn.engine.export.ExportReader;
 import io.cairn.engine.export.Exporter;
-import io.cairn.engine.readonly.StoppedNode;
+import io.cairn.engine.readonly.ReadOnlyNode;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.salvage.KeySpan;
 import io.cairn.fsm.salvage.Losses;
@@ -118,7 +118,7 @@ final class SalvageModelTest {
 
     static Salvaged salvage(final Path dir) throws IOException {
         final EffectiveConfiguration configuration = EffectiveConfiguration.builder().conclude();
-        try (StoppedNode node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, true);
+        try (ReadOnlyNode node = ReadOnlyNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, true);
             Version version = node.open(0)) {
             final ByteArrayOutputStream out = new ByteArrayOutputStream();
             final long index = Exporter.write(version, out, () -> { }).index();

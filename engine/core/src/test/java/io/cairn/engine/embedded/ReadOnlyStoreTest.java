@@ -91,6 +91,10 @@ final class ReadOnlyStoreTest {
         return dir.resolve(name);
     }
 
+    private static KeyValueStore salvage(final Path data) {
+        return Cairn.salvage(context(data), warning -> { });
+    }
+
     private static void assertRefused(final Class<? extends RuntimeException> type, final String expected, final Executable action) {
         final String message = assertThrows(type, action).getMessage();
         assertTrue(message.contains(expected), message);
@@ -113,13 +117,13 @@ final class ReadOnlyStoreTest {
 
     @Test
     @Tag("full")
-    void shouldShareTheDirectoryBetweenProcessesButNotWithAWriter() throws IOException, InterruptedException {
+    void shouldShareTheDirectoryBetweenProcessesAndLetAWriterStart() throws IOException, InterruptedException {
         final Path data = unpack("a68ef3c3", "killed");
         final Map<Path, String> before = files(data);
         final List<Process> readers = new ArrayList<>();
         final List<String> hashes = new ArrayList<>();
         try {
-            // The second reader has no native code, and so takes another kind of lock.
+            // The second reader has no native code.
             for (final Path temporary : List.of(dir, dir.resolve("killed/machine/none"))) {
                 readers.add(new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                     "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + temporary,
@@ -129,18 +133,17 @@ final class ReadOnlyStoreTest {
             for (final Process reader : readers) {
                 hashes.add(reader.inputReader().readLine());
             }
+            assertEquals(before, files(data));
+            try (Cairn cairn = Cairn.open(context(data))) {
+                final String hash = Integer.toString(rows(cairn).hashCode());
+                assertEquals(List.of(hash, hash), hashes);
+            }
             for (final Process reader : readers) {
-                assertRefused(StorageException.class, "in use by read-only", () -> Cairn.open(context(data)));
                 reader.getOutputStream().close();
                 assertEquals(0, reader.waitFor());
             }
         } finally {
             readers.forEach(Process::destroyForcibly);
-        }
-        assertEquals(before, files(data));
-        try (Cairn cairn = Cairn.open(context(data))) {
-            final String hash = Integer.toString(rows(cairn).hashCode());
-            assertEquals(List.of(hash, hash), hashes);
         }
     }
 
@@ -152,14 +155,17 @@ final class ReadOnlyStoreTest {
             users.put(2L, "Grace", Duration.ofHours(1));
             cairn.engine().takeSnapshot().join();
             users.put(3L, "Edsger", Duration.ofHours(3));
-            assertRefused(StorageException.class, "in use by process", () -> Cairn.openReadOnly(dir));
-            assertRefused(StorageException.class, "cairn checkpoint", () -> Cairn.openReadOnly(dir));
+            assertRefused(StorageException.class, "in use by process", () -> salvage(dir));
+            assertRefused(StorageException.class, "cairn checkpoint", () -> salvage(dir));
         }
         final AtomicLong nowMs = new AtomicLong(System.currentTimeMillis() + Duration.ofHours(2).toMillis());
         final KeyValueStore store = Cairn.openReadOnly(context(dir).clocks(nowMs::get, System::nanoTime));
         final TypedTable<Long, String> users = store.table("users", KeyCodec.LONG, Codec.STRING);
         Cairn.openReadOnly(dir).close();
-        assertRefused(StorageException.class, "in use by read-only", () -> Cairn.open(context(dir)));
+        try (KeyValueStore salvaged = salvage(dir)) {
+            assertRefused(StorageException.class, "in use by read-only", () -> Cairn.open(context(dir)));
+            assertEquals(store.tableNames(), salvaged.tableNames());
+        }
         assertEquals(Arrays.asList("Ada", null, "Edsger"), users.multiGet(List.of(1L, 2L, 3L)));
         assertEquals(2, users.count());
         assertEquals(List.of(Map.entry(3L, "Edsger")), store.transaction(tx -> users.in(tx).scan(KeyRange.all().reversed().atMost(1))));
@@ -238,9 +244,7 @@ final class ReadOnlyStoreTest {
                 Files.copy(dir.resolve("data/wal").resolve(name), copy.resolve("wal").resolve(name));
             }
         }
-        assertRefused(StorageException.class, "create it as an empty file", () -> Cairn.openReadOnly(copy));
-        Files.createFile(copy.resolve("lock"));
-        Files.createFile(copy.resolve("wal/lock"));
+        assertRefused(StorageException.class, "create it as an empty file", () -> salvage(copy));
         assertThrows(WalException.class, () -> Cairn.openReadOnly(copy));
     }
 }

@@ -7,7 +7,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.readonly.StoppedNode;
+import io.cairn.engine.readonly.ReadOnlyNode;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.snapshot.SnapshotException;
@@ -188,7 +188,7 @@ final class ReaderChecker {
             .set("state.page.size", DrawnSettings.draw(mix).values().getOrDefault("state.page.size", "" + PageDamage.PAGE_BYTES))
             .set("state.cache.size", isSmall ? "" + mix.cachePagesOf(0) * PageDamage.PAGE_BYTES : "64m").conclude();
         final List<String> warnings = new ArrayList<>();
-        try (StoppedNode node = StoppedNode.open(DATA, configuration, io, this::epochMs, false); Version version = node.open(0)) {
+        try (ReadOnlyNode node = ReadOnlyNode.open(DATA, configuration, io, this::epochMs, false); Version version = node.open(0)) {
             node.onWarning(warnings::add);
             return new Outcome(Rows.copyOf(version).withoutExpiring(), warnings, null);
         }

@@ -32,7 +32,7 @@ import java.util.HexFormat;
 @Command(
     name = "export",
     description = "Writes all tables, keys, values and expiry times of one consistent state to a file, for 'cairn import'.",
-    footer = {"", "A cluster serves on meanwhile. A data directory is opened read-only, and must have no writer."})
+    footer = {"", "A cluster serves on meanwhile, and so does a program that has the data directory open."})
 public final class ExportCommand extends Subcommand implements Runnable {
     @Mixin
     private StoreOptions store;

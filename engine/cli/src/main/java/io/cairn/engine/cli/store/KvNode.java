@@ -12,6 +12,7 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.ConfigException;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.EngineCounter;
@@ -66,7 +67,10 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
         final long timeoutNs,
         final Purpose purpose,
         final Console console) {
-        checkDirectory(dir, conclude(configuration::conclude).directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY)), purpose);
+        checkDirectory(dir, conclude(configuration::conclude), purpose);
+        if (Files.exists(dir) && !Files.isWritable(dir)) {
+            throw new CliFailure(dir + ": cannot be written to, which this command needs; change its permissions, or work on a copy of it");
+        }
         final StorageEngine engine = conclude(() -> StorageEngine.launch(EngineAccess.shortLived(context.get())));
         warn(engine.warnings(), console);
         return new KvNode(engine, timeoutNs, console);
@@ -80,7 +84,8 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
     }
 
     /** Rejects a missing, unrelated or inaccessible directory with a clear message, before any file is created in it. */
-    private static void checkDirectory(final Path dir, final Path wal, final Purpose purpose) {
+    static void checkDirectory(final Path dir, final EffectiveConfiguration configuration, final Purpose purpose) {
+        final Path wal = configuration.directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY));
         if (!Files.exists(dir)) {
             if (purpose == Purpose.READ) {
                 throw new CliFailure(dir + ": no such directory; name an existing data directory (kv put and kv load make one)");
@@ -110,9 +115,6 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
         final boolean hasLog = log != null && log.length > 0;
         if (!isUsed && purpose == Purpose.READ && !hasLog) {
             throw new CliFailure(dir + ": no log in this directory; name an existing data directory (kv put and kv load make one)");
-        }
-        if (!Files.isWritable(dir)) {
-            throw new CliFailure(dir + ": cannot be written to, which this command needs; change its permissions, or work on a copy of it");
         }
     }
 

@@ -9,7 +9,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.node.backup.restore.ReadPoint;
-import io.cairn.engine.readonly.StoppedNode;
+import io.cairn.engine.readonly.ReadOnlyNode;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotException;
@@ -23,29 +23,32 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /** A data directory that this process has opened read-only. Not thread-safe. */
-record KvReadOnly(StoppedNode node, Interruption interruption) implements KvSource {
+record KvReadOnly(ReadOnlyNode node, Interruption interruption) implements KvSource {
     private static final Set<WalException.Kind> DAMAGE = Set.of(WalException.Kind.CORRUPT, WalException.Kind.LOST);
 
     KvReadOnly {
         interruption.deferExit(true);
     }
 
-    /** Returns null if the directory should be opened for writing instead, which can replay a longer log, and explains every other problem. */
+    /**
+     * Returns null if no engine can start on this path or in this JVM, which the attempt to start one explains. Any other failure is thrown, because
+     * a reader that opened the directory for writing would keep its own program from starting.
+     */
     static KvReadOnly tryOpen(
         final Path dir, final ConfigurationOptions options, final boolean isSalvaging, final ReadPoint until, final Console console) {
         final EffectiveConfiguration configuration = KvNode.conclude(options::conclude);
         if (!Files.isDirectory(dir) || !Files.isReadable(dir)) {
             return null;
         }
-        final StoppedNode node;
+        final ReadOnlyNode node;
         try {
-            node = StoppedNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, isSalvaging, until);
+            node = ReadOnlyNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, isSalvaging, until);
         } catch (final EngineException | WalException | SnapshotException | StorageException ex) {
             if (!isSalvaging && ex instanceof WalException refusal && DAMAGE.contains(refusal.kind())) {
                 throw new CliFailure(ex.getMessage() + "; or use --salvage to read what is intact", ex);
             }
-            if (!isSalvaging && until == null && Files.isWritable(dir) && !BackupDirectory.isBackup(new MappedStorageIo(), dir)) {
-                return null;
+            if (!isSalvaging && until == null && !BackupDirectory.isBackup(new MappedStorageIo(), dir)) {
+                KvNode.checkDirectory(dir, configuration, KvNode.Purpose.READ);
             }
             throw ex;
         } catch (final LinkageError ex) {

@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** A store over a pinned version, or over a stopped node, whose keys still expire. Writes fail with {@code READ_ONLY}. Thread-safe. */
+/** A store over a pinned version, or over a directory, whose keys still expire. Writes fail with {@code READ_ONLY}. Thread-safe. */
 public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore {
     private final AutoCloseable owned;
     private final PinnedStores pinnedStores = new PinnedStores();

@@ -29,6 +29,7 @@ import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.threads.Threads;
 import io.cairn.wal.LogFormat;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.EpochClock;
 
@@ -36,23 +37,52 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
- * The final state of a stopped single node: its newest intact snapshot, with the log after it replayed into memory. It holds shared locks on the data
- * directory and the log, and changes no file. After a damaged page, reads continue on a state that is rebuilt from an older snapshot. Thread-safe.
+ * One state of a running or stopped single node: its newest intact snapshot, with the log after it replayed into memory. It changes no file. After a
+ * damaged page, reads continue on a state that is rebuilt from an older snapshot, if that is still there. Thread-safe.
+ *
+ * <p>Like a backup, it reads the files without the writer's knowledge. It never opens the file {@code lock}, so it cannot keep a writer from
+ * starting, nor release the lock of one in this process, and it needs no write access. Its death leaves nothing behind. Whatever a writer does, the
+ * result is the state after one entry, or an error:
+ * <ol>
+ * <li>The log is judged after the call has begun, and an entry is in the file before it is acknowledged, at every durability level. So the state has
+ * every write that was acknowledged before the call.</li>
+ * <li>The log may end with entries that are not fsynced yet. Under {@code group} the open returns only once they are; see
+ * {@code io.cairn.wal.RunningLog}. Under the other levels a power loss can undo them, like the acknowledged ones.</li>
+ * <li>A single node never removes an intact entry from the end of its log, not even in recovery. So a writer may start, stop or die at any time. A
+ * cluster member does remove some, and may lack others, so its directory is refused.</li>
+ * <li>A segment may be recycled, shortened or deleted while it is read. It is not mapped, so that raises no signal, and it is given a new id, so no
+ * record in it verifies. The open then {@linkplain OpenAttempts starts over} from the newer snapshot. Once it has returned, it needs no log.</li>
+ * <li>A snapshot may be deleted before its files are open, which also starts the open over. After that they stay readable: a published file is never
+ * changed, and is truncated only when nobody has it open. Each page is verified at every read. Large values lie in such pages too.</li>
+ * <li>Those files keep their disk space, until the {@link SpaceWatch} closes them for the writer's sake. A read that needs them then fails.</li>
+ * <li>A restore marks the directory before it creates the log, and the marker is checked after the log is found. If the whole directory is
+ * replaced, the chain checksum keeps a snapshot from being continued by another history's log.</li>
+ * </ol>
+ *
+ * <p>Two readers take shared locks instead, so that they and a writer refuse each other: a salvage, which could not tell a deletion from the damage
+ * that it reports, and any reader on Windows, where its open files would make the writer's renames fail.
  *
  * <p>A backup is read in the same way, up to any of its restore points. Its writer goes on meanwhile, but prunes nothing.
  *
  * <p>Each version is read at the log time with which the node would start at that moment, so keys go on expiring.
  */
-public final class StoppedNode implements Version.Source, AutoCloseable {
+public final class ReadOnlyNode implements Version.Source, AutoCloseable {
     /** Each retry of a query follows the rejection of a snapshot, and no chain is longer. */
     private static final int RETRIES_MAX = 1_000;
 
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
+    private final Path dir;
     private final EpochClock clock;
+    /** Null unless a writer may delete files that the state needs. */
+    private SpaceWatch watch;
+    /** True once a read has needed a file that the watch has closed. */
+    private volatile boolean isEvicted;
     private LogReplay replay;
     /** What a salvage has found to be unknown, and whether the log may end with entries that were never committed. */
     private Losses losses = Losses.NONE;
@@ -65,68 +95,112 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
     private final Set<String> reported = new HashSet<>();
     private SnapshotManifest reportedStart;
 
-    private StoppedNode(final EpochClock clock) {
+    private ReadOnlyNode(final Path dir, final EpochClock clock) {
+        this.dir = dir;
         this.clock = clock;
     }
 
     /**
-     * Locks the directory and replays its log. Throws the exceptions of {@link LogReplay}, or of {@link StorageIo#lockShared}.
+     * Replays the log of a directory. Throws the exceptions of {@link LogReplay}, or of {@link StorageIo#lockShared}.
      *
      * @param isSalvaging see {@link LogReplayContext#salvage}.
      */
-    public static StoppedNode open(
+    public static ReadOnlyNode open(
         final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final EpochClock clock, final boolean isSalvaging) {
         return open(dir, configuration, io, clock, isSalvaging, null);
     }
 
     /** @param until chooses the last entry to include from a backup; null for all. */
-    public static StoppedNode open(
+    public static ReadOnlyNode open(
         final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final EpochClock clock, final boolean isSalvaging,
         final ReadPoint until) {
-        final StoppedNode node = new StoppedNode(until == null ? clock : until.clockOr(clock));
         // An interrupt would close the file channels.
         final boolean isInterrupted = Thread.interrupted();
         try {
             final LogReplayContext context = new LogReplayContext().allowLostPages()
                 .dataDirectory(dir).configuration(configuration).storageIo(io).from(LogReplayContext.FROM_LATEST).salvage(isSalvaging);
             if (BackupDirectory.isBackup(io, dir)) {
-                checkMachine(dir, StoredMachine.nameOf(io, dir, dir));
-                final BackupCatalog catalog = new BackupCatalog(io, dir, ReadPace.NONE);
-                node.replay(dir, configuration, until == null ? context : context.to(until.indexIn(catalog)), "restore the backup");
-                node.clockOffsetMs = catalog.clockOffsetMs();
-            } else if (until != null) {
-                throw new EngineException(dir + ": only a backup can be read at an earlier point; take one with 'cairn backup --log', and name it");
-            } else {
-                node.lock(dir, configuration, io, isSalvaging);
-                node.replay(dir, configuration, context, "open the store for writing and take a snapshot");
-                final long offsetMs = new ClockFile(io, dir).read();
-                node.clockOffsetMs = offsetMs == ClockFile.UNKNOWN ? 0 : offsetMs;
+                return new ReadOnlyNode(dir, until == null ? clock : until.clockOr(clock))
+                    .load(isSalvaging, node -> node.replayBackup(configuration, io, context, until));
             }
-            node.losses = isSalvaging ? node.replay.findLosses() : Losses.NONE;
-            return node;
-        } catch (final RuntimeException | Error ex) {
-            CloseHelper.quietCloseAll(node.open);
-            throw ex;
+            if (until != null) {
+                throw new EngineException(dir + ": only a backup can be read at an earlier point; take one with 'cairn backup --log', and name it");
+            }
+            final Supplier<ReadOnlyNode> attempt =
+                () -> new ReadOnlyNode(dir, clock).load(isSalvaging, node -> node.replayStore(configuration, io, context, isSalvaging));
+            return excludesWriter(isSalvaging) ? attempt.get() :
+                new OpenAttempts(io, dir, walDirectory(dir, configuration), snapshotDirectory(dir, configuration)).open(attempt);
         } finally {
             Threads.keepInterrupt(isInterrupted);
         }
     }
 
-    private void lock(final Path dir, final EffectiveConfiguration configuration, final StorageIo io, final boolean isSalvaging) {
-        final Path wal = configuration.directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY));
+    private static boolean excludesWriter(final boolean isSalvaging) {
+        return isSalvaging || !OperatingSystem.CURRENT.renamesFilesInUse();
+    }
+
+    private static Path walDirectory(final Path dir, final EffectiveConfiguration configuration) {
+        return configuration.directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY));
+    }
+
+    private static Path snapshotDirectory(final Path dir, final EffectiveConfiguration configuration) {
+        return configuration.directory(ConfigKeys.SNAPSHOT_DIR, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
+    }
+
+    private ReadOnlyNode load(final boolean isSalvaging, final Consumer<ReadOnlyNode> replayer) {
+        try {
+            replayer.accept(this);
+            losses = isSalvaging ? replay.findLosses() : Losses.NONE;
+            return this;
+        } catch (final RuntimeException | Error ex) {
+            CloseHelper.quietCloseAll(open);
+            throw ex;
+        }
+    }
+
+    private void replayBackup(final EffectiveConfiguration configuration, final StorageIo io, final LogReplayContext context, final ReadPoint until) {
+        checkMachine(dir, StoredMachine.nameOf(io, dir, dir));
+        final BackupCatalog catalog = new BackupCatalog(io, dir, ReadPace.NONE);
+        openReplay(until == null ? context : context.to(until.indexIn(catalog)));
+        replayAll(configuration, "restore the backup");
+        clockOffsetMs = catalog.clockOffsetMs();
+    }
+
+    private void replayStore(
+        final EffectiveConfiguration configuration, final StorageIo io, final LogReplayContext context, final boolean isSalvaging) {
+        final Path wal = walDirectory(dir, configuration);
+        final Path snapshots = snapshotDirectory(dir, configuration);
         RestoreMarker.check(io, dir);
-        final Path snapshots = configuration.directory(ConfigKeys.SNAPSHOT_DIR, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY));
         // A salvage needs no log if there is a snapshot, and then compares the two by their history.
         if (!isSalvaging || !io.exists(wal) || new SnapshotVerifier(io).names(snapshots).isEmpty()) {
             LogLocation.check(io, dir, wal, snapshots);
             if (LogFormat.isBlank(io, wal)) {
-                throw new EngineException(dir + ": there is no store to read; name the data directory of a stopped node");
+                throw new EngineException(dir + ": there is no store to read; name the data directory of a single node");
             }
         }
-        open.push(io.lockShared(dir));
-        if (!io.list(wal).isEmpty()) {
-            open.push(io.lockShared(wal));
+        if (excludesWriter(isSalvaging)) {
+            open.push(io.lockShared(dir));
+            if (!io.list(wal).isEmpty()) {
+                open.push(io.lockShared(wal));
+            }
+        } else {
+            context.allowWriter();
         }
+        checkOwner(io, isSalvaging);
+        openReplay(context);
+        if (!excludesWriter(isSalvaging) && io.isSystem() && replay.start() != null) {
+            watch = new SpaceWatch(replay::heldFiles);
+            open.addLast(watch);
+            watch.start();
+        }
+        replayAll(configuration, "let a writer take a snapshot, as 'cairn snapshot take' does");
+        // A writer that has started meanwhile may be a member, or have its own state machine.
+        checkOwner(io, isSalvaging);
+        final long offsetMs = new ClockFile(io, dir).read();
+        clockOffsetMs = offsetMs == ClockFile.UNKNOWN ? 0 : offsetMs;
+    }
+
+    private void checkOwner(final StorageIo io, final boolean isSalvaging) {
         isMember = io.exists(dir.resolve(BootstrapFile.FILE_NAME));
         if (isMember && !isSalvaging) {
             throw new EngineException(dir + ": belongs to a cluster member, whose log does not tell what is committed; read from the cluster, or " +
@@ -141,15 +215,22 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         }
     }
 
-    private void replay(final Path dir, final EffectiveConfiguration configuration, final LogReplayContext context, final String remedy) {
+    private void openReplay(final LogReplayContext context) {
         replay = LogReplay.open(context);
         open.push(replay);
+    }
+
+    private void replayAll(final EffectiveConfiguration configuration, final String remedy) {
         while (replay.next()) {
             if (replay.isCacheFull()) {
                 throw new EngineException(dir + ": the log after the last snapshot changes more pages than fit into three quarters of a cache of " +
                     (CacheSize.automaticBytes(configuration) >> 20) + " MiB; raise state.cache.size, or " + remedy);
             }
         }
+    }
+
+    List<String> warnings() {
+        return replay.warnings();
     }
 
     /** Passes the {@linkplain LogReplay#warnings() warnings} to a listener: those so far at once, and later ones on the thread of a read. */
@@ -179,14 +260,36 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
         if (open.isEmpty()) {
             throw new KeyValueException(ReplyStatus.CLOSED, "the store is closed");
         }
-        final Version version = ViewVersion.local(replay.readView(timeMs));
+        if (isEvicted) {
+            throw evictedError(null);
+        }
+        final Version version;
+        try {
+            version = ViewVersion.local(replay.readView(timeMs));
+        } catch (final RuntimeException failure) {
+            checkNotEvicted(failure);
+            throw failure;
+        }
         if (replay.takeNewRepairs() || replay.start() != reportedStart) {
             reportWarnings();
         }
         return version;
     }
 
-    /** Releases the locks. Versions that are open stay readable. */
+    /** Explains a failed read, if the watch has closed files. */
+    private void checkNotEvicted(final RuntimeException failure) {
+        if (watch != null && watch.hasReleased()) {
+            isEvicted = true;
+            throw evictedError(failure);
+        }
+    }
+
+    private EngineException evictedError(final RuntimeException cause) {
+        return new EngineException(
+            dir + ": the volume ran short of space, so this reader gave up files that the writer had deleted; open it again, or add space", cause);
+    }
+
+    /** Releases the files and any locks. Versions that are open stay readable. */
     @Override
     public synchronized void close() {
         try {
@@ -229,6 +332,7 @@ public final class StoppedNode implements Version.Source, AutoCloseable {
                 try {
                     return pinned.query(query);
                 } catch (final DamagedPageException ex) {
+                    checkNotEvicted(ex);
                     if (retries == RETRIES_MAX || isPartial) {
                         throw new EngineException(ex.getMessage(), ex);
                     }
