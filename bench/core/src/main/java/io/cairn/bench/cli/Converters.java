@@ -1,12 +1,12 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.load.LoadOperation;
+import io.cairn.bench.workload.Notation;
 import io.cairn.engine.config.ValueType;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -66,17 +66,10 @@ public final class Converters {
     public static final class Count implements ITypeConverter<Long> {
         @Override
         public Long convert(final String text) {
-            final String plain = text.replace("_", "").toLowerCase(Locale.ROOT);
-            final char last = plain.isEmpty() ? ' ' : plain.charAt(plain.length() - 1);
-            final long unit = last == 'k' ? 1_000 : last == 'm' ? 1_000_000 : 1;
             try {
-                final long count = Math.multiplyExact(Long.parseLong(unit == 1 ? plain : plain.substring(0, plain.length() - 1)), unit);
-                if (count < 1) {
-                    throw new TypeConversionException("'" + text + "' must be at least 1");
-                }
-                return count;
-            } catch (final NumberFormatException | ArithmeticException ex) {
-                throw new TypeConversionException("'" + text + "' is not a count: write it like 50000, 50k, 1m");
+                return Notation.count(text, 1, Long.MAX_VALUE);
+            } catch (final IllegalArgumentException ex) {
+                throw new TypeConversionException("'" + text + "': " + ex.getMessage());
             }
         }
     }

@@ -1,47 +1,31 @@
 package io.cairn.bench.workload;
 
 import io.cairn.bench.report.Figures;
+import io.cairn.engine.config.ValueType;
 
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Locale;
 import java.util.function.DoubleFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Parses and formats the numbers in a workload file. Malformed, ambiguous or out-of-range text causes an {@link IllegalArgumentException} whose
- * message explains the expected form. Every size and duration with a unit of a configuration file is accepted.
+ * Parses and formats the numbers of workloads. Sizes and durations are those of a configuration file. Malformed, ambiguous or out-of-range text
+ * causes an {@link IllegalArgumentException} whose message explains the expected form.
  */
-final class Notation {
+public final class Notation {
     /** The value of 100 %. Shares are counted in hundredths of a percent. */
     static final int HUNDRED_PERCENT = 10_000;
+    /** Matches a number whose thousands are separated by commas. */
+    static final Pattern GROUPED = Pattern.compile("[1-9]\\d{0,2}(,\\d{3})+");
 
-    private static final Pattern QUANTITY = Pattern.compile("(\\d{1,18}(?:\\.\\d{1,9})?) ?(\\p{L}*)");
-    private static final Pattern GROUPED = Pattern.compile("[1-9]\\d{0,2}([,_' ]\\d{3}){1,5}");
+    private static final Pattern COUNT = Pattern.compile("(-?\\d+(?:\\.\\d+)?) ?([km]?)");
     /** Matches numbers such as 1.000, in which the point could be a thousands separator or a decimal point. */
     private static final Pattern AMBIGUOUS = Pattern.compile("[1-9]\\d{0,2}\\.\\d{3}");
-    private static final Pattern SHARE_LAST = Pattern.compile("(.*?)[ :=(]+(\\d{1,3}(?:\\.\\d{1,2})?) ?%\\)?");
-    private static final Pattern SHARE_FIRST = Pattern.compile("(\\d{1,3}(?:\\.\\d{1,2})?) ?%[ :=]*(.+)");
-    /** Without a comma, an item ends after its percentage, or before the next one if percentages come first. */
-    private static final Pattern AFTER_SHARE = Pattern.compile("(?:(?<=%)(?!\\))|(?<=%\\))) ?(?:and |[/+&] ?)?(?=.)");
-    private static final Pattern BEFORE_SHARE = Pattern.compile("(?: ?[/+&] ?| and | )(?=\\d{1,3}(?:\\.\\d{1,2})? ?%)");
-    private static final Map<String, Long> COUNTS = Map.of("", 1L, "k", 1_000L, "m", 1_000_000L);
-    private static final Map<String, Long> SIZES = Map.ofEntries(
-        Map.entry("", 1L), Map.entry("b", 1L), Map.entry("byte", 1L), Map.entry("bytes", 1L),
-        Map.entry("k", 1L << 10), Map.entry("kb", 1L << 10), Map.entry("kib", 1L << 10),
-        Map.entry("m", 1L << 20), Map.entry("mb", 1L << 20), Map.entry("mib", 1L << 20),
-        Map.entry("g", 1L << 30), Map.entry("gb", 1L << 30), Map.entry("gib", 1L << 30));
-    private static final long MS = 1_000_000;
-    private static final long S = 1_000 * MS;
-    private static final Map<String, Long> DURATIONS = Map.ofEntries(
-        Map.entry("ns", 1L), Map.entry("us", 1_000L), Map.entry("ms", MS),
-        Map.entry("s", S), Map.entry("sec", S), Map.entry("second", S), Map.entry("seconds", S),
-        Map.entry("m", 60 * S), Map.entry("min", 60 * S), Map.entry("minute", 60 * S), Map.entry("minutes", 60 * S),
-        Map.entry("h", 3_600 * S), Map.entry("hour", 3_600 * S), Map.entry("hours", 3_600 * S),
-        Map.entry("d", 86_400 * S), Map.entry("day", 86_400 * S), Map.entry("days", 86_400 * S));
+    private static final Pattern SHARE = Pattern.compile("([^%]+) (\\d{1,3}(?:\\.\\d{1,2})?) ?%");
 
     private Notation() {
     }
@@ -54,18 +38,24 @@ final class Notation {
         }
     }
 
-    static long count(final String text, final long min, final long max) {
-        final String plain = GROUPED.matcher(text).matches() ? text.replaceAll("\\D", "") : text;
-        return requireInRange(quantity(plain, COUNTS, "a whole number, such as 16, 4000, 50k or 1m"), min, max, Figures::count);
+    /** Parses a count between two inclusive bounds. The suffixes k and m mean thousand and million. */
+    public static long count(final String text, final long min, final long max) {
+        final String expected = "expected a whole number, such as 16, 4000, 50k or 1m";
+        final Matcher count = COUNT.matcher(text.replaceAll(GROUPED.matcher(text).matches() ? "," : "_", "").toLowerCase(Locale.ROOT));
+        require(count.matches(), expected);
+        require(!AMBIGUOUS.matcher(count.group(1)).matches(), "the point may separate decimals or thousands; write the number without it");
+        final BigDecimal value = new BigDecimal(count.group(1)).movePointRight(count.group(2).isEmpty() ? 0 : "k".equals(count.group(2)) ? 3 : 6);
+        require(value.stripTrailingZeros().scale() <= 0, expected);
+        return requireInRange(value, min, max, Figures::count);
     }
 
     private static int sizeBytes(final String text, final int min, final int max) {
-        return (int) requireInRange(quantity(text, SIZES, "a number of bytes, such as 100, 1500 or 4k"), min, max, Figures::bytes);
+        return (int) requireInRange(parse(ValueType.SIZE, text, "a number of bytes, such as 100, 4k or the range 16-64"), min, max, Figures::bytes);
     }
 
     /** Parses one size or a range of sizes, and returns its two ends in bytes. */
     static int[] sizeRange(final String text, final int min, final int max) {
-        final String[] ends = text.split(" ?(-|–|\\.\\.|to) ?", 2);
+        final String[] ends = text.split(" ?- ?", 2);
         final int minBytes = sizeBytes(ends[0], min, max);
         final int maxBytes = sizeBytes(ends[ends.length - 1], min, max);
         require(minBytes <= maxBytes, "write the smaller size of a range first");
@@ -76,50 +66,44 @@ final class Notation {
     }
 
     static long durationNs(final String text, final long minNs, final long maxNs) {
-        final BigDecimal ns = "0".equals(text) ? BigDecimal.ZERO : quantity(text, DURATIONS, "a time with its unit, such as 500ms, 10s, 5m or 1h");
-        return requireInRange(ns, minNs, maxNs, bound -> duration((long) bound));
+        final String expected = "a time with its unit, such as 500ms, 10s, 5m or 1h";
+        // A configuration file would read a bare number as nanoseconds.
+        require(text.matches("0|.*\\D"), "expected " + expected);
+        return requireInRange(parse(ValueType.DURATION, text, expected), minNs, maxNs, bound -> duration((long) bound));
     }
 
-    private static BigDecimal quantity(final String text, final Map<String, Long> units, final String expected) {
-        final Matcher matcher = QUANTITY.matcher(text);
-        require(matcher.matches() && units.containsKey(matcher.group(2)), "expected " + expected);
-        require(!AMBIGUOUS.matcher(matcher.group(1)).matches(), "the point may separate decimals or thousands; write the number without it");
-        final BigDecimal value = new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(units.get(matcher.group(2))));
-        require(value.stripTrailingZeros().scale() <= 0, "expected " + expected);
-        return value;
+    private static BigDecimal parse(final ValueType type, final String text, final String expected) {
+        try {
+            return BigDecimal.valueOf(type.parseLong(text));
+        } catch (final NumberFormatException ex) {
+            throw new IllegalArgumentException("expected " + expected, ex);
+        }
     }
 
     private static long requireInRange(final BigDecimal value, final long min, final long max, final DoubleFunction<String> format) {
         require(value.compareTo(BigDecimal.valueOf(min)) >= 0 && value.compareTo(BigDecimal.valueOf(max)) <= 0,
-            "must be between " + format.apply(min) + " and " + format.apply(max));
+            max == Long.MAX_VALUE && value.signum() <= 0 ? "must be at least " + min :
+                "must be between " + format.apply(min) + " and " + format.apply(max));
         return value.longValue();
     }
 
-    /** Parses a list of items whose percentages add up to 100, with or without commas, or a single item without a percentage. */
+    /** Parses a list of items whose percentages add up to 100, or a single item without a percentage. */
     static List<Share> shares(final String text, final String example) {
         require(!text.matches(".*\\d,\\d.*"), "write numbers without commas, such as " + example);
-        final List<String> items = Stream.of(text.split(" ?[,;] ?"))
-            .flatMap(part -> (SHARE_FIRST.matcher(part).matches() ? BEFORE_SHARE : AFTER_SHARE).splitAsStream(part)).toList();
+        final String[] items = text.split(" ?, ?");
         final List<Share> shares = new ArrayList<>();
         for (final String item : items) {
-            final Matcher last = SHARE_LAST.matcher(item);
-            final Matcher first = SHARE_FIRST.matcher(item);
-            if (last.matches()) {
-                shares.add(new Share(last.group(1), parts(last.group(2))));
-            } else if (first.matches()) {
-                shares.add(new Share(first.group(2), parts(first.group(1))));
+            final Matcher share = SHARE.matcher(item);
+            if (share.matches()) {
+                shares.add(new Share(share.group(1), new BigDecimal(share.group(2)).movePointRight(2).intValueExact()));
             } else {
-                require(items.size() == 1 && !item.contains("%"), "give each item a percentage, such as " + example);
+                require(items.length == 1 && !item.contains("%"), "end each item with a percentage and separate them by commas, such as " + example);
                 shares.add(new Share(item, HUNDRED_PERCENT));
             }
         }
         final int total = shares.stream().mapToInt(Share::parts).sum();
         require(total == HUNDRED_PERCENT, "the shares add up to " + percent(total) + "%, not 100%");
         return shares;
-    }
-
-    private static int parts(final String percent) {
-        return new BigDecimal(percent).movePointRight(2).intValueExact();
     }
 
     static String percent(final int parts) {
@@ -129,8 +113,8 @@ final class Notation {
     /** Formats a duration in the largest unit that divides it exactly. */
     static String duration(final long ns) {
         final String unit = ns == 0 ? "s" :
-            Stream.of("h", "min", "s", "ms", "us").filter(name -> ns % DURATIONS.get(name) == 0).findFirst().orElse("ns");
-        return ns / DURATIONS.get(unit) + unit;
+            Stream.of("h", "min", "s", "ms", "us").filter(name -> ns % ValueType.DURATION.parseLong(1 + name) == 0).findFirst().orElse("ns");
+        return ns / ValueType.DURATION.parseLong(1 + unit) + unit;
     }
 
     static <E extends Enum<E>> E choice(final String text, final E[] choices) {

@@ -13,7 +13,6 @@ final class Rates {
     private static final int RATE_MAX = 10_000_000;
     private static final int COUNT_MAX = 20;
     private static final String UNIT = " ?(calls|ops)? ?(/ ?|per )(s|sec|second)$";
-    private static final Pattern GROUPED = Pattern.compile("[1-9]\\d{0,2}([,_' ]\\d{3})+");
     /** Finds the commas of 1,5k, of 5,10,20k and of 1,500,3k, but not those of 500,1k and 500,1000. */
     private static final Pattern DOUBTFUL_COMMA = Pattern.compile("(^|,)(\\d{1,2},\\d|\\d{3},\\d{3}(?![\\d.]| ?[km]))");
     private static final String LIST_FORM = "write several rates like 100, 1500, 30k";
@@ -32,7 +31,7 @@ final class Rates {
     }
 
     private static Stream<String> splitAtBareCommas(final String text) {
-        if (GROUPED.matcher(text.replaceFirst(UNIT, "")).matches()) {
+        if (Notation.GROUPED.matcher(text.replaceFirst(UNIT, "")).matches()) {
             return Stream.of(text);
         }
         Notation.require(!DOUBTFUL_COMMA.matcher(text).find(), "a comma may be part of a number or separate two; " + LIST_FORM);

@@ -1,5 +1,7 @@
 package io.cairn.bench.workload;
 
+import io.cairn.engine.config.ConfigException;
+import io.cairn.engine.config.ConfigurationFile;
 import io.cairn.engine.config.SavedText;
 
 import java.io.IOException;
@@ -8,16 +10,14 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.regex.Matcher;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Parses workload files, which consist of {@code key = value} lines and comments. Unknown and repeated keys are errors, so that a typo cannot
- * silently change the workload.
+ * Reads workload files, which have the syntax of a configuration file. Unknown and repeated keys are errors, so that a typo cannot silently change
+ * the workload.
  */
 public final class WorkloadFile {
     /** The workloads of the service suite, in execution order. */
@@ -27,9 +27,7 @@ public final class WorkloadFile {
         List.of("tail-fsync", "tail", "queue", "sessions"), SERVICE,
         List.of("tiny", "series", "counters", "large-values", "beside-async", "long-reads")).flatMap(List::stream).toList();
 
-    private static final Pattern COMMENT = Pattern.compile("^ ?[!;].*|(#|//).*");
-    private static final Pattern QUOTED = Pattern.compile("[\"'“‘](.*)[\"'”’]");
-    private static final int LINE_LENGTH_MAX = 1_000;
+    private static final Pattern INVISIBLE = Pattern.compile("[\\p{C}\\p{Z}&&[^ ]]");
     private static final int SHOWN_LENGTH_MAX = 60;
 
     private WorkloadFile() {
@@ -38,7 +36,7 @@ public final class WorkloadFile {
     /**
      * Reads the named file or, if no such file exists, the built-in workload of that name.
      *
-     * @throws IllegalArgumentException if the workload cannot be read or parsed. The one-line message gives the file, line and cause.
+     * @throws IllegalArgumentException if the workload cannot be read or parsed. The one-line message gives the file, key and cause.
      */
     public static Workload read(final String name) {
         final Path file = Path.of(name);
@@ -74,56 +72,51 @@ public final class WorkloadFile {
     }
 
     static Workload parse(final String name, final String text) {
-        final Map<String, Integer> lineOfKey = new HashMap<>();
+        final ConfigurationFile file;
+        try {
+            file = ConfigurationFile.parse(Path.of(name), text);
+        } catch (final ConfigException ex) {
+            throw new IllegalArgumentException(ex.getMessage(), ex);
+        }
+        final Set<String> keys = file.names();
         Workload workload = new Workload(name);
-        int number = 0;
-        for (final String raw : text.lines().toList()) {
-            number++;
-            // Tolerate text pasted from editors and web pages: byte-order marks, zero-width and no-break spaces, and the DOS end-of-file mark.
-            final String line = COMMENT.matcher(raw.replaceAll("[\\p{Cf}\\x1A]", "").replaceAll("[\\s\\p{Z}\\x85]+", " ")).replaceFirst("").strip();
+        for (final String key : keys) {
             try {
-                workload = line.isEmpty() ? workload : apply(workload, line, number, lineOfKey);
+                workload = apply(workload, file, key);
+            } catch (final ConfigException ex) {
+                throw new IllegalArgumentException(ex.getMessage(), ex);
             } catch (final IllegalArgumentException ex) {
-                throw new IllegalArgumentException(name + ", line " + number + ": '" + shown(line) + "': " + ex.getMessage(), ex);
+                throw new IllegalArgumentException(name + ": '" + shown(key + " = " + file.rawValues(key).get(0)) + "': " + ex.getMessage(), ex);
             }
         }
-        Notation.require(lineOfKey.containsKey("mix"), name + " has no mix: add a line such as 'mix = get 95%, put 5%'");
+        Notation.require(keys.contains("mix"), name + " has no mix: add a line such as 'mix = get 95%, put 5%'");
         Notation.require(!workload.readsOldest() || workload.isAscending(),
-            name + ", line " + lineOfKey.get("distribution") + ": only ascending keys have an oldest one; add 'key.order = ascending'");
-        Notation.require(!workload.hasSeries() || workload.isAscending(),
-            name + ", line " + lineOfKey.get("series") + ": series have ascending keys; add 'key.order = ascending'");
-        Notation.require(!workload.hasSeries() || !workload.removesKeys(),
-            name + ", line " + lineOfKey.get("series") + ": series only grow; remove ttl and delete");
+            name + ": distribution: only ascending keys have an oldest one; add 'key.order = ascending'");
+        Notation.require(!workload.hasSeries() || workload.isAscending(), name + ": series have ascending keys; add 'key.order = ascending'");
+        Notation.require(!workload.hasSeries() || !workload.removesKeys(), name + ": series only grow; remove ttl and delete");
         Notation.require(!workload.hasPrefixedKeys() || !workload.isAscending(),
-            name + ", line " + lineOfKey.get("key.order") + ": increment and 'writers.keys = separate' need scattered keys; remove this line");
+            name + ": increment and 'writers.keys = separate' need scattered keys; remove key.order");
         Notation.require(!workload.uses(Mix.Operation.INCREMENT) || workload.timeToLive() == null,
-            name + ", line " + lineOfKey.get("ttl") + ": an increment sets no time to live; remove one of the two");
+            name + ": an increment sets no time to live; remove ttl or increment");
         for (final String key : List.of("writers.call", "writers.keys")) {
-            Notation.require(!lineOfKey.containsKey(key) || lineOfKey.containsKey("writers"),
-                name + ", line " + lineOfKey.get(key) + ": " + key + " has no effect without writers; add 'writers = 1' or remove this line");
+            Notation.require(!keys.contains(key) || keys.contains("writers"),
+                name + ": " + key + " has no effect without writers; add 'writers = 1' or remove it");
         }
         return workload;
     }
 
-    private static Workload apply(final Workload workload, final String line, final int number, final Map<String, Integer> lineOfKey) {
-        Notation.require(line.length() <= LINE_LENGTH_MAX, "the line is longer than " + LINE_LENGTH_MAX + " characters");
-        final String[] sides = line.split(" ?[=:] ?", 2);
-        Notation.require(sides.length == 2, "expected key = value, or # before a comment");
-        final String key = key(sides[0]);
-        final Integer earlier = lineOfKey.put(key, number);
-        Notation.require(earlier == null, key + " is already set in line " + earlier + "; remove one of the two");
-        final Matcher quoted = QUOTED.matcher(sides[1]);
-        return workload.withSetting(key, quoted.matches() ? quoted.group(1).strip() : sides[1]);
+    private static Workload apply(final Workload workload, final ConfigurationFile file, final String key) {
+        Notation.require(Workload.KEYS.contains(key), "unknown key; a comment starts with #, and the keys are " + String.join(", ", Workload.KEYS));
+        final List<String> values = file.rawValues(key);
+        Notation.require(values.size() == 1, key + " is set " + values.size() + " times; remove all but one");
+        // A configuration file would take the rest of a list such as "5k ; 10k" for a comment.
+        Notation.require(!values.get(0).matches("[^#]*[\\h\\s];.*"), "separate items by commas, and start a comment with #");
+        return workload.withSetting(key, file.word(key).replaceAll("[\\h\\s]+", " "));
     }
 
-    /** Returns the canonical key, ignoring case and separators: {@code value.size}, {@code VALUE_SIZE} and {@code valueSize} are the same key. */
-    private static String key(final String written) {
-        final String letters = written.replaceAll("[-._ ]", "");
-        return Workload.KEYS.stream().filter(key -> key.replace(".", "").equalsIgnoreCase(letters)).findFirst()
-            .orElseThrow(() -> new IllegalArgumentException("unknown key; the keys are " + String.join(", ", Workload.KEYS)));
-    }
-
-    private static String shown(final String line) {
-        return (line.length() > SHOWN_LENGTH_MAX ? line.substring(0, SHOWN_LENGTH_MAX) + "..." : line).replaceAll("\\p{Cc}", "?");
+    /** Shortens a setting for a message, and reveals what was pasted with it, such as a no-break space. */
+    private static String shown(final String setting) {
+        return INVISIBLE.matcher(setting.length() > SHOWN_LENGTH_MAX ? setting.substring(0, SHOWN_LENGTH_MAX) + "..." : setting)
+            .replaceAll(found -> String.format("<U+%04X>", found.group().codePointAt(0)));
     }
 }

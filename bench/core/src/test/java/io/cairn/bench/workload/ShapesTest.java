@@ -90,12 +90,12 @@ final class ShapesTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "mix = put;series = 5|line 2: series have ascending keys",
-        "mix = delete;key.order = ascending;series = 5|line 3: series only grow",
+        "mix = put;series = 5|w: series have ascending keys",
+        "mix = delete;key.order = ascending;series = 5|w: series only grow",
         "mix = increment;key.order = ascending|need scattered keys",
         "mix = increment;ttl = 1m|sets no time to live",
-        "mix = get;writers.call = putasync|line 2: writers.call has no effect without writers",
-        "mix = get;writers.keys = separate|line 2: writers.keys has no effect without writers",
+        "mix = get;writers.call = putasync|w: writers.call has no effect without writers",
+        "mix = get;writers.keys = separate|w: writers.keys has no effect without writers",
         "mix = get;cache = 1m-2m|expected one size",
         "mix = get;writers.call = scan|putasync"})
     void shouldRefuseSettingsThatDoNotFit(final String lines, final String words) {

@@ -10,7 +10,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,7 +49,7 @@ final class WorkloadFileTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"UTF-8, false, 0", "UTF-8, true, 1", "UTF-16LE, true, 1", "UTF-16BE, true, 2"})
+    @CsvSource({"UTF-8, false, 0", "UTF-8, true, 1", "UTF-16LE, true, 1", "UTF-16BE, true, 2", "ISO-8859-1, false, 1"})
     void shouldReadEverySettingHoweverTheFileWasSaved(final String charset, final boolean isMarked, final int lineEnd) throws IOException {
         final String saved = (isMarked ? "\uFEFF" : "") + TEXT.replace("\n", List.of("\n", "\r\n", "\r").get(lineEnd));
         final Path file = Files.writeString(directory.resolve("orders"), saved, Charset.forName(charset));
@@ -60,35 +59,38 @@ final class WorkloadFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "Keys: 1.5M  # in all|keys|1500000",
+        "keys: 1.5M  # in all|keys|1500000",
         "keys = 1,000,000|keys|1000000",
-        "keys\u00A0=\t2 000|keys|2000",
-        "VALUE_SIZE = \"4 KiB\"|value.size|4096",
-        "valueSize = 25% 1k to 2k; 75% 100 bytes|value.size|1024-2048 25%, 100 75%",
-        "value.size = 100 90% 1k-4k 10%|value.size|100 90%, 1024-4096 10%",
-        "value.size = 90% 100 10% 1k|value.size|100 90%, 1024 10%",
+        "keys\t=\u00A02_000|keys|2000",
+        "value.size = \"4 KiB\"|value.size|4096",
+        "value.size = 1k - 2k  25 %,100b 75%|value.size|1024-2048 25%, 100 75%",
         "batch.size = 4,096|keys|1000000",
         "rate = 40k calls/s|rate|40000/s",
-        "rate = MAX // closed loop|rate|max",
+        "rate = MAX # closed loop ; no limit|rate|max",
         "duration = 1.5 min|duration|90s",
         "duration = 5m|duration|5min",
-        "TTL = 7 days|ttl|168h",
-        "keySize = 1k|key.size|1024",
-        "warm-up = 0|warmup|0s",
+        "ttl = 7d|ttl|168h",
+        "key.size = 1k|key.size|1024",
+        "warmup = 0|warmup|0s",
         "threads = 4,16|threads|4, 16"
     })
     void shouldReadValuesAsPeopleWriteThem(final String line, final String key, final String expected) {
-        assertEquals(expected, WorkloadFile.parse("w", "mix = 50 % gets, 50 % puts\n" + line).settings().get(key));
+        assertEquals(expected, WorkloadFile.parse("w", "mix = gets 50 %, puts 50 %\n" + line).settings().get(key));
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "treads = 4|unknown key; the keys are keys, key.size",
-        "threads 4|expected key = value",
-        "Scan.Rows = 5|already set in line 1",
-        "threads =|expected a whole number",
+        "treads = 4|the keys are keys, key.size",
+        "valueSize = 4k|unknown key",
+        "// = a comment|a comment starts with #",
+        "rate = 5k ; 10k|separate items by commas",
+        "keys = 1'000|such as 16, 4000",
+        "duration = 5 minutes|such as 500ms",
+        "value.size = 1k to 2k|the range 16-64",
+        "mix = 95% get and 5% put|such as get 95%, put 5%",
+        "mix = get 95% put 5%|separate them by commas",
         "batch.size = 5000|between 1 and 4,096",
-        "mix = get 95% put|give each item a percentage",
+        "mix = get 95% put|end each item with a percentage",
         "mix = get put|expected get, scan",
         "threads = 0|between 1 and 1,024",
         "threads = 1,024|a comma separates thread counts",
@@ -107,7 +109,7 @@ final class WorkloadFileTest {
         "duration = 25h|between 1ms and 24h",
         "value.size = 4|between 8 B and",
         "value.size = 100,200|without commas",
-        "value.size = 100, 200|give each item a percentage",
+        "value.size = 100, 200|end each item with a percentage",
         "value.size = 16-64k|give both ends of the range a unit",
         "value.size = 200-100|smaller size",
         "mix = put 50%|add up to 50%",
@@ -115,10 +117,10 @@ final class WorkloadFileTest {
         "mix = get 50%, merge 50%|expected get, scan, put, batch, transaction, delete",
         "durability = fsync|group"
     })
-    void shouldNameTheLineAndTheCause(final String line, final String words) {
+    void shouldNameTheSettingAndTheCause(final String line, final String words) {
         final String message = assertThrows(IllegalArgumentException.class, () -> WorkloadFile.parse("w", "scan.rows = 9\n\n" + line)).getMessage();
 
-        assertTrue(message.startsWith("w, line 3: '" + line + "': ") && message.contains(words), message);
+        assertTrue(message.startsWith("w: '" + line + "': ") && message.contains(words), message);
     }
 
     @ParameterizedTest
@@ -128,10 +130,8 @@ final class WorkloadFileTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "get 95% put 5%", "95% get 5% put", "get 95 % put 5 %", "get=95% put=5%", "get (95%) put (5%)", "get 95% and put 5%", "95% gets / 5% puts",
-        "get 95%+put 5%", "get 95%put 5%", "get 95%, put 5%,", "scan 0% get 95%; put 5%"})
-    void shouldReadAMixWithOrWithoutCommas(final String mix) {
+    @ValueSource(strings = {"get 95%,put 5%", "get 95 % , put 5 %", "get 95%, put 5%,", "scan 0%, put 5%, get 95.00%"})
+    void shouldReadAMix(final String mix) {
         assertEquals("get 95%, put 5%", WorkloadFile.parse("w", "mix = " + mix).settings().get("mix"));
     }
 
@@ -160,9 +160,11 @@ final class WorkloadFileTest {
 
     @Test
     void shouldRefuseWhatIsNoWorkload() throws IOException {
-        assertRefused(Files.writeString(directory.resolve("queue"), "mix = get\ndistribution = oldest"), "line 2: only ascending keys");
+        assertRefused(Files.writeString(directory.resolve("queue"), "mix = get\ndistribution = oldest"), "distribution: only ascending keys");
         assertRefused(Files.writeString(directory.resolve("empty"), "# nothing\n"), "has no mix");
-        assertRefused(Files.writeString(directory.resolve("latin"), TEXT, StandardCharsets.ISO_8859_1), "line 1 is not valid UTF-8");
+        assertRefused(Files.writeString(directory.resolve("twice"), "mix = get\nmix = put"), "mix is set 2 times");
+        assertRefused(Files.writeString(directory.resolve("blank"), "mix = get\nthreads ="), "expected a whole number");
+        assertRefused(Files.writeString(directory.resolve("pasted"), "mix\u00A0= get"), "'mix<U+00A0> = get': unknown key");
         assertRefused(directory, "is a directory");
         assertRefused(directory.resolve("tail"), "neither a file nor a built-in workload");
     }
