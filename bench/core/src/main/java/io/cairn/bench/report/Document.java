@@ -72,7 +72,7 @@ public record Document(
      */
     public static Document fromJson(final Object value) {
         if (!(value instanceof final Map<?, ?> raw) || !(raw.get("schemaVersion") instanceof final Number version)) {
-            throw new IllegalArgumentException("no benchmark document: field schemaVersion is missing");
+            throw new IllegalArgumentException("no benchmark document: field schemaVersion is missing, or is no number");
         }
         if (version.longValue() > SCHEMA_VERSION) {
             throw new IllegalArgumentException(
