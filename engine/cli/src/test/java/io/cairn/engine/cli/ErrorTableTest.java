@@ -287,7 +287,7 @@ class ErrorTableTest {
         new SplittableRandom(7).nextBytes(junk);
         final String input = new String(junk, StandardCharsets.ISO_8859_1);
         final CliRun run = CliRun.withInput(
-            input, "kv", "batch", "--data-dir", place("data").toString(), "--profile", "small", "--window", "64");
+            input, "kv", "batch", "--data-dir", place("data").toString(), "--profile", "small", "--window", "64", "--charset=bytes");
         assertEquals(1, run.code);
         assertTrue(run.out.lines().allMatch(line -> line.startsWith("ERR\tBAD_REQUEST\t") && line.length() < 400), run.out);
         assertTrue(run.err.matches("cairn: (\\d+) of \\1 commands were answered with ERR or UNKNOWN\\n"), run.err);
