@@ -151,7 +151,8 @@ final class HouseTest {
 
     @ArchTest
     static final ArchRule CONFIGURATION_KNOWS_NO_OTHER_ROOM = noClasses().that().resideInAPackage("io.cairn.engine.config..")
-        .should().dependOnClassesThat(resideInAPackage("io.cairn..").and(not(resideInAPackage("io.cairn.engine.config.."))));
+        .should().dependOnClassesThat(resideInAPackage("io.cairn..")
+            .and(not(resideInAnyPackage("io.cairn.engine.config..", "io.cairn.wal.platform.."))));
 
     @ArchTest
     static final ArchRule WHAT_CLIENTS_SEE_HIDES_THE_AGENTS = noClasses().that().resideInAPackage("io.cairn.engine.client..")

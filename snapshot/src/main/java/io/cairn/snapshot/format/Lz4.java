@@ -1,7 +1,6 @@
 package io.cairn.snapshot.format;
 
 import io.cairn.wal.io.Fallbacks;
-import io.cairn.wal.io.UnpackDirectory;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
@@ -41,7 +40,7 @@ public final class Lz4 {
         } catch (final LinkageError | AssertionError | RuntimeException unavailable) {
             final boolean isRemoved = Lz4Classes.firstMissing("JNI") != null;
             Fallbacks.report("lz4", "the native LZ4 library did not load (" + unavailable + "), so pages are compressed more slowly, in Java" +
-                (isRemoved ? "; " + Lz4Classes.REMEDY : UnpackDirectory.advice("java.io.tmpdir")));
+                (isRemoved ? "; " + Lz4Classes.REMEDY : Fallbacks.unpackAdvice("java.io.tmpdir")));
             return LZ4Factory.safeInstance();
         }
     }

@@ -1,5 +1,9 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.UnpackDirectory;
+
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -50,5 +54,16 @@ public final class Fallbacks {
         final List<Fallback> all = new ArrayList<>(taken);
         all.add(new Fallback(name, message));
         taken = List.copyOf(all);
+    }
+
+    /** Returns the end of a message about native code: the fault of the directory that a system property names, with the remedy, or else nothing. */
+    public static String unpackAdvice(final String property) {
+        String fault;
+        try {
+            fault = UnpackDirectory.fault(Path.of(System.getProperty(property)));
+        } catch (final InvalidPathException ex) {
+            fault = ex.getMessage();
+        }
+        return fault == null ? "" : "; " + fault + ", so set -D" + property + " to another directory";
     }
 }

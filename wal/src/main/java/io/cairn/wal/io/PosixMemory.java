@@ -68,7 +68,7 @@ public final class PosixMemory {
     private static CLibrary reportUnavailable(final Throwable failure) {
         final boolean isRemoved = isMissing(STUB_LOADER);
         final String advice = isRemoved ? "; keep all classes of jffi in a minimized jar (docs/examples/shaded)" :
-            UnpackDirectory.advice(System.getProperty(JFFI_DIRECTORY) == null ? "java.io.tmpdir" : JFFI_DIRECTORY);
+            Fallbacks.unpackAdvice(System.getProperty(JFFI_DIRECTORY) == null ? "java.io.tmpdir" : JFFI_DIRECTORY);
         final String cause = isRemoved ? " without the class " + STUB_LOADER : advice.isEmpty() ? " (" + rootCause(failure) + ")" : "";
         Fallbacks.report(
             Fallbacks.NATIVE_CODE,

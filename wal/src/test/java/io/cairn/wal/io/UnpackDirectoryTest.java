@@ -1,5 +1,6 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.platform.UnpackDirectory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class UnpackDirectoryTest {
     @TempDir
@@ -22,6 +24,19 @@ final class UnpackDirectoryTest {
     @Test
     void shouldNameAMissingDirectory() {
         assertEquals(dir.resolve("missing") + " is not a directory", UnpackDirectory.fault(dir.resolve("missing")));
+    }
+
+    @Test
+    void shouldAdviseAnotherDirectoryOnlyForAFault() {
+        final String property = "cairn-test.unpack";
+        try {
+            System.setProperty(property, dir.toString());
+            assertEquals("", Fallbacks.unpackAdvice(property));
+            System.setProperty(property, dir.resolve("missing").toString());
+            assertTrue(Fallbacks.unpackAdvice(property).endsWith("is not a directory, so set -D" + property + " to another directory"));
+        } finally {
+            System.clearProperty(property);
+        }
     }
 
     @Test

@@ -4,10 +4,10 @@ import io.cairn.engine.JvmFlags;
 import io.cairn.engine.cli.doctor.DoctorCommand.Finding;
 import io.cairn.engine.config.ProcessLimits;
 import io.cairn.engine.net.driver.DriverDirectory;
-import io.cairn.wal.io.UnpackDirectory;
 import io.cairn.wal.platform.KernelFiles;
 import io.cairn.wal.platform.OpenFileLimit;
 import io.cairn.wal.platform.OperatingSystem;
+import io.cairn.wal.platform.UnpackDirectory;
 import org.agrona.SystemUtil;
 
 import java.io.File;

@@ -1,15 +1,10 @@
-package io.cairn.wal.io;
+package io.cairn.wal.platform;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
-/**
- * Examines the directory into which libraries unpack their native code, so that a message blames it only for a fault that it has.
- *
- * @hidden
- */
+/** Examines the directory into which libraries unpack their native code, so that a message blames it only for a fault that it has. */
 public final class UnpackDirectory {
     /** More than any of the core's native libraries takes. */
     private static final long FREE_BYTES_MIN = 1 << 20;
@@ -22,8 +17,12 @@ public final class UnpackDirectory {
         if (!Files.isDirectory(directory)) {
             return directory + " is not a directory";
         }
-        if (FileRefusal.usableBytes(directory) < FREE_BYTES_MIN) {
+        // A file system without a size reports no free space either.
+        if (directory.toFile().getTotalSpace() > 0 && directory.toFile().getUsableSpace() < FREE_BYTES_MIN) {
             return directory + " has less than 1 MiB free";
+        }
+        if (!Files.isWritable(directory)) {
+            return directory + " is not writable";
         }
         try {
             final Path file = Files.createTempFile(directory, "cairn-", ".probe");
@@ -34,18 +33,7 @@ public final class UnpackDirectory {
                 Files.delete(file);
             }
         } catch (final IOException ex) {
-            return "no file can be made in " + directory + " (" + FileRefusal.reason(directory.resolve("cairn-probe"), ex) + ")";
+            return "no file can be made in " + directory + " (" + ex.getMessage() + ")";
         }
-    }
-
-    /** Returns the end of a message: the fault of the directory that a system property names, with the remedy. It is empty if there is none. */
-    public static String advice(final String property) {
-        String fault;
-        try {
-            fault = fault(Path.of(System.getProperty(property)));
-        } catch (final InvalidPathException ex) {
-            fault = ex.getMessage();
-        }
-        return fault == null ? "" : "; " + fault + ", so set -D" + property + " to another directory";
     }
 }
