@@ -6,9 +6,10 @@ import org.junit.jupiter.api.Test;
 import java.nio.file.Path;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** What a reader beside a writer makes of entries that are published but not fsynced. */
+/** How a reader beside a writer confirms the end of the log. */
 final class RunningLogTest {
     private static final Path DIR = Path.of("/wal");
     private static final int SEEDS = 20;
@@ -44,6 +45,27 @@ final class RunningLogTest {
     @Test
     void shouldReadNothingThatAPowerLossUndoesIfTheWriterPromisesDurability() {
         assertEquals(SEEDS, survivals(false));
+    }
+
+    @Test
+    void shouldRefuseAnEndOnlyIfTheEntryAfterItWasCompactedOrDurable() {
+        try (SimulatedStorageIo disk = new SimulatedStorageIo(1)) {
+            final LogFixture fixture = new LogFixture(DIR, disk);
+            try (WriteAheadLog log = fixture.open()) {
+                fixture.appendAll(1, LAST_INDEX, 1);
+                log.force();
+                final JudgedLog judged = JudgedLog.of(disk, DIR, 0);
+                final RunningLog running = new RunningLog(disk, DIR);
+                assertThrows(WalException.class, () -> running.checkEnd(judged, LAST_INDEX + 1));
+                fixture.appendAll(LAST_INDEX + 1, 3 * LAST_INDEX, 1);
+                log.force();
+                log.releasePrefix(LAST_INDEX);
+                assertTrue(log.firstIndex() > 1);
+                running.checkEnd(judged, LAST_INDEX);
+                log.releasePrefix(3 * LAST_INDEX);
+                assertThrows(WalException.class, () -> running.checkEnd(judged, LAST_INDEX));
+            }
+        }
     }
 
     @Test

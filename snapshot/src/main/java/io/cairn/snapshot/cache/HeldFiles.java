@@ -7,17 +7,17 @@ import org.agrona.CloseHelper;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
-/** The page files that an arena has open in the snapshot directory of another owner. One thread uses it, while any others read the arena. */
+/** The page files that an arena has open in the snapshot directory of another owner. Thread-safe. */
 public final class HeldFiles {
     private final StorageIo io;
     private final Path dir;
     private final PageLocations locations;
-    private final Set<String> released = new HashSet<>();
+    private final Set<String> released = ConcurrentHashMap.newKeySet();
 
     public HeldFiles(final StorageIo io, final Path dir, final PageLocations locations) {
         this.io = io;

@@ -79,9 +79,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
     private final Path dir;
     private final EpochClock clock;
-    /** Null unless a writer may delete files that the state needs. */
-    private SpaceWatch watch;
-    /** True once a read has needed a file that the watch has closed. */
+    /** True once a read has needed a file that the {@link SpaceWatch} has closed. */
     private volatile boolean isEvicted;
     private LogReplay replay;
     /** What a salvage has found to be unknown, and whether the log may end with entries that were never committed. */
@@ -189,7 +187,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
         checkOwner(io, isSalvaging);
         openReplay(context);
         if (!excludesWriter(isSalvaging) && io.isSystem() && replay.start() != null) {
-            watch = new SpaceWatch(replay::heldFiles);
+            final SpaceWatch watch = new SpaceWatch(replay.archive());
             open.addLast(watch);
             watch.start();
         }
@@ -278,7 +276,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
 
     /** Explains a failed read, if the watch has closed files. */
     private void checkNotEvicted(final RuntimeException failure) {
-        if (watch != null && watch.hasReleased()) {
+        if (replay.archive().hasReleasedFiles()) {
             isEvicted = true;
             throw evictedError(failure);
         }
