@@ -172,6 +172,15 @@ final class SavedFilesTest {
     }
 
     @Test
+    void shouldReadTheLinesBeforeTheEndOfATruncatedArchive() throws IOException {
+        final byte[] whole = zipped("a\t1\n".repeat(3).getBytes(UTF_8));
+        final RowReader reader = reader(new ByteArrayInputStream(whole, 0, whole.length - 4), null);
+        for (int line = 0; line < 3; line++) {
+            assertTrue(reader.next(new Bytes(), new Bytes()));
+        }
+    }
+
+    @Test
     void shouldRefuseARowThatIsNotAKeyAndAValue() {
         assertRefused("'a,\"1, 2\"' has no tab between key and value; use --cells=comma", "a,\"1, 2\"\n", null);
         assertRefused("use --cells=semicolon", "a;1,5\n", Separator.NONE, "--charset=bytes");
