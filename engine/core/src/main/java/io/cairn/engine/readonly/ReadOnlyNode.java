@@ -201,8 +201,8 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
     private void checkOwner(final StorageIo io, final boolean isSalvaging) {
         isMember = io.exists(dir.resolve(BootstrapFile.FILE_NAME));
         if (isMember && !isSalvaging) {
-            throw new EngineException(dir + ": belongs to a cluster member, whose log does not tell what is committed; read from the cluster, or " +
-                "restore a backup");
+            throw new EngineException(dir + ": belongs to a cluster member, whose log does not tell what is committed; read from the cluster, " +
+                "restore a backup, or use --salvage to read what this stopped member has");
         }
         checkMachine(dir, isSalvaging ? MachineIdentity.nameIfIntact(io, dir) : MachineIdentity.nameOf(io, dir));
     }
