@@ -2,11 +2,13 @@ package io.cairn.engine.readonly;
 
 import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.engine.fixture.Members;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.SmallDisk;
@@ -62,7 +64,10 @@ final class BesideWriterTest {
     }
 
     private KeyValueStore openObserved(final Consumer<String> onCall) {
-        return Cairn.openReadOnly(context(dir).storageIo(observed(StorageIo.class, new MappedStorageIo(), onCall)));
+        final ReadOnlyNode node = ReadOnlyNode.open(dir, EngineInternals.conclude(context(dir)).configuration(),
+            observed(StorageIo.class, new MappedStorageIo(), onCall), System::currentTimeMillis, false);
+        assertEquals(List.of(), node.warnings(), "the writer's work was taken for damage");
+        return EmbeddedKeyValueStore.readOnly(node, node);
     }
 
     private void overwrite(final KeyValueStore store, final int rows, final int valueBytes) {

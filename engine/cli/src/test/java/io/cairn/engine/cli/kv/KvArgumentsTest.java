@@ -81,6 +81,12 @@ final class KvArgumentsTest {
     }
 
     @Test
+    void shouldNotPrintAValueWhoseLastByteALoadWouldRemove() {
+        out("put --escaped a 1\\x0d");
+        assertTrue(CliRun.refusal(1, kv("scan")).contains("use --escaped"));
+    }
+
+    @Test
     @Tag("full")
     void shouldPutAllBytesOfAFileOrOfStandardInput() throws IOException {
         final Path file = Files.write(dir.resolve("value"), new byte[] {(byte)0xFF, (byte)0xFE, 0, '\\', 'n', '\r', '\n'});
