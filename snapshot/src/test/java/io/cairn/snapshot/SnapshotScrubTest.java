@@ -176,7 +176,7 @@ final class SnapshotScrubTest {
             store.upkeep().limitScratch(0);
             restore(store).tables().arena().close();
             settle(store);
-            assertTrue(notices.get(0).endsWith("free disk space"), notices::toString);
+            assertTrue(notices.get(0).endsWith("check the disk and its free space"), notices::toString);
             store.upkeep().limitScratch(Long.MAX_VALUE);
             store.doWork(TimeUnit.SECONDS.toNanos(2));
             settle(store);
