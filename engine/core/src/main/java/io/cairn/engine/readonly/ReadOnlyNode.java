@@ -187,7 +187,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
         checkOwner(io, isSalvaging);
         openReplay(context);
         if (!excludesWriter(isSalvaging) && io.isSystem() && replay.start() != null) {
-            final SpaceWatch watch = new SpaceWatch(replay.archive());
+            final SpaceWatch watch = new SpaceWatch(replay);
             open.addLast(watch);
             watch.start();
         }
@@ -276,7 +276,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
 
     /** Explains a failed read, if the watch has closed files. */
     private void checkNotEvicted(final RuntimeException failure) {
-        if (replay.archive().hasReleasedFiles()) {
+        if (replay.hasReleasedFiles()) {
             isEvicted = true;
             throw evictedError(failure);
         }

@@ -1,6 +1,6 @@
 package io.cairn.engine.readonly;
 
-import io.cairn.snapshot.SnapshotArchive;
+import io.cairn.engine.replay.LogReplay;
 import io.cairn.threads.Threads;
 import io.cairn.wal.io.StorageException;
 
@@ -14,12 +14,12 @@ import java.util.concurrent.locks.LockSupport;
 final class SpaceWatch implements AutoCloseable {
     private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final SnapshotArchive archive;
+    private final LogReplay replay;
     private final Thread thread = Threads.daemon(this::run, "cairn-read-only");
     private volatile boolean isClosed;
 
-    SpaceWatch(final SnapshotArchive archive) {
-        this.archive = archive;
+    SpaceWatch(final LogReplay replay) {
+        this.replay = replay;
     }
 
     void start() {
@@ -27,12 +27,13 @@ final class SpaceWatch implements AutoCloseable {
     }
 
     private void run() {
-        while (!isClosed || archive.holdsFiles()) {
+        boolean holdsFiles = true;
+        while (!isClosed || holdsFiles) {
             LockSupport.parkNanos(INTERVAL_NS);
             // A pending interrupt would end every later pause at once.
             Thread.interrupted();
             try {
-                archive.releaseFilesIfNeeded();
+                holdsFiles = replay.releaseFilesIfNeeded();
             } catch (final StorageException unknown) {
                 // The reader has just closed a file, or the directory is gone. The next check sees which.
             }
