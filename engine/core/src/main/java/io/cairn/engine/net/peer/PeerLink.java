@@ -57,6 +57,7 @@ final class PeerLink implements FrameSink, AutoCloseable {
     private boolean hasOfferFailed;
     /** The publication's position limit at the last check. It rises as the peer reads, even while a long message leaves no room for another. */
     private long checkedLimit;
+    private boolean isPeerSilent;
 
     PeerLink(final Aeron aeron, final String channel, final int streamId) {
         this.aeron = aeron;
@@ -113,7 +114,12 @@ final class PeerLink implements FrameSink, AutoCloseable {
             stalledChecksLimit = STALLED_CHECKS_MIN;
         }
         // Wait longest for a connected peer. It may just be slow at writing its log, and a new publication would lose the data in flight.
-        return stalledChecks >= (publication.isConnected() ? STALLED_CHECKS_MAX : stalledChecksLimit);
+        return stalledChecks >= (publication.isConnected() || isPeerSilent ? STALLED_CHECKS_MAX : stalledChecksLimit);
+    }
+
+    /** A peer that has fallen silent is paused or down. It will resume this publication, and another would only take memory at both ends. */
+    void setPeerSilent(final boolean isSilent) {
+        isPeerSilent = isSilent;
     }
 
     private int discardPublication() {

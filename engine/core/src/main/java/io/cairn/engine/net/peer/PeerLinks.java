@@ -42,6 +42,7 @@ final class PeerLinks {
     private long linkedMembers;
     private long members;
     private long nonMembers;
+    private long heardMembers;
     /** Immutable, and replaced only when it changes. */
     private Map<String, String> reachedAddresses = Map.of();
 
@@ -173,12 +174,16 @@ final class PeerLinks {
         int work = 0;
         for (long rest = linkedMembers; rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
+            final boolean hasFallenSilent = (heardMembers & 1L << id) != 0 && isSilent(id);
+            control[id].setPeerSilent(hasFallenSilent);
+            log[id].setPeerSilent(hasFallenSilent);
             work += control[id].doWork(nowNs) + log[id].doWork(nowNs);
         }
         return work;
     }
 
     void onHello(final Hello hello) {
+        heardMembers |= 1L << hello.from;
         lastHelloNs[hello.from] = nowNs;
         lastConfirmedNs[hello.from] = hello.isReceiverSilent ? lastConfirmedNs[hello.from] : nowNs;
     }
