@@ -6,6 +6,8 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.fixture.DistantMember;
 import io.cairn.engine.fixture.RecordingRelay;
+import io.cairn.engine.lease.Lease;
+import io.cairn.engine.lease.Leases;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,6 +20,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -69,6 +73,23 @@ final class SilentMemberTest {
             assertEquals(1, store.increment(KEY, 1));
             member.cut(Duration.ofSeconds(12));
             assertEquals(2, store.increment(KEY, 1));
+            assertEquals(1, sessions(member.relay));
+        }
+    }
+
+    /** Both links wait for the member, so the client also wants a standby there. A connection has rings for only two of the three. */
+    @Test
+    void shouldOpenNoConnectionForAStandbyWhileAStoreAndRenewalsWait() {
+        try (DistantMember member = new DistantMember(dir, engine -> engine.set("client.timeout", "60s"));
+            CairnClient client = CairnClient.connect(member.context());
+            KeyValueStore store = client.keyValueStore(); Leases leases = Leases.of(client)) {
+            final Lease lease = leases.grant(Duration.ofSeconds(10));
+            IntStream.range(0, 20).forEach(i -> store.increment(KEY, 1));
+            member.relay.drop(port -> true);
+            final CompletableFuture<Long> write = store.putAsync(KEY, KEY);
+            member.cut(Duration.ofSeconds(8));
+            write.join();
+            lease.close();
             assertEquals(1, sessions(member.relay));
         }
     }

@@ -43,12 +43,15 @@ final class SharedConnection implements MemberConnection.Listener {
         return subchannels.stream().filter(subchannel -> !subchannel.isClosed()).toList();
     }
 
+    /** Returns true if the member would accept one more subchannel that carries requests. */
+    boolean hasFreeRing() {
+        return users().stream().filter(Subchannel::carriesRequests).count() < ClientMessage.REQUEST_SUBCHANNELS_MAX;
+    }
+
     /** Adds a subchannel, or returns false if the member would not accept one more. Ids are not reused, so a late reply reaches no other user. */
     boolean tryAdd(final Subchannel added, final long nowNs) {
         final List<Subchannel> users = users();
-        final boolean lacksRing =
-            added.carriesRequests() && users.stream().filter(Subchannel::carriesRequests).count() >= ClientMessage.REQUEST_SUBCHANNELS_MAX;
-        if (lacksRing || users.size() >= ClientMessage.SUBCHANNELS_MAX || lastId == Integer.MAX_VALUE) {
+        if (added.carriesRequests() && !hasFreeRing() || users.size() >= ClientMessage.SUBCHANNELS_MAX || lastId == Integer.MAX_VALUE) {
             return false;
         }
         if (users.isEmpty()) {

@@ -10,6 +10,8 @@ import java.util.concurrent.TimeUnit;
  * Idle connections to the members that none of this client's links use. Each member reports a new leader as soon as it learns of one, so a link need
  * not wait for its own member to time out. The link then takes over the standby connection to the new leader, which saves a handshake.
  *
+ * <p>A standby never causes a second connection to a member. Links that wait for a slow member would otherwise all make it allocate one.
+ *
  * <p>Standbys are opened only after a client has been active for a while, so a program that sends one command does not pay for them. Owned by the
  * client's network thread.
  */
@@ -52,11 +54,26 @@ final class Standbys implements MemberConnection.Listener {
             } else if (connections[id] != null) {
                 work += poll(id, nowNs);
             } else if (nowNs - retryAtNs[id] >= 0 && Long.bitCount(connectedMembers) < CONNECTIONS_MAX) {
-                connections[id] = agent.connect(view.targetOf(id), ClientMessage.FLAG_STANDBY, true, this, nowNs);
-                connectedMembers |= connections[id] == null ? 0 : 1L << id;
+                open(id, nowNs);
             }
         }
         return work;
+    }
+
+    private void open(final int id, final long nowNs) {
+        if (agent.lacksRing(view.targetOf(id))) {
+            retryAtNs[id] = nowNs + RETRY_MIN_NS;
+        } else {
+            connections[id] = agent.connect(view.targetOf(id), ClientMessage.FLAG_STANDBY, true, this, nowNs);
+            connectedMembers |= connections[id] == null ? 0 : 1L << id;
+        }
+    }
+
+    /** Closes the standby of a member if a link needs its ring. */
+    void makeRoom(final int id) {
+        if ((connectedMembers & ClusterView.maskOf(id)) != 0 && agent.lacksRing(connections[id].target())) {
+            drop(id);
+        }
     }
 
     private int poll(final int id, final long nowNs) {
