@@ -28,14 +28,14 @@ final class CpuLimit implements Fault {
     private static final int CLIENTS = 100;
     /** The limit, and the limit during the dip, as multiples of what the leader uses without one, apart from its compilers. */
     private static final double ENOUGH = 1.25;
-    private static final double DIP = 0.25;
+    private static final double DIP = 0.1;
     private static final int SAMPLES = 5;
     private static final long SAMPLE_NS = SECONDS.toNanos(2);
     private static final long FAULT_NS = SECONDS.toNanos(10);
     private static final long RECOVERY_NS = SECONDS.toNanos(15);
     private static final long POLL_NS = MILLISECONDS.toNanos(100);
-    /** By docs/cluster.md: 16 MiB, twice 96 for each other member after a fault, and 6 for each client, of which the trial has one more. */
-    private static final long SHARED_MIB_MAX = 16 + 2 * 96 * (MEMBERS - 1) + 6 * (CLIENTS + 1);
+    /** By docs/cluster.md: 16 MiB, 96 and 48 for each other member after a fault, and 6 for each client, of which the trial has one more. */
+    private static final long SHARED_MIB_MAX = 16 + (96 + 48) * (MEMBERS - 1) + 6 * (CLIENTS + 1);
     /** Sums the running time of the engine's threads. */
     private static final String PROCESSOR_SCRIPT = "sum=0; for task in /proc/$0/task/*; do "
         + "read name <$task/comm && read ns rest <$task/schedstat && case $name in cairn-*) sum=$((sum + ns));; esac; done 2>/dev/null; echo $sum";
