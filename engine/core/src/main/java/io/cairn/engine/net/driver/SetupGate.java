@@ -3,6 +3,7 @@ package io.cairn.engine.net.driver;
 import io.aeron.protocol.SetupFlyweight;
 import io.cairn.engine.net.auth.PortFilter;
 import io.cairn.engine.net.auth.PortFilter.Verdict;
+import org.agrona.collections.IntHashSet;
 import org.agrona.collections.Long2LongHashMap;
 
 import java.net.InetSocketAddress;
@@ -16,7 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * waits, so nothing is queued here, and a client that has given up costs nothing.
  * <ul>
  * <li>A frame that may have waited long in the socket counts only once its client has repeated it after the socket was empty.
- * <li>At most {@link #PLACES} clients are in their handshake at a time, so that each finishes soon, however slow the member is.
+ * <li>At most {@link #PLACES} clients are in their handshake at a time, so that each finishes soon, however slow the member is. Each has
+ * at most {@link #PLACE_STREAMS} streams, which bounds the memory that a flood takes.
  * <li>A stream that has already sent data belongs to a connection that this member has lost, and is never admitted.
  * </ul>
  *
@@ -24,6 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class SetupGate implements PortFilter.Gate {
     static final int PLACES = 16;
+    /** The streams that a client may begin before one of them has opened or ended. */
+    static final int PLACE_STREAMS = 4;
     /** As long as the gateway waits for a handshake. */
     static final long PLACE_NS = TimeUnit.SECONDS.toNanos(5);
     static final long RECENT_NS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -35,7 +39,7 @@ final class SetupGate implements PortFilter.Gate {
     private static final long DOUBTFUL_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long NO_PASS = -1;
 
-    private record Place(int sessionId, long sinceNs) {
+    private record Place(IntHashSet sessionIds, long sinceNs) {
     }
 
     /** By the client's socket. Guarded by this object. */
@@ -103,16 +107,15 @@ final class SetupGate implements PortFilter.Gate {
     /** A client has one place for all its streams, so one that keeps failing holds up no others. */
     private synchronized boolean tryPlace(final int sessionId, final InetSocketAddress sender, final long nowNs) {
         places.values().removeIf(place -> nowNs - place.sinceNs > PLACE_NS);
-        final Place held = places.get(sender);
-        if (held == null && places.size() >= PLACES) {
+        if (!places.containsKey(sender) && places.size() >= PLACES) {
             return false;
         }
-        places.put(sender, new Place(sessionId, held == null ? nowNs : held.sinceNs));
-        return true;
+        final IntHashSet sessionIds = places.computeIfAbsent(sender, first -> new Place(new IntHashSet(), nowNs)).sessionIds;
+        return sessionIds.contains(sessionId) || sessionIds.size() < PLACE_STREAMS && sessionIds.add(sessionId);
     }
 
     /** Frees the place of a stream whose connection has opened or ended. */
     synchronized void onSettled(final int sessionId) {
-        places.values().removeIf(place -> place.sessionId == sessionId);
+        places.values().removeIf(place -> place.sessionIds.contains(sessionId));
     }
 }

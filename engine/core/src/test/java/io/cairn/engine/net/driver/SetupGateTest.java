@@ -114,9 +114,11 @@ final class SetupGateTest {
     @Test
     void shouldLeaveThePlacesToOthersWhenAClientKeepsFailingOrHasNoToken() {
         for (int sessionId = 100; sessionId < 200; sessionId++) {
-            assertEquals(TAKE, ask(0, sessionId, true));
+            assertEquals(sessionId < 100 + SetupGate.PLACE_STREAMS ? TAKE : BUSY, ask(0, sessionId, true));
             assertEquals(TAKE, ask(sessionId, -sessionId, false));
         }
+        assertEquals(TAKE, ask(0, 100, true));
+        gate.onSettled(100);
         takeAllPlaces();
     }
 
