@@ -7,6 +7,8 @@ import io.cairn.fsm.codec.GroupSizeEncodingDecoder;
 import io.cairn.fsm.codec.OperationType;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseRules;
+import io.cairn.fsm.rules.FeatureLevel;
+import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.DirectBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
@@ -16,8 +18,6 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * number of times. Not thread-safe.
  */
 final class BatchReader {
-    /** The feature level that a batch needs if it {@link #isLarge}. */
-    static final int LARGE_FEATURE_LEVEL = 6;
     /** In a group's 16-bit count, this says that the count follows the header as an i32. */
     static final int WIDE_COUNT = 0xFFFF;
     static final int COUNT = ConditionType.COUNT.value();
@@ -121,7 +121,7 @@ final class BatchReader {
         return operations;
     }
 
-    /** Returns true if the batch exceeds a limit of the feature levels below {@link #LARGE_FEATURE_LEVEL}. */
+    /** Returns true if the batch exceeds a limit of the feature levels below {@link FeatureLevel#LARGE_BATCHES}. */
     boolean isLarge() {
         return Math.max(conditions, operations) > Limits.BATCH_OPERATIONS_MAX || Math.max(countConditions, rangeDeletes) > Limits.BATCH_RANGES_MAX ||
             countedKeys > Limits.BATCH_COUNTED_KEYS_MAX;
@@ -129,7 +129,7 @@ final class BatchReader {
 
     /** Returns false if the rules of this entry do not know a batch of this size. */
     boolean isAllowedIn(final LogEntry entry) {
-        return entry.featureLevel() >= LARGE_FEATURE_LEVEL || !isLarge();
+        return ReplayRules.appliesLargeBatches(entry.featureLevel()) || !isLarge();
     }
 
     boolean fitsCluster() {

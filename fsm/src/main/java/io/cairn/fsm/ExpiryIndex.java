@@ -4,6 +4,7 @@ import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.page.ValueView;
+import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -142,12 +143,12 @@ final class ExpiryIndex {
 
     /**
      * Returns the id for a new row: entry index × 4,096 + position in the batch. A large batch runs into the ids of later entries, so the id is
-     * raised above all others of its expiry time. That never happens in a log without such a batch.
+     * raised above all others of its expiry time.
      */
     long nextId(final long expiryMs, final LogEntry entry, final int position) {
         final long id = (entry.index() << POSITION_BITS) + position;
         final boolean isKnownHighest = expiryMs == addedMs && id > addedId;
-        if (isKnownHighest || entry.featureLevel() < BatchReader.LARGE_FEATURE_LEVEL) {
+        if (isKnownHighest || !ReplayRules.raisesExpiryIds(entry.featureLevel())) {
             return id;
         }
         wrapRowKey(expiryMs, Long.MAX_VALUE);

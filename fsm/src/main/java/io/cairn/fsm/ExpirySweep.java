@@ -3,6 +3,7 @@ package io.cairn.fsm;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.ValueView;
+import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
@@ -25,7 +26,6 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * <p>A non-empty index without this progress row was written below level 2 and gets one pass. Owned by the Applier thread.
  */
 final class ExpirySweep {
-    private static final int FEATURE_LEVEL = 2;
     private static final int ROWS_PER_STALE_ROW = 4;
     private static final int KEY_LENGTH = ExpiryIndex.ROW_KEY_LENGTH;
     private static final int POSITION_OFFSET = Long.BYTES;
@@ -57,7 +57,7 @@ final class ExpirySweep {
 
     /** Enables or disables the sweep according to the entry's feature level. Must be called before the entry has any other effect. */
     void onEntry(final LogEntry entry) {
-        isEnabled = entry.featureLevel() >= FEATURE_LEVEL;
+        isEnabled = ReplayRules.sweepsExpiries(entry.featureLevel());
     }
 
     /** Returns the number of rows in the expiry index, excluding the progress row. */

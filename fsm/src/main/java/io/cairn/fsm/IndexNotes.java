@@ -4,6 +4,7 @@ import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.ValueView;
+import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.collections.IntArrayList;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -71,7 +72,7 @@ final class IndexNotes {
 
     /** Returns true if a command must be refused, because it bypasses a unique index. */
     boolean refuses(final int templateId, final CommandReader command, final LogEntry entry) {
-        return indexes != null && entry.featureLevel() >= IndexKeys.UNIQUE_FEATURE_LEVEL &&
+        return indexes != null && ReplayRules.refusesUncheckedPuts(entry.featureLevel()) &&
             unique.isBypassedBy(templateId, command, indexes.tableId());
     }
 
@@ -117,7 +118,7 @@ final class IndexNotes {
             return;
         }
         isOutdated |= isCached(tableId, key);
-        if (entry.featureLevel() < IndexKeys.FEATURE_LEVEL) {
+        if (!ReplayRules.notesUnindexedWrites(entry.featureLevel())) {
             return;
         }
         if (isIndexes(tableId)) {

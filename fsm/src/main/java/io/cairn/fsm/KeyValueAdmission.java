@@ -13,9 +13,9 @@ import io.cairn.fsm.codec.RenewLeaseDecoder;
 import io.cairn.fsm.codec.RevokeLeaseDecoder;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseCommands;
-import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageDescriptor;
+import io.cairn.fsm.rules.FeatureLevel;
 import org.agrona.DirectBuffer;
 
 import java.util.function.IntPredicate;
@@ -115,9 +115,10 @@ final class KeyValueAdmission {
             return summary.featureLevel;
         }
         if (LeaseCommands.isCommand(command, offset, length)) {
-            return LeaseRules.FEATURE_LEVEL;
+            return FeatureLevel.LEASES;
         }
-        return length > shortKeyBytesMax && baseReader.read(command, offset, length, valueBytesMax) == ApplyStatus.KEY_TOO_LONG ? 1 : 0;
+        final boolean hasLongKey = length > shortKeyBytesMax && baseReader.read(command, offset, length, valueBytesMax) == ApplyStatus.KEY_TOO_LONG;
+        return hasLongKey ? FeatureLevel.EXTENDED_COMMANDS : FeatureLevel.BASE;
     }
 
     /** Returns true if the command is a valid batch, which {@link #summary} then describes. */
@@ -184,15 +185,16 @@ final class KeyValueAdmission {
 
     private int featureLevel(final BatchReader batch, final BatchCensus census) {
         if (batch.isLarge()) {
-            return BatchReader.LARGE_FEATURE_LEVEL;
+            return FeatureLevel.LARGE_BATCHES;
         }
         if (batch.hasLeaseConditions()) {
-            return LeaseRules.FEATURE_LEVEL;
+            return FeatureLevel.LEASES;
         }
         if (batch.hasExpiryTimes()) {
-            return 2;
+            return FeatureLevel.RULES;
         }
-        return census.keyBytesMax > shortKeyBytesMax || batch.hasCountConditions() || !batch.hasOnlyPutsAndDeletes() ? 1 : 0;
+        final boolean isExtended = census.keyBytesMax > shortKeyBytesMax || batch.hasCountConditions() || !batch.hasOnlyPutsAndDeletes();
+        return isExtended ? FeatureLevel.EXTENDED_COMMANDS : FeatureLevel.BASE;
     }
 
     private int notePages(final int tableId, final int keyBytes) {

@@ -5,6 +5,7 @@ import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageFormat;
 import io.cairn.fsm.page.ValueView;
+import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -14,16 +15,6 @@ import org.agrona.concurrent.UnsafeBuffer;
  */
 final class KeyValueOperations {
     private static final int SCRATCH_BYTES_MIN = 64 * 1024;
-    /**
-     * The maximum number of expiry index rows that one range delete removes, which bounds the pages that it copies. The {@link ExpirySweep} removes
-     * the rest.
-     */
-    private static final int EXPIRIES_PER_RANGE_MAX = 128;
-    /**
-     * A range delete removes the expiry index rows of only this many leading keys. At feature level 0 it examines all keys, because replicas of older
-     * releases do and the index must match.
-     */
-    private static final int KEYS_SEARCHED_FOR_EXPIRIES = 4_096;
 
     private final PageArena arena;
     private final UserTables tables;
@@ -123,7 +114,8 @@ final class KeyValueOperations {
         if (expiries.isEmpty()) {
             return removeFirst(tree, cursor, from, to, limit);
         }
-        final long searchedMax = PageFormat.version(arena) == 1 ? Long.MAX_VALUE : KEYS_SEARCHED_FOR_EXPIRIES;
+        final long searchedMax =
+            ReplayRules.searchesWholeRangeForExpiries(PageFormat.version(arena)) ? Long.MAX_VALUE : ReplayRules.KEYS_SEARCHED_FOR_EXPIRIES;
         final long sizeBefore = tree.size();
         long visited = 0;
         long searched = 0;
@@ -133,8 +125,8 @@ final class KeyValueOperations {
         removeHasMore = false;
         boolean isOn = seek(cursor, from);
         while (isOn && !removeHasMore && isBeforeEnd(cursor.key(), to)) {
-            final boolean isSearching = forgotten < EXPIRIES_PER_RANGE_MAX && visited < searchedMax;
-            if (!isSearching && !isCounted && visited >= KEYS_SEARCHED_FOR_EXPIRIES) {
+            final boolean isSearching = forgotten < ReplayRules.EXPIRIES_PER_RANGE_MAX && visited < searchedMax;
+            if (!isSearching && !isCounted && visited >= ReplayRules.KEYS_SEARCHED_FOR_EXPIRIES) {
                 // The rest of the scan would only count expired keys, so try to get that count from the expiry index instead.
                 isCounted = true;
                 stopKey.wrap(stopKeyBytes, 0, cursor.copyKey(stopKeyBytes, 0));

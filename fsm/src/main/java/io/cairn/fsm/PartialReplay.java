@@ -17,6 +17,7 @@ import io.cairn.fsm.key.RangeBounds;
 import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.rules.ReplayRules;
 import io.cairn.fsm.salvage.Coverage;
 import io.cairn.fsm.salvage.KeySpan;
 import io.cairn.fsm.salvage.Losses;
@@ -124,7 +125,7 @@ final class PartialReplay {
             rows = rows.over(overlay);
         }
         final boolean hasCreated = tables.nextTableId() != unusedId;
-        final boolean areIdRulesKnown = hasFeatureLevel || entry.featureLevel() >= TableIds.FEATURE_LEVEL;
+        final boolean areIdRulesKnown = hasFeatureLevel || ReplayRules.derivesTableIdsFromNames(entry.featureLevel());
         final boolean isIdUnknown = hasCreated && templateId == CreateTableDecoder.TEMPLATE_ID && !areIdRulesKnown;
         if (isIdUnknown || (isDrop || hasCreated) && !isCertain) {
             areNewTablesUnknown = true;
@@ -137,7 +138,7 @@ final class PartialReplay {
 
     /** Returns true if a command sets a key of a table that may refuse it. A batch with the marker depends on the unknown indexes anyway. */
     private boolean mayBeRefused(final LogEntry entry) {
-        if (maybeUniqueIds.isEmpty() || hasFeatureLevel && entry.featureLevel() < IndexKeys.UNIQUE_FEATURE_LEVEL) {
+        if (maybeUniqueIds.isEmpty() || hasFeatureLevel && !ReplayRules.refusesUncheckedPuts(entry.featureLevel())) {
             return false;
         }
         changes.wrap(entry.buffer(), entry.offset(), entry.length());

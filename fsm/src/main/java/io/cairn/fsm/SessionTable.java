@@ -2,6 +2,7 @@ package io.cairn.fsm;
 
 import io.cairn.fsm.page.PageStateException;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
@@ -46,8 +47,6 @@ public final class SessionTable {
     /** Passed instead of a command's checksum if {@link #comparesCommands} is false. */
     public static final long NO_CHECKSUM = Long.MIN_VALUE;
 
-    /** From this feature level on, a name keeps its last sequence number, and its retries are compared with the original commands. */
-    private static final int LEVEL_CHECKED_NAMES = 8;
     /** Acknowledged replies longer than this many bytes are deleted immediately. Shorter ones stay in their slot until they are overwritten. */
     private static final int SLOT_BYTES_KEPT_MAX = 256;
 
@@ -169,7 +168,7 @@ public final class SessionTable {
     }
 
     private boolean isChecked(final Session session) {
-        return session.isNamed() && featureLevel >= LEVEL_CHECKED_NAMES;
+        return session.isNamed() && ReplayRules.checksNamedSessions(featureLevel);
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.rules.ReplayRules;
+
 /**
  * Chooses the id of a new user table. Commands name a table only by its id, so an id that strays from another store, or from before a rebuild, should
  * not be that of some other table here. Consecutive ids would nearly always be. So ids still only grow, but by a step that the table's name decides.
@@ -8,9 +10,6 @@ package io.cairn.fsm;
  * steps shrink as ids are used up. After about 28,000 tables ids are consecutive again, and 2^29 of them are left.
  */
 final class TableIds {
-    /** Below this feature level, ids are consecutive. */
-    static final int FEATURE_LEVEL = 8;
-
     /** Above the consecutive ids that a store is likely to have issued. */
     private static final int SPREAD_FIRST = 1 << 24;
     private static final int SPREAD_END = 3 << 29;
@@ -24,7 +23,7 @@ final class TableIds {
     static int choose(final String name, final int lowestUnused, final LogEntry entry) {
         final int from = Math.max(lowestUnused, SPREAD_FIRST);
         final int steps = (SPREAD_END - from) / STEP_SHARE;
-        if (entry.featureLevel() < FEATURE_LEVEL || steps <= 0) {
+        if (!ReplayRules.derivesTableIdsFromNames(entry.featureLevel()) || steps <= 0) {
             return lowestUnused;
         }
         long hash = lowestUnused * GOLDEN_GAMMA;

@@ -4,6 +4,7 @@ import io.cairn.fsm.census.BatchFootprint;
 import io.cairn.fsm.census.TreeCensus;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.page.FrozenRoot;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.fsm.space.DirtyPageBound;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.MutableLong;
@@ -75,7 +76,7 @@ final class DirtyPageBoundTest {
         try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
             final int indexes = fixture.tables().create(IndexKeys.TABLE_NAME).tableId();
             fixture.restart();
-            fixture.nextEntry(null, 0, 0).rules(IndexKeys.FEATURE_LEVEL, 0);
+            fixture.nextEntry(null, 0, 0).rules(FeatureLevel.INDEX_NOTES, 0);
             final UnsafeBuffer header = new UnsafeBuffer(IndexKeys.header(0, 0));
             for (final int length : new int[] {IndexKeys.RECORD_BYTES, IndexKeys.HEADER_BYTES}) {
                 fixture.apply(batchBytes, 0, commands.encodePut(batchBytes, 0, indexes, header, 0, length, key, 0, 1, 0), reply);
@@ -107,7 +108,7 @@ final class DirtyPageBoundTest {
         batch.begin(command, 0);
         new Random(1).ints(rows).forEach(number -> batch.put(0, key(number), 6, 2, value, 0, valueBytes, ttlMs));
         try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
-            fixture.nextEntry(null, 0, 0).rules(BatchReader.LARGE_FEATURE_LEVEL, 0);
+            fixture.nextEntry(null, 0, 0).rules(FeatureLevel.LARGE_BATCHES, 0);
             applyWithinBound(fixture, command, batch.length());
             assertEquals(ApplyStatus.OK, reply.status());
         }

@@ -3,6 +3,7 @@ package io.cairn.fsm;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.FrozenRoot;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.fsm.space.DirtyPageBound;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.MutableLong;
@@ -32,7 +33,7 @@ final class LeaseTableTest {
     private final Reply reply = new Reply().wrap(MachineFixture.buffer(1 << 16), 0, 1 << 16);
     private final UnsafeBuffer bytes = MachineFixture.buffer(1 << 16);
     private final KeyValueCommands commands = new KeyValueCommands();
-    private final LogEntry entry = new LogEntry().rules(LeaseRules.FEATURE_LEVEL, 0);
+    private final LogEntry entry = new LogEntry().rules(FeatureLevel.LEASES, 0);
     private final Set<String> evicted = new TreeSet<>();
     private long index;
     private long term = 1;
@@ -136,10 +137,10 @@ final class LeaseTableTest {
             assertEquals(ApplyStatus.MALFORMED, fixture.machine().validate(new UnsafeBuffer(bad), 0, bad.length));
         }
         final UnsafeBuffer renewal = new UnsafeBuffer(LeaseCommands.renew(A));
-        assertEquals(LeaseRules.FEATURE_LEVEL, fixture.machine().featureLevel(renewal, 0, renewal.capacity()));
+        assertEquals(FeatureLevel.LEASES, fixture.machine().featureLevel(renewal, 0, renewal.capacity()));
         assertTrue(fixture.machine().pagesBound(renewal, 0, renewal.capacity()) < 0, "a full state accepts renewals");
         final int length = new KeyValueBatch().begin(bytes, 0).ifLeaseAlive(A).length();
-        assertEquals(LeaseRules.FEATURE_LEVEL, fixture.machine().featureLevel(bytes, 0, length));
+        assertEquals(FeatureLevel.LEASES, fixture.machine().featureLevel(bytes, 0, length));
         assertEquals(ApplyStatus.OK, apply(LeaseCommands.grant(A, TTL_MS)));
         assertEquals(ApplyStatus.NOT_MATCHED, apply(LeaseCommands.grant(A, TTL_MS)));
     }

@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.rules.FeatureLevel;
 import org.junit.jupiter.api.Test;
 
 import java.util.HashMap;
@@ -12,12 +13,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class TableIdsTest {
     private static final int FIRST_ID = 4;
 
-    private final LogEntry entry = new LogEntry().rules(TableIds.FEATURE_LEVEL, 0);
+    private final LogEntry entry = new LogEntry().rules(FeatureLevel.CHECKED_WRITES, 0);
 
     /** Logs hold the ids that these rules gave, so they can never change. */
     @Test
     void shouldChooseTheIdsThatOldLogsRelyOn() {
-        assertEquals(FIRST_ID, TableIds.choose("orders", FIRST_ID, new LogEntry().rules(TableIds.FEATURE_LEVEL - 1, 0)));
+        assertEquals(FIRST_ID, TableIds.choose("orders", FIRST_ID, new LogEntry().rules(FeatureLevel.CHECKED_WRITES - 1, 0)));
         assertEquals(17_875_937, TableIds.choose("orders", FIRST_ID, entry));
     }
 

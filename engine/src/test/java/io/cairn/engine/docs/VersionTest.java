@@ -1,7 +1,7 @@
 package io.cairn.engine.docs;
 
 import io.cairn.engine.build.Build;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;

@@ -8,10 +8,6 @@ import java.util.Arrays;
 /** The rows of the table of secondary indexes that both clients and the state machine use (docs/formats/indexes.md). */
 public final class IndexKeys {
     public static final String TABLE_NAME = "cairn.indexes";
-    /** From this feature level on, the state machine takes notes. */
-    public static final int FEATURE_LEVEL = 5;
-    /** From this feature level on, it refuses a write that bypasses a unique index. */
-    public static final int UNIQUE_FEATURE_LEVEL = 8;
 
     /** A table's record has its id as the key. */
     public static final int RECORD_BYTES = Integer.BYTES;

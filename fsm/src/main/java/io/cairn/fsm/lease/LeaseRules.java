@@ -7,8 +7,6 @@ package io.cairn.fsm.lease;
  * index lists the keys of each lease, and every reader, of any release, sees a key that does not expire by itself.
  */
 public final class LeaseRules {
-    /** The feature level that lease commands need. */
-    public static final int FEATURE_LEVEL = 4;
     /** The shortest time to live. A third of it must exceed {@link #STEP_MAX_MS}, for the client's warning to come in time. */
     public static final long TTL_MIN_MS = 2_000;
     /** The longest time to live: 365 days. */

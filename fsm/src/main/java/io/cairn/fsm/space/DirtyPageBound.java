@@ -17,6 +17,7 @@ import io.cairn.fsm.codec.RevokeLeaseDecoder;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.page.PageDescriptor;
+import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.DirectBuffer;
 
 import java.util.function.IntPredicate;
@@ -51,7 +52,6 @@ public final class DirtyPageBound {
     private static final int SESSION_KEYS = 4;
     /** A range delete changes the leaves at its two ends, and their neighbours. */
     private static final int KEYS_PER_RANGE = 4;
-    private static final int EXPIRY_ROWS_PER_RANGE = 128;
     /** The rows that a lease command writes: the lease, its deadline and lease time. */
     private static final int LEASE_PUTS = 3;
     private static final int NEW_PAGES_MIN = 2;
@@ -96,7 +96,7 @@ public final class DirtyPageBound {
             return deletes(1);
         }
         if (templateId == DeleteRangeDecoder.TEMPLATE_ID || templateId == DropTableDecoder.TEMPLATE_ID) {
-            return changedPages(KEYS_PER_RANGE, 0, EXPIRY_ROWS_PER_RANGE);
+            return changedPages(KEYS_PER_RANGE, 0, ReplayRules.EXPIRIES_PER_RANGE_MAX);
         }
         if (templateId == BatchDecoder.TEMPLATE_ID && count(command, offset, length) != null) {
             return batch(counted, null);
@@ -156,13 +156,14 @@ public final class DirtyPageBound {
         final long childrenMin = Math.max(2, pageSize / 2 / (ROW_OVERHEAD_BYTES + batch.keyBytesMax));
         final long branches = 2 * footprint.branches() + newPages / (childrenMin - 1);
         final long unlocatedPages =
-            changedPages(KEYS_PER_RANGE * batch.rangeDeletes, PUTS_PER_RUN * footprint.expiryRuns(), EXPIRY_ROWS_PER_RANGE * batch.rangeDeletes);
+            changedPages(KEYS_PER_RANGE * batch.rangeDeletes, PUTS_PER_RUN * footprint.expiryRuns(),
+                ReplayRules.EXPIRIES_PER_RANGE_MAX * batch.rangeDeletes);
         return leaves + sharedPages + newPages + branches + unlocatedPages;
     }
 
     private long byRows(final BatchCensus batch) {
         final long deletes = batch.deletes + KEYS_PER_RANGE * batch.rangeDeletes;
-        final long expiryRows = batch.operations - batch.rangeDeletes + EXPIRY_ROWS_PER_RANGE * batch.rangeDeletes;
+        final long expiryRows = batch.operations - batch.rangeDeletes + ReplayRules.EXPIRIES_PER_RANGE_MAX * batch.rangeDeletes;
         return changedPages(deletes, batch.rows, expiryRows) + newPages(batch);
     }
 

@@ -8,7 +8,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.pipeline.report.TransferCounts;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.snapshot.SnapshotManifest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

@@ -1,6 +1,6 @@
 package io.cairn.engine.build;
 
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 
 import java.io.IOException;
 import java.io.InputStream;

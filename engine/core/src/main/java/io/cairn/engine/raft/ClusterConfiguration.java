@@ -21,7 +21,7 @@ public final class ClusterConfiguration {
 
     /** Creates a configuration without endpoints or a cluster id, as a single node has. */
     public static ClusterConfiguration of(final Membership membership) {
-        return new ClusterConfiguration(0, membership, new String[Membership.MEMBERS_MAX], FeatureLevel.BASE, 0);
+        return new ClusterConfiguration(0, membership, new String[Membership.MEMBERS_MAX], 0, 0);
     }
 
     /** Returns a copy with a member's endpoint set to HOST:PORT, where PORT is the member's base port. */
@@ -55,7 +55,7 @@ public final class ClusterConfiguration {
         return new ClusterConfiguration(clusterId, membership, endpoints, featureLevel, id);
     }
 
-    /** Returns the {@link FeatureLevel} that log entries after this configuration entry may use. */
+    /** Returns the feature level that log entries after this configuration entry may use. */
     public int featureLevel() {
         return featureLevel;
     }

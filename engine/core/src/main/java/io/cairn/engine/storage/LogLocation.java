@@ -1,7 +1,7 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.LogFormat;
 import io.cairn.wal.WalException;

@@ -5,6 +5,7 @@ import io.cairn.fsm.ContentHash;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.rules.ReplayRules;
 import io.cairn.fsm.trace.ChangeGate;
 import org.agrona.ExpandableArrayBuffer;
 
@@ -20,12 +21,12 @@ final class OpeningCheck {
     private Long hashBefore;
     private long timersCreatedCount;
 
-    /** Starts to watch the state. An existing log that is replayed from its start may rely on timers that earlier releases let {@code open} set. */
+    /** Starts to watch the state. */
     OpeningCheck(final NodeState state, final NodeSettings settings, final boolean isNewLog) {
         tables = state.tables();
         machineName = settings.stateMachineName();
         timersCreatedCount = tables.gate().timersCreatedCount();
-        tables.gate().watcher(isNewLog || state.index() > 0 ? this::beforeTimerChange : null);
+        tables.gate().watcher(ReplayRules.allowsTimersInOpen(isNewLog, state.index()) ? null : this::beforeTimerChange);
     }
 
     private void beforeTimerChange() {

@@ -4,7 +4,7 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.ChangeStream;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.client.IndexModel.User;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -8,7 +8,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.fixture.CallerStore;
 import io.cairn.engine.fixture.HandDrivenCluster;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.Test;

@@ -6,7 +6,7 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.VolumeRig;
 import io.cairn.engine.pipeline.space.DiskHolders;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.AfterEach;

@@ -3,7 +3,7 @@ package io.cairn.engine.upgrade;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.ReleaseFixture;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.OperationObserver;

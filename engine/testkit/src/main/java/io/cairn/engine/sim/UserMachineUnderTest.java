@@ -2,7 +2,6 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.replay.StateSum;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.LogEntry;
@@ -12,6 +11,7 @@ import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StateMachineContext;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.memory.AnonymousExtentSource;
 import io.cairn.wal.io.PosixMemory;
 import org.agrona.DirectBuffer;

@@ -9,7 +9,7 @@ import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.StoreRig;
 import io.cairn.engine.lease.Lease;
 import io.cairn.engine.lease.Leases;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;

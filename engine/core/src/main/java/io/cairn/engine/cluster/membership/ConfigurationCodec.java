@@ -2,8 +2,8 @@ package io.cairn.engine.cluster.membership;
 
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.raft.ClusterConfiguration;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
+import io.cairn.fsm.rules.FeatureLevel;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 

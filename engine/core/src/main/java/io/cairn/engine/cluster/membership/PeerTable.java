@@ -1,8 +1,8 @@
 package io.cairn.engine.cluster.membership;
 
 import io.cairn.engine.net.peer.Hello;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
+import io.cairn.fsm.rules.FeatureLevel;
 
 /** The contents of the latest {@link Hello} from each peer. Not thread-safe. Allocates only for a new endpoint. */
 public final class PeerTable {

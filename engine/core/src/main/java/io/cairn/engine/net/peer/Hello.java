@@ -1,6 +1,7 @@
 package io.cairn.engine.net.peer;
 
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
+
 
 /**
  * The status message that each member periodically sends to every peer it knows. It is informational and changes no Raft state. Instances are reused,

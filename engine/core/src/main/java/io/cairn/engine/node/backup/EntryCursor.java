@@ -2,7 +2,7 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.Crc32c;

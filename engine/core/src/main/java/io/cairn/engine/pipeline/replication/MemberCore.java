@@ -3,10 +3,10 @@ package io.cairn.engine.pipeline.replication;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.raft.ClusterConfiguration;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.WriteAheadLog;
 
 /**

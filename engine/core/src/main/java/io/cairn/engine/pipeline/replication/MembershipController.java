@@ -13,12 +13,12 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.raft.ClusterConfiguration;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.PeerProgress;
 import io.cairn.engine.raft.Proposal;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.fsm.rules.FeatureLevel;
 
 import java.util.ArrayList;
 import java.util.Iterator;

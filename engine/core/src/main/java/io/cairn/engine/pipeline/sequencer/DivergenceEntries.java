@@ -10,8 +10,8 @@ import io.cairn.engine.pipeline.replication.MemberCore;
 import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.signal.Position;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.RaftCore;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -4,7 +4,7 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.link.Postponement;
 import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 

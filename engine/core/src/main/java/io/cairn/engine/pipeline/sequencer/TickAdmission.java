@@ -5,9 +5,9 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.space.EntryCost;
 import io.cairn.engine.pipeline.space.SpaceLedger;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.fsm.StateAdmission;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.layout.RecordDescriptor;
 
 /**

@@ -3,10 +3,10 @@ package io.cairn.engine.rpc.server;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.RequestEntry;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.DirectBuffer;
 

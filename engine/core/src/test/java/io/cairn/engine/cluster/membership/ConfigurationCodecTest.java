@@ -1,8 +1,8 @@
 package io.cairn.engine.cluster.membership;
 
 import io.cairn.engine.raft.ClusterConfiguration;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.engine.raft.Membership;
+import io.cairn.fsm.rules.FeatureLevel;
 import org.junit.jupiter.api.Test;
 
 import java.util.Arrays;

@@ -2,7 +2,7 @@ package io.cairn.engine.cluster.membership;
 
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.fixture.Members;
-import io.cairn.engine.raft.FeatureLevel;
+import io.cairn.fsm.rules.FeatureLevel;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

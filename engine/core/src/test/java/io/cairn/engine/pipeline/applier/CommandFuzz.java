@@ -3,7 +3,6 @@ package io.cairn.engine.pipeline.applier;
 import io.cairn.engine.fuzz.Draw;
 import io.cairn.engine.fuzz.FuzzTarget;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
-import io.cairn.engine.raft.FeatureLevel;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueBatch;
@@ -12,6 +11,7 @@ import io.cairn.fsm.MachineFixture;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.ScanRange;
 import io.cairn.fsm.SessionTable;
+import io.cairn.fsm.rules.FeatureLevel;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.ByteArrayOutputStream;

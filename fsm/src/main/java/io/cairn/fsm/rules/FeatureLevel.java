@@ -1,16 +1,21 @@
-package io.cairn.engine.raft;
+package io.cairn.fsm.rules;
 
 /**
  * Which commands and apply rules a log may contain. A release that adds one raises {@link #CURRENT}; a leader uses it only after a configuration
  * entry has raised the cluster to that level. A program that does not know the level cannot decode that entry, or a later snapshot, so it stops
- * before it could apply anything differently.
+ * before it could apply anything differently. {@link ReplayRules} says what an entry of each level does.
  */
 public final class FeatureLevel {
-    /** The feature level of releases that do not advertise one. */
+    /** The feature level at which every new cluster starts. */
     public static final int BASE = 0;
     /**
+     * From this feature level on, keys may be longer than a page holds, batches may count, increment and delete ranges, pages have format 2, and
+     * session ids are tied to the history.
+     */
+    public static final int EXTENDED_COMMANDS = 1;
+    /**
      * From this feature level on, the state records the level and the state machine's version, and members check a custom state machine for
-     * divergence.
+     * divergence. Batches may name expiry times, and stale rows of the expiry index are swept.
      */
     public static final int RULES = 2;
     /** From this feature level on, snapshots are written in format 3. */
