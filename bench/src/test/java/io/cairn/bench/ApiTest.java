@@ -30,8 +30,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
- * Programs that were compiled against a release still link. {@code api.txt} lists each type that any release had in the packages of docs/api.md,
- * followed by the facts about it that a program can rely on. The test is in this module because only here is every artifact on the class path.
+ * Programs that were compiled against a release still link. {@code api.txt} lists the types of docs/api.md as they were released, each followed by
+ * the facts about it that a program can rely on. It has nothing that the javadoc hides. The test is in this module because only here is every
+ * artifact on the class path.
  *
  * <p>Each run writes {@code target/api.txt}, which is that list with today's additions. A release copies it over the list. It lacks no line of the
  * list, except that a method which has gained a default is no longer listed as abstract, and so cannot become abstract again.
@@ -39,9 +40,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class ApiTest {
     private static final Path RELEASED = Path.of("src/test/resources/io/cairn/bench/api.txt");
     private static final Set<String> IMPLEMENTED_BY_CAIRN =
-        Set.of("KeyValueStore", "KeyValueTable", "RowIterator", "AsyncKeyValue", "MachineClient", "BulkLoader");
+        Set.of("KeyValueStore", "KeyValueTable", "Transaction", "OpenTransaction", "RowIterator", "AsyncKeyValue", "MachineClient", "BulkLoader");
     private static final Pattern PACKAGE = Pattern.compile("(?m)^\\| `(io\\.cairn[a-z.]*)` \\|[^|]*\\| ([^|]*) \\|");
-    private static final Pattern HIDDEN_METHOD = Pattern.compile("(?m)^ +\\* @hidden\\s+\\*/\\s+public [^(={]* (\\w+)\\(");
+    /** Finds the name of a hidden method, constructor, field or nested type. */
+    private static final Pattern HIDDEN_MEMBER = Pattern.compile("(?m)^ {4,}/?\\*+ @hidden\\s+\\*/[^(={;]*?(\\w+)(?:\\(| [={])");
     private static final Pattern METHOD = Pattern.compile("(?:static )?(?!new\\()(\\w+)\\(");
     private static final String FACT = "#";
     private static final String ABSTRACT = "abstract ";
@@ -160,7 +162,7 @@ final class ApiTest {
         for (final Map.Entry<String, Set<String>> type : released().entrySet()) {
             lost(type.getValue(), facts(load(type.getKey()), true)).forEach(fact -> gone.add(type.getKey() + FACT + fact));
         }
-        assertEquals(List.of(), gone, "programs of users need it: keep it, deprecated, and let it call what took its place");
+        assertEquals(List.of(), gone, "docs/api.md promises it to compiled programs: keep it");
     }
 
     @Test
@@ -198,12 +200,16 @@ final class ApiTest {
     }
 
     @Test
-    void shouldListEveryTypeThatBecomesPublic() throws IOException, ReflectiveOperationException {
+    void shouldRecordOnlyTheTypesOfTheManual() throws IOException, ReflectiveOperationException {
         final Set<String> visible = visibleTypes();
-        final Set<String> released = released().keySet();
-        assertEquals(List.of(), listedTypes().stream().filter(name -> !visible.contains(name)).toList(), "docs/api.md lists it, but it is not there");
-        assertEquals(List.of(), internalTypes().stream().filter(name -> !released.contains(name)).toList(),
-            "make it package-private, move it to an internal package, or promise it in docs/api.md");
+        final Set<String> listed = listedTypes();
+        assertEquals(List.of(), listed.stream().filter(name -> !visible.contains(name)).toList(), "docs/api.md lists it, but it is not there");
+        assertEquals(List.of(), released().keySet().stream().filter(name -> !listed.contains(topLevel(name))).toList(),
+            "api.txt has it, but docs/api.md does not list it");
+    }
+
+    private static String topLevel(final String className) {
+        return className.split("\\$")[0];
     }
 
     static class Before {
@@ -251,7 +257,7 @@ final class ApiTest {
     }
 
     @Test
-    void shouldHideReleasedInternalsFromTheJavadoc() throws IOException, ReflectiveOperationException {
+    void shouldHideInternalTypesFromTheJavadoc() throws IOException, ReflectiveOperationException {
         for (final String type : internalTypes()) {
             assertTrue(source(type).contains("\n * @hidden\n"), type + " is not listed in docs/api.md, so its javadoc needs @hidden");
         }
@@ -294,7 +300,7 @@ final class ApiTest {
         final Set<String> packages = packages();
         final Set<String> visible = new TreeSet<>();
         for (final String name : names) {
-            if (packages.contains(packageOf(name)) && !"io.cairn.engine.EngineAccess".equals(name) && isVisible(load(name))) {
+            if (packages.contains(packageOf(name)) && isVisible(load(name))) {
                 visible.add(name);
             }
         }
@@ -306,16 +312,18 @@ final class ApiTest {
         final Set<String> listed = listedTypes();
         final Map<String, Set<String>> types = new TreeMap<>(released);
         for (final String name : visibleTypes()) {
+            if (!listed.contains(topLevel(name))) {
+                continue;
+            }
+            final List<String> hidden = HIDDEN_MEMBER.matcher(source(topLevel(name))).results().map(found -> found.group(1)).toList();
+            if (name.contains("$") && hidden.contains(load(name).getSimpleName())) {
+                continue;
+            }
             final Set<String> before = released.getOrDefault(name, Set.of());
             final Set<String> facts = facts(load(name), false);
-            final String outer = name.split("\\$")[0];
-            if (listed.contains(outer)) {
-                HIDDEN_METHOD.matcher(source(outer)).results()
-                    .forEach(hidden -> facts.removeIf(fact -> fact.matches("(.* )?" + hidden.group(1) + "\\(.*") && !before.contains(fact)));
-            } else if (released.containsKey(name)) {
-                facts.retainAll(before);
-            } else {
-                continue;
+            for (final String member : hidden) {
+                final String pattern = name.endsWith("." + member) ? "instantiable|new\\(.*" : "(.* )?" + member + "[(:].*";
+                facts.removeIf(fact -> fact.matches(pattern) && !before.contains(fact));
             }
             if (isImplementedByUsers(load(name), before)) {
                 facts.removeIf(fact -> fact.startsWith(ABSTRACT) && !before.contains(fact));
@@ -338,11 +346,13 @@ final class ApiTest {
     }
 
     @Test
-    void shouldRecordNothingNewThatIsHidden() throws IOException, ReflectiveOperationException {
-        final String internal = internalTypes().get(0);
-        final Map<String, Set<String>> types = recorded(Map.of(internal, Set.of("visible class")));
-        assertEquals(Set.of("visible class"), types.get(internal));
-        assertFalse(types.containsKey(internalTypes().get(1)));
+    void shouldRecordNothingThatIsHidden() throws IOException, ReflectiveOperationException {
+        final Map<String, Set<String>> types = recorded(Map.of());
+        assertFalse(types.containsKey(internalTypes().get(0)));
+        assertFalse(types.containsKey("io.cairn.snapshot.SnapshotCopy$Holds"));
+        assertTrue(types.containsKey("io.cairn.snapshot.SnapshotCopy$Result"));
+        assertEquals(List.of(), types.get("io.cairn.engine.embedded.EmbeddedClient").stream().filter(fact -> fact.startsWith("new(")).toList());
+        assertFalse(types.get("io.cairn.wal.WriteAheadLog").contains("static SEGMENT_EMPTY:long"));
         assertEquals(facts(load("io.cairn.engine.Cairn"), false), types.get("io.cairn.engine.Cairn"));
         assertTrue(facts(load("io.cairn.fsm.LogEntry"), false).contains("holdsTimers()boolean"));
         assertFalse(types.get("io.cairn.fsm.LogEntry").contains("holdsTimers()boolean"));

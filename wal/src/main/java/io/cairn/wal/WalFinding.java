@@ -9,7 +9,6 @@ import java.nio.file.Path;
  * @param offset the offset of the first affected byte in the file.
  * @param index the index of the affected entry, or -1 if the problem concerns no entry.
  * @param reason a human-readable description of the problem.
- * @hidden
  */
 public record WalFinding(Path file, long offset, long index, String reason) {
     @Override

@@ -44,6 +44,7 @@ public final class StateSum {
      *
      * @param index the index of the last applied entry.
      * @param timestampMs the log time of that entry.
+     * @hidden
      */
     public long of(final ReadViews views, final StateMachine machine, final long index, final long timestampMs) {
         views.freeze(index, timestampMs);
