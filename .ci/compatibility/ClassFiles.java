@@ -62,14 +62,15 @@ final class ClassFiles {
         return classes.containsKey(member.owner());
     }
 
-    /** Whether code in another package can use it. An inherited member is judged by its class alone. */
+    /** Whether code in another package can use it, and it is not deprecated. An inherited member is judged by its class alone. */
     boolean isVisible(final Member member) {
         final ClassNode type = classes.get(member.owner());
         final Stream<Integer> declarations = Stream.concat(
             type.methods.stream().filter(method -> is(member, method)).map(method -> method.access),
             type.fields.stream().filter(field -> field.name.equals(member.name()) && field.desc.equals(member.descriptor()))
                 .map(field -> field.access));
-        return Stream.concat(Stream.of(type.access), declarations).allMatch(access -> (access & (Opcodes.ACC_PUBLIC | Opcodes.ACC_PROTECTED)) != 0);
+        return Stream.concat(Stream.of(type.access), declarations)
+            .allMatch(access -> (access & (Opcodes.ACC_PUBLIC | Opcodes.ACC_PROTECTED)) != 0 && (access & Opcodes.ACC_DEPRECATED) == 0);
     }
 
     /** What the methods refer to, directly or through those of these classes whose names the predicate accepts. */

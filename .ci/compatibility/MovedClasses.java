@@ -17,7 +17,7 @@ import java.util.Set;
 
 /**
  * Lets the release's fixtures find internal classes that have moved to another package. It writes copies of the test classes that name one, with the
- * new name. A class in a package of the API is never renamed.
+ * new name. A type of the API is never renamed.
  */
 final class MovedClasses {
     private MovedClasses() {
@@ -29,7 +29,7 @@ final class MovedClasses {
         final String[] modules = arguments[1].split(" ");
         final Map<String, String> moves = moves(names(release, modules), names(Path.of(arguments[2]), modules));
         final Set<String> api = Selection.apiTypes(release);
-        moves.keySet().removeIf(name -> api.stream().map(MovedClasses::packageOf).anyMatch(packageOf(name)::equals));
+        moves.keySet().removeIf(name -> api.contains(Selection.outermost(name)));
         for (final String module : modules) {
             for (final Path file : ClassFiles.list(ClassFiles.target(release, module).resolve("test-classes"))) {
                 final byte[] bytes = Files.readAllBytes(file);
@@ -66,9 +66,5 @@ final class MovedClasses {
             ClassFiles.list(classes).forEach(file -> names.add(classes.relativize(file).toString().replace(".class", "")));
         }
         return names;
-    }
-
-    private static String packageOf(final String name) {
-        return name.substring(0, name.lastIndexOf('/'));
     }
 }

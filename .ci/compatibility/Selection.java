@@ -104,7 +104,7 @@ final class Selection {
         return names.filter(pattern.asMatchPredicate()).findFirst().map(name -> reason + ": " + name.strip().replaceAll("\\s+", " "));
     }
 
-    private static String outermost(final String className) {
+    static String outermost(final String className) {
         return className.split("\\$")[0];
     }
 

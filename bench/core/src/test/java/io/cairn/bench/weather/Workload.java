@@ -17,7 +17,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 /**
  * Offers calls at a fixed rate: of ten, eight are puts of 10 kB, one is a get and one an increment. A sound store completes them all, whatever the
- * machine's speed. It may use only the API of 0.2.1. Its own thread calls between {@link #start} and {@link #stop}, and otherwise the trial's does.
+ * machine's speed. It may use only the API of every release that it compares. Its own thread calls between {@link #start} and
+ * {@link #stop}, and otherwise the trial's does.
  */
 final class Workload {
     static final int CALLS_PER_SECOND = 250;
