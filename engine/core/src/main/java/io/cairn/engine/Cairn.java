@@ -49,8 +49,7 @@ import java.util.function.Function;
  * }</pre>
  */
 public final class Cairn implements KeyValueStore {
-    private static final List<ConfigKey> DIRECTORIES =
-        List.of(ConfigKeys.WAL_DIR, ConfigKeys.SNAPSHOT_DIR, ConfigKeys.STATE_DIR, ConfigKeys.COUNTERS_DIR);
+    private static final List<ConfigKey> DIRECTORIES = List.of(ConfigKeys.WAL_DIR, ConfigKeys.SNAPSHOT_DIR, ConfigKeys.COUNTERS_DIR);
     private static final long EXIT_WAIT_MS = 5_000;
 
     private final StorageEngine engine;

@@ -32,7 +32,7 @@ final class PeerSuites {
     private static final String BATCHES = "batches";
     private static final List<String> SERVICE_OPTIONS = List.of("--threads", "--distribution", "--threading", "--set");
     /** Keys that the user may not override, because that would make the comparison unfair or carry data from one turn to the next. */
-    static final List<String> FIXED_KEYS = List.of("durability", "wal.dir", "snapshot.dir", "state.dir");
+    static final List<String> FIXED_KEYS = List.of("durability", "wal.dir", "snapshot.dir");
 
     @Option(names = "--suite", paramLabel = "NAME",
         description = "service, kv, batches, log, cluster, deployed, streams or topology (default: kv; service if one of its options is given).")

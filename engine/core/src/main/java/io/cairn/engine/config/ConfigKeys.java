@@ -3,6 +3,7 @@ package io.cairn.engine.config;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -262,15 +263,14 @@ public final class ConfigKeys {
         .doc("Advise the system to back the page cache with huge pages.")
         .cost("Reads are faster; memory is taken 2 MiB at a time, and a write may wait while the kernel compacts memory."));
 
-    /** Obsolete: both values of {@link StateStorage} use the page cache. */
-    public static final ConfigKey STATE_STORAGE = register(ConfigKey.choice("state.storage", StateStorage.class, StateStorage.MEMORY)
-        .doc("Obsolete: both values use the page cache.")
-        .cost("None."));
+    /** A removed key: its value is ignored. */
+    public static final ConfigKey STATE_STORAGE = ConfigKey.choice("state.storage", StateStorage.class, StateStorage.MEMORY);
 
-    /** Obsolete: the directory in which older versions kept the scratch file of {@code state.storage=file}. */
-    public static final ConfigKey STATE_DIR = register(ConfigKey.text("state.dir", "")
-        .doc("Obsolete: with state.storage=file, scratch files of older versions are deleted here; empty means state under the data directory.")
-        .cost("None."));
+    /** A removed key: its value is ignored. */
+    public static final ConfigKey STATE_DIR = ConfigKey.text("state.dir", "");
+
+    /** The keys that are ignored in every layer. They cannot be refused, because {@code cairn profile show} has written them into users' files. */
+    static final List<ConfigKey> REMOVED = List.of(STATE_STORAGE, STATE_DIR);
 
     /** The capacity in bytes of the ring buffer from clients to the Sequencer. */
     public static final ConfigKey INGRESS_RING_SIZE = register(ConfigKey.size("ingress.ring.size", "16m").between("16k", "1g").powerOfTwo()

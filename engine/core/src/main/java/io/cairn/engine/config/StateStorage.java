@@ -1,9 +1,9 @@
 package io.cairn.engine.config;
 
-/** The values of the obsolete key {@code state.storage}. Both use the page cache, which lets the state exceed memory. */
+/** The values of the removed key {@link ConfigKeys#STATE_STORAGE}. Neither has an effect: every store uses the page cache. */
 public enum StateStorage {
-    /** Pages are cached in memory and read from the snapshot files on demand. */
+    /** Has no effect. */
     MEMORY,
-    /** Accepted for compatibility, and behaves like {@link #MEMORY}. A scratch file left by an older version is deleted at startup. */
+    /** Has no effect. */
     FILE
 }

@@ -1,7 +1,6 @@
 package io.cairn.engine.node;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.report.EngineFailure;
 import io.cairn.engine.pipeline.space.DiskHolders;
 import io.cairn.engine.storage.DirectoryWatch;
@@ -115,8 +114,7 @@ final class DiskSampler {
     private void measure() {
         if (usage == null) {
             final Path data = settings.dataDirectory();
-            final Path scratch = settings.configuration().directory(ConfigKeys.STATE_DIR, data.resolve(NodeStorage.STATE_DIRECTORY));
-            final List<Path> others = new ArrayList<>(List.of(data, scratch, countersFile));
+            final List<Path> others = new ArrayList<>(List.of(data, countersFile));
             final MachineDirectory machine = storage.state().machineDirectory();
             if (machine != null && !settings.storageIo().haveSeparateSpace(machine.path(), storage.snapshotDirectory())) {
                 others.add(machine.path());

@@ -53,8 +53,6 @@ public final class NodeStorage implements AutoCloseable {
     public static final String WAL_DIRECTORY = "wal";
     /** The default name of the snapshot directory within the data directory. */
     public static final String SNAPSHOT_DIRECTORY = "snapshots";
-    /** The default name of the directory for the state's scratch file, within the data directory. */
-    public static final String STATE_DIRECTORY = "state";
 
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
@@ -131,7 +129,7 @@ public final class NodeStorage implements AutoCloseable {
         final DirectoryLock lock = storageIo.lock(dir);
         resources.push(lock);
         resources.push(() -> afterLogClosed.run());
-        // Releases up to 0.2.1 disabled copy-on-write for the whole data directory, and with it the checksums of Btrfs.
+        // An existing data directory may have copy-on-write disabled as a whole, and with it the checksums of Btrfs.
         storageIo.copyOnWrite(snapshotDirectory().startsWith(dir) ? List.of(dir, snapshotDirectory()) : List.of(dir));
         RestoreMarker.check(storageIo, dir);
         new DivergedMarker(storageIo, dir).check();

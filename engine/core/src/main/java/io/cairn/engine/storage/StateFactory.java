@@ -4,7 +4,6 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.config.StateStorage;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateMachine;
@@ -17,10 +16,8 @@ import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.snapshot.LoadedSnapshot;
 import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.wal.io.StorageIo;
 import org.agrona.CloseHelper;
 
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -69,9 +66,6 @@ public final class StateFactory {
     }
 
     private PageCache newCache(final int pageSize, final int extentPages) {
-        if (configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class) == StateStorage.FILE) {
-            deleteScratchFiles(configuration.directory(ConfigKeys.STATE_DIR, settings.dataDirectory().resolve(NodeStorage.STATE_DIRECTORY)));
-        }
         final PageCache cache = new PageCache(
             CacheSize.automaticBytes(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES));
         cache.spillTo(new PageRoom(settings, () -> cache));
@@ -108,14 +102,6 @@ public final class StateFactory {
     static int admittedPages(final EffectiveConfiguration configuration, final int pageSize, final long heapBytes) {
         final long roomBytes = Math.max(heapBytes / 4, heapBytes - HEAP_BASE_BYTES);
         return (int)Math.min(admittedPages(configuration, pageSize), roomBytes / HEAP_BYTES_PER_PAGE);
-    }
-
-    /** Older versions kept all pages in a scratch file if {@code state.storage=file}, and left that file on disk if they crashed. */
-    private void deleteScratchFiles(final Path dir) {
-        final StorageIo io = settings.storageIo();
-        if (io.exists(dir)) {
-            io.list(dir).stream().filter(name -> name.matches("pages-\\d+\\.scratch")).forEach(name -> io.delete(dir.resolve(name)));
-        }
     }
 
     private StateMachine newMachine() {

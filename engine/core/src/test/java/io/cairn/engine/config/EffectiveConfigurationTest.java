@@ -211,8 +211,15 @@ class EffectiveConfigurationTest {
     }
 
     @Test
-    void shouldAcceptTheObsoleteFileStorageWithHugePages() {
-        assertEquals("file", builder().set("state.storage", "file").set("state.huge.pages", "true").conclude().text(ConfigKeys.STATE_STORAGE));
+    void shouldIgnoreRemovedKeys() {
+        final Properties properties = new Properties();
+        properties.setProperty("cairn.state.dir", "scratch");
+        final EffectiveConfiguration configuration = builder().systemProperties(properties).set("state.storage", "file").conclude();
+
+        assertEquals(builder().conclude().warnings(), configuration.warnings());
+        assertEquals(builder().conclude().explain(), configuration.explain());
+        assertEquals(StateStorage.MEMORY, configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class));
+        assertEquals("", configuration.text(ConfigKeys.STATE_DIR));
     }
 
     @Test

@@ -440,10 +440,9 @@ final class EngineCloseTest {
         assertTrue(engine.appliedIndex() > 0, "positions stay readable");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"memory", "file"})
-    void shouldLeaveAReadViewReadableUntilItIsClosed(final String storage) {
-        final StorageEngine engine = StorageEngine.launch(context("shared", "os").set("state.storage", storage));
+    @Test
+    void shouldLeaveAReadViewReadableUntilItIsClosed() {
+        final StorageEngine engine = StorageEngine.launch(context("shared", "os"));
         try (KeyValueStore store = engine.keyValueStore()) {
             for (int i = 0; i < 5_000; i++) {
                 store.putAsync(bytes("key" + i), bytes("value" + i));
@@ -463,7 +462,7 @@ final class EngineCloseTest {
         assertArrayEquals(bytes("one"), value);
         view.close();
         assertThrows(IllegalStateException.class, () -> view.scan(0, new ScanRange()));
-        StorageEngine.launch(context("shared", "os").set("state.storage", storage)).close();
+        StorageEngine.launch(context("shared", "os")).close();
     }
 
     @Test

@@ -96,7 +96,6 @@ final class EveryMethod {
 
     private static StorageEngine launch(final String mode, final Path dir) {
         return StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small").set("threading.mode", mode)
-            .set("state.storage", "dedicated".equals(mode) ? "file" : "memory")
             .set("wal.segment.size", "1m").set("wal.record.max", "64k").set("reply.ring.size", "1m").set("ingress.ring.size", "1m"));
     }
 

@@ -137,14 +137,13 @@ final class StoreThreadsTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"memory", "file"})
-    void shouldGiveTheValueOrClosedWhenTheEngineClosesUnderReaders(final String storage) throws InterruptedException {
+    @Test
+    void shouldGiveTheValueOrClosedWhenTheEngineClosesUnderReaders() throws InterruptedException {
         final byte[] value = new byte[200_000];
         Arrays.fill(value, (byte)7);
         final CountDownLatch reading = new CountDownLatch(400);
         final List<CompletableFuture<Void>> readers;
-        try (StorageEngine engine = StorageEngine.launch(context("callers").set("state.storage", storage))) {
+        try (StorageEngine engine = StorageEngine.launch(context("callers"))) {
             final KeyValueStore store = engine.keyValueStore();
             store.put(KEY, value);
             readers = IntStream.range(0, 4).mapToObj(i -> start(() -> assertEquals(ReplyStatus.CLOSED, assertThrows(KeyValueException.class, () -> {

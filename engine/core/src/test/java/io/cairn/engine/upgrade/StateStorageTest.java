@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A data directory opens although an older release left a scratch file in it. */
@@ -32,7 +31,7 @@ final class StateStorageTest {
             assertArrayEquals(KEY, cairn.get(KEY));
         }
 
-        assertEquals("memory".equals(storage), Files.exists(scratch));
+        assertTrue(Files.exists(scratch));
         assertTrue(Files.exists(other));
     }
 

@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 public record KvNode(StorageEngine engine, long timeoutNs, Console console) implements KvTarget {
     private static final String CODE_ORIGIN_PREFIX = "code: ";
     private static final List<String> CAIRN_FILE_NAMES = List.of(
-        NodeStorage.WAL_DIRECTORY, NodeStorage.SNAPSHOT_DIRECTORY, NodeStorage.STATE_DIRECTORY, ConfigKeys.COUNTERS_FILE.defaultValue());
+        NodeStorage.WAL_DIRECTORY, NodeStorage.SNAPSHOT_DIRECTORY, ConfigKeys.COUNTERS_FILE.defaultValue());
 
     /** Whether the command only reads. Only a writing command may create the data directory. */
     public enum Purpose {
