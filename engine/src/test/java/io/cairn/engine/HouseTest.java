@@ -167,9 +167,7 @@ final class HouseTest {
             .and(not(resideInAnyPackage(
                 "io.cairn.engine.pipeline.link..", "io.cairn.engine.pipeline.local..", "io.cairn.engine.pipeline.mailbox..",
                 "io.cairn.engine.pipeline.report..", "io.cairn.engine.pipeline.signal..", "io.cairn.engine.pipeline.ring..",
-                "io.cairn.engine.pipeline.replication..")))
-            // The deprecated former name of a class in pipeline.link.
-            .and(not(name("io.cairn.engine.pipeline.ClientChannel"))));
+                "io.cairn.engine.pipeline.replication.."))));
 
     @ArchTest
     static final ArchRule NEITHER_END_OF_A_CONNECTION_KNOWS_THE_OTHER = noClasses()

@@ -4,6 +4,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.util.Arrays;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,9 +39,8 @@ class StateAdmissionTest {
                     final int length = commands.encodeDelete(command, 0, 0, key, 0, 16);
                     final int bound = fixture.machine().pagesBound(command, 0, length);
                     assertTrue(bound < 0);
-                    assertTrue(admission.tryReserve(bound), valueBytes + " bytes: a full state cannot be emptied");
+                    assertTrue(admission.fitsBeside(0, bound, bound), valueBytes + " bytes: a full state cannot be emptied");
                     fixture.apply(command, 0, length, reply);
-                    admission.release(bound);
                     if (i % 64 == 0) {
                         fixture.freeze();
                     }
@@ -57,9 +58,8 @@ class StateAdmissionTest {
                 new StateAdmission(fixture.arena(), StateAdmission.headroomFor(fixture.arena().pagesMax()));
             long keys = 0;
             int bound = 0;
-            while (admission.tryReserve(bound)) {
+            while (admission.fitsBeside(0, bound, bound)) {
                 fixture.apply(command, 0, encode(keys++, 100, 1_000), reply);
-                admission.release(bound);
                 admission.timerPages(fixture.machine().timerPagesBound());
                 bound = fixture.machine().pagesBound(command, 0, encode(keys, 100, 1_000));
             }
@@ -80,14 +80,12 @@ class StateAdmissionTest {
         try (MachineFixture fixture = new MachineFixture(4096, 256)) {
             final StateAdmission admission = new StateAdmission(fixture.arena(), 16);
             final int available = (int) fixture.arena().availablePages();
-            assertFalse(admission.tryReserve(available - 15));
-            assertTrue(admission.tryReserve(available - 16));
-            assertFalse(admission.tryReserve(1));
-            assertTrue(admission.tryReserve(-8));
-            assertFalse(admission.tryReserve(-1));
-            admission.release(-8);
-            admission.cancel(available - 16);
-            assertTrue(admission.tryReserve(1));
+            assertFalse(admission.fitsBeside(0, available - 15, available - 15));
+            assertTrue(admission.fitsBeside(0, available - 16, available - 16));
+            assertFalse(admission.fitsBeside(available - 16, 1, 1));
+            assertTrue(admission.fitsBeside(available - 16, -8, -8));
+            assertFalse(admission.fitsBeside(available - 8, -1, -1));
+            assertTrue(admission.fitsBeside(0, 1, 1));
         }
     }
 
@@ -103,7 +101,6 @@ class StateAdmissionTest {
             }
             for (int i = 0; i < admitted; i++) {
                 fixture.apply(command, 0, encode(keys++, valueBytes), reply);
-                admission.release(bounds[i]);
             }
         }
         return keys;
@@ -113,7 +110,7 @@ class StateAdmissionTest {
         final MachineFixture fixture, final StateAdmission admission, final int[] bounds, final int slot, final long i,
         final int valueBytes) {
         bounds[slot] = fixture.machine().pagesBound(command, 0, encode(i, valueBytes));
-        return admission.tryReserve(bounds[slot]);
+        return admission.fitsBeside(Arrays.stream(bounds, 0, slot).sum(), bounds[slot], bounds[slot]);
     }
 
     private int encode(final long i, final int valueBytes) {

@@ -277,9 +277,8 @@ class SnapshotUpkeepTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 2", "true, 3", "false, 2", "false, 3"})
-    @SuppressWarnings("deprecation")
-    void shouldKeepOnlyLivePagesAfterDeletes(final boolean isRequested, final int format) {
+    @CsvSource({"2", "3"})
+    void shouldKeepOnlyLivePagesAfterDeletes(final int format) {
         state.formatVersionMax(format);
         try (SnapshotStore store = new SnapshotStore(large().conclude())) {
             append(4000);
@@ -289,11 +288,7 @@ class SnapshotUpkeepTest {
                 state.tables().table("$a").remove(bytes, 0, 8);
             }
             final long liveBytes = take(store, state, 2, true).liveStoredBytes();
-            if (isRequested) {
-                store.upkeep().compact(2);
-            } else {
-                store.upkeep().idle(true);
-            }
+            store.upkeep().compact(2);
             settle(store);
             assertTrue(store.upkeep().isSettled() && store.upkeep().isCompacted());
             assertEquals(2 * liveBytes, store.listWithParts().stream().mapToLong(SnapshotManifest::contentBytes).sum());

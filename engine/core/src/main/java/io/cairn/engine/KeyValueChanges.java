@@ -90,12 +90,7 @@ public final class KeyValueChanges implements ChangeStream.Handler {
         });
     }
 
-    /**
-     * Returns this handler.
-     *
-     * @deprecated every handler reports expired keys and the ids of tables. Remove the call.
-     */
-    @Deprecated
+    /** Returns this handler. Every handler reports expired keys and the ids of tables, with or without this call. */
     public KeyValueChanges withAllEvents() {
         return this;
     }

@@ -6,7 +6,6 @@ import io.cairn.engine.EventStream;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.MachineClient;
-import io.cairn.engine.client.StreamPosition;
 import io.cairn.fsm.ApplyStatus;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -91,8 +90,6 @@ final class OrderBookGatewayTest {
             IntStream.range(0, 600).mapToObj(i -> book.commandAsync(message(BUY, 0, 1, 1, 0))).toList().forEach(book::await);
 
             final CompletableFuture<Void> trading = CompletableFuture.runAsync(() -> trade(book));
-            // A file of 0.3.0 without a term has no position, so the book is read again.
-            Files.writeString(dir.resolve("latecomer"), "next 0 1 0\n");
             startGateway("latecomer");
             await("the book in pages", () -> position("latecomer") > 0);
             for (int round = 0; round < KILLS; round++) {
@@ -105,23 +102,14 @@ final class OrderBookGatewayTest {
                 awaitReady(leader);
                 awaitProgress(trading);
             }
-            restartFromAnOlderFile("latecomer");
+            kill("latecomer");
+            startGateway("latecomer");
             awaitProgress(trading);
             isTrading = false;
             trading.join();
             assertExact(book);
             awaitEveryKindOfEvent(client);
         }
-    }
-
-    /** Gives the file the first line that version 0.3.0 would have written. */
-    private void restartFromAnOlderFile(final String gateway) throws IOException {
-        kill(gateway);
-        final List<String> lines = Files.readAllLines(dir.resolve(gateway));
-        final StreamPosition at = StreamPosition.parse(lines.get(0).split(" ")[3]);
-        lines.set(0, "next " + (at.index() + 1) + " " + at.historyId() + " " + at.term());
-        Files.write(dir.resolve(gateway), lines);
-        startGateway(gateway);
     }
 
     /** The last timers still change the book, so it is read again each time. */

@@ -53,7 +53,9 @@ public final class Gateway {
     }
 
     private void run() throws IOException {
-        if (!Files.exists(file) || !tryRestore()) {
+        if (Files.exists(file)) {
+            restore();
+        } else {
             load();
         }
         while (client.isOpen()) {
@@ -113,16 +115,9 @@ public final class Gateway {
         Files.move(temporary, file, ATOMIC_MOVE);
     }
 
-    /** Returns false if the file has no position. Version 0.3.0 wrote "next INDEX HISTORY TERM", with 0 for an unknown term. */
-    private boolean tryRestore() throws IOException {
+    private void restore() throws IOException {
         final List<String> lines = Files.readAllLines(file);
-        final String[] words = lines.get(0).split(" ");
-        if ("0".equals(words[3])) {
-            return false;
-        }
-        position = "after".equals(words[2]) ? StreamPosition.parse(words[3]) :
-            new StreamPosition(Long.parseLong(words[2]), Long.parseLong(words[1]) - 1, Long.parseLong(words[3]));
+        position = StreamPosition.parse(lines.get(0).split(" ")[3]);
         lines.subList(1, lines.size()).forEach(view::addLine);
-        return true;
     }
 }

@@ -36,7 +36,7 @@ public record Build(String version, String commit) {
         return value.isEmpty() ? UNKNOWN : value;
     }
 
-    /** Returns, for example, {@code 0.1.0 (commit a68ef3c3, feature level 3)}. The level is the highest that this program supports. */
+    /** Returns, for example, {@code 1.2.3 (commit 0123abcd, feature level 8)}. The level is the highest that this program supports. */
     @Override
     public String toString() {
         return version + " (commit " + commit + ", feature level " + FeatureLevel.CURRENT + ")";

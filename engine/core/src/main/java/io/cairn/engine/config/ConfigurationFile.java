@@ -26,7 +26,7 @@ public final class ConfigurationFile {
 
     private final Path path;
     private final RecordingProperties properties;
-    /** The values without the backslashes that {@link LiteralBackslashes} keeps, as earlier releases read them. */
+    /** The values without the backslashes that {@link LiteralBackslashes} keeps, as {@link Properties} reads them. */
     private final Properties unescaped;
 
     /** Keeps every value of a key that is loaded more than once. */

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds values that are valid, but probably not read as they were meant. They cannot be refused, because earlier releases ran with them. */
+/** Finds values that are valid, but probably not read as they were meant. They cannot be refused, because existing files may contain them. */
 final class LikelyMistakes {
     private static final Pattern VARIABLE = Pattern.compile("\\$\\{[^}]*}|\\$\\(\\w+\\)|(?<![^/\\\\])\\$[A-Za-z_]\\w*|%[A-Za-z_]\\w+%");
     private static final Pattern WITHOUT_UNIT = Pattern.compile("0*[1-9]\\d{0,4}");

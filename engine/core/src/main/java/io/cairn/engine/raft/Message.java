@@ -97,16 +97,16 @@ public final class Message {
     public boolean isUnfitToLead;
     /** True if the sender has no disk space for commands that may grow the state. Releases below feature level 3 neither set nor read this flag. */
     public boolean isVolumeFull;
-    /** True if a subscriber waits for the sender to apply entries. Releases up to 0.5.0 neither set nor read this flag. */
+    /** True if a subscriber waits for the sender to apply entries. */
     public boolean hasSubscribers;
     /** True if the sender still lacks the entry at {@link #rejectedIndex}, and knows of no lost or damaged entries ({@link RevertedPeers}). */
     public boolean lacksEntry;
     /** True if the candidate had a majority in its previous round, and failed only because not every voter took part. */
     public boolean needsAllVoters;
-    /** True for a heartbeat that should overtake the entries in flight ({@link KeepAlive}). Releases up to 0.2.1 take it for an ordinary one. */
+    /** True for a heartbeat that should overtake the entries in flight ({@link KeepAlive}). */
     public boolean isKeepAlive;
 
-    /** Returns how many bytes of an incomplete message from the leader have reached an acknowledgement's sender. Releases up to 0.2.1 send 0. */
+    /** Returns how many bytes of an incomplete message from the leader have reached an acknowledgement's sender. */
     long partialBytes() {
         return commitIndex;
     }

@@ -191,7 +191,7 @@ public enum EngineCounter {
     DIVERGENCES(1009, Kind.COUNTER, Unit.NONE, "Times that this member saw the custom state machines of members give different results."),
     /** Snapshots found damaged, including those that depend on a damaged one. */
     SNAPSHOTS_DAMAGED(1084, Kind.COUNTER, Unit.NONE, "Snapshots that were found damaged."),
-    /** Compaction steps that failed. The name is kept for compatibility. */
+    /** Compaction steps that failed. */
     SNAPSHOT_MERGE_FAILURES(1085, Kind.COUNTER, Unit.NONE, "Steps of a compaction that failed."),
     /** Failed deletions of old snapshots, which are retried later. */
     SNAPSHOT_REMOVAL_FAILURES(1086, Kind.COUNTER, Unit.NONE, "Removals of old snapshots that failed."),

@@ -54,10 +54,10 @@
     <field name="from" id="4" type="uint8" description="Member id"/>
     <field name="to" id="5" type="uint8" description="Member id"/>
     <field name="standing" id="6" type="uint8" description="1 blank, 2 founding, 3 member"/>
-    <field name="featureLevel" id="7" type="uint8" description="Highest level that the sender understands; older releases send 0 and ignore it"/>
+    <field name="featureLevel" id="7" type="uint8" description="Highest level that the sender understands"/>
     <field name="checksum" id="8" type="uint32" description="CRC32C of the whole message, this field as zero"/>
-    <field name="unheard" id="10" type="uint8" description="1: the sender has not heard the receiver lately; older releases end the block before it"/>
-    <field name="listed" id="11" type="uint8" description="Bit 0: Hello.isSenderListed; bit 1: isReceiverListed; older releases end the block before it"/>
+    <field name="unheard" id="10" type="uint8" description="1: the sender has not heard the receiver lately"/>
+    <field name="listed" id="11" type="uint8" description="Bit 0: Hello.isSenderListed; bit 1: isReceiverListed"/>
     <field name="logTerm" id="12" type="int64" description="Term of the sender's last entry"/>
     <field name="configurationIndex" id="13" type="int64" description="Index of the sender's configuration; 0: none or unknown"/>
     <data name="endpoint" id="9" type="textEncoding"/>

@@ -34,7 +34,7 @@ public final class CountersFuzz implements FuzzTarget {
         final int furtherCount = Math.max(0, EngineCounter.values().length - max);
         final int statedLength = CountersDescriptor.statedErrorLogLength(ERROR_LOG_LENGTH, furtherCount);
         final UnsafeBuffer buffer = new UnsafeBuffer(BufferUtil.allocateDirectAligned(CountersDescriptor.fileLength(statedLength), 64));
-        CountersDescriptor.writeHeader(buffer, statedLength, 3, new ProcessIdentity(7, 8), 9);
+        CountersDescriptor.writeHeader(buffer, statedLength, 3, new ProcessIdentity(7, 8, 0), 9);
         CountersDescriptor.furtherCounters(buffer, furtherCount);
         final CountersManager first = new CountersManager(CountersDescriptor.metaData(buffer, max), CountersDescriptor.values(buffer, max));
         final CountersManager further = CountersDescriptor.furtherCounters(buffer, CountersManager::new);

@@ -281,8 +281,8 @@ class EngineCountersTest {
     void shouldTellADeadProcessFromALivingOne() {
         final ProcessIdentity current = ProcessIdentity.current();
         assertTrue(current.isAlive());
-        assertFalse(new ProcessIdentity(current.pid(), current.startMs() + 60_000).isAlive());
-        assertFalse(new ProcessIdentity(Integer.MAX_VALUE, 0).isAlive());
+        assertFalse(new ProcessIdentity(current.pid(), current.startMs() + 60_000, 0).isAlive());
+        assertFalse(new ProcessIdentity(Integer.MAX_VALUE, 0, 0).isAlive());
     }
 
     @Test

@@ -39,7 +39,7 @@ public final class RestoreCommand extends Subcommand implements Runnable {
     @Parameters(paramLabel = "BACKUP", description = "Directory that cairn backup wrote.")
     private Path backup;
 
-    @Option(names = {"--to", "--data-dir"}, paramLabel = "DIR", description = "Data directory to create; it must be new or empty.")
+    @Option(names = "--to", paramLabel = "DIR", description = "Data directory to create; it must be new or empty.")
     private Path dataDir;
 
     @Option(names = "--snapshot", paramLabel = "NAME",

@@ -78,7 +78,7 @@ record NetworkChecks(ClusterConsole console, int mtuLength) {
     private static Finding checkReachability(final String name, final ClusterConsole.MemberResult member, final PathProbe.Reply reply) {
         if (member.status() != null) {
             return new Finding(name, member.endpoint() + " answers" + (reply == null ?
-                ", but not to probes (an older version or an external media driver), so its path is not measured" :
+                ", but not to probes (as with an external media driver), so its path is not measured" :
                 String.format(Locale.ROOT, ", round trip %.1f ms", reply.roundTripNs() / 1e6)), null);
         }
         return reply != null ?

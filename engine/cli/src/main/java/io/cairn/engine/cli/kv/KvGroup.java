@@ -126,7 +126,7 @@ public final class KvGroup extends Subcommand {
         }
     }
 
-    @Command(name = "delete", aliases = "del",
+    @Command(name = "delete",
         description = "Deletes a key if it exists. Or deletes a range of keys atomically, and prints how many rows it removed.")
     void delete(@Parameters(paramLabel = "KEY", arity = "0..1") final String key, @Mixin final RangeOptions keys) {
         if (key == null && !keys.isGiven()) {

@@ -7,7 +7,7 @@ import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 
-/** Formats the percentiles of a node's latency histograms. Nodes of earlier releases have no histograms. */
+/** Formats the percentiles of a node's latency histograms. */
 final class LatencySummary {
     private static final double[] PERCENTS = {50, 90, 99, 99.9, 100};
     private static final String[] HEADINGS = {"p50", "p90", "p99", "p99.9", "max"};

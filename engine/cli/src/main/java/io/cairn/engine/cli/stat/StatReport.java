@@ -71,7 +71,7 @@ final class StatReport {
     }
 
     private static void appendDerived(final StringBuilder text, final List<CounterSample> samples) {
-        // Scripts match these labels, so they keep the word of earlier releases for an fsync.
+        // Scripts match these labels, so their word for an fsync must not change.
         appendRatio(text, "entries per force", "%20.1f", StatCommand.ratio(samples, EngineCounter.FORCED_ENTRIES, EngineCounter.FORCES));
         appendRatio(text, "mean force time", "%17.1f us", StatCommand.ratio(samples, EngineCounter.FORCE_TIME, EngineCounter.FORCES) / 1_000);
         appendRatio(text, "mean apply time per entry", "%17.3f us",

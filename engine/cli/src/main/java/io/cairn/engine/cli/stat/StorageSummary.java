@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Summarizes a node's counters for snapshots, write stalls and disk usage. Nodes of earlier releases lack these counters, so they get no summary. */
+/** Summarizes a node's counters for snapshots, write stalls and disk usage. A counters file that lacks them gives no summary. */
 record StorageSummary(List<CounterSample> samples) {
     /**
      * The names of snapshot reasons, indexed by the value of {@link EngineCounter#SNAPSHOT_REASON}. They match the labels of the per-reason counters.
@@ -85,7 +85,7 @@ record StorageSummary(List<CounterSample> samples) {
     }
 
     /**
-     * Divides the size of the node's directories, or returns nothing for a node of an earlier release. The directories are measured a moment before
+     * Divides the size of the node's directories, or returns nothing if the file lacks their counters. The directories are measured a moment before
      * or after the other counters, so each part is limited to what is left of its directory.
      */
     private Map<Part, Long> diskParts() {
