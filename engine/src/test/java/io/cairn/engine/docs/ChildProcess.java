@@ -21,12 +21,18 @@ record ChildProcess(int code, String out, String err) {
 
     static ChildProcess java(final Path dir, final List<String> flags, final Path classes, final String mainClass)
         throws IOException, InterruptedException {
+        return java(dir, flags, classes + ":" + System.getProperty("java.class.path"), List.of(mainClass));
+    }
+
+    /** @param program the main class and its arguments. */
+    static ChildProcess java(final Path dir, final List<String> flags, final String classPath, final List<String> program)
+        throws IOException, InterruptedException {
         final List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(flags);
         command.add("-cp");
-        command.add(classes + ":" + System.getProperty("java.class.path"));
-        command.add(mainClass);
+        command.add(classPath);
+        command.addAll(program);
         return run(new ProcessBuilder(command).directory(dir.toFile()), dir);
     }
 

@@ -49,7 +49,10 @@ final class DocumentationTest {
     }
 
     private static List<String> flags() throws IOException {
-        final Page page = Page.of("docs/embedding.md");
+        return flags(Page.of("docs/embedding.md"));
+    }
+
+    static List<String> flags(final Page page) {
         final List<String> flags = new ArrayList<>(words(page.commented("flags").text()));
         if (Runtime.version().feature() >= 24) {
             flags.addAll(words(page.commented("flags from JDK 24").text()));

@@ -69,9 +69,13 @@ final class Page {
     }
 
     static List<Page> all() throws IOException {
+        return all(root());
+    }
+
+    static List<Page> all(final Path checkout) throws IOException {
         final List<Page> pages = new ArrayList<>();
-        pages.add(of("README.md"));
-        try (Stream<Path> files = Files.walk(root().resolve("docs"))) {
+        pages.add(new Page(checkout.resolve("README.md")));
+        try (Stream<Path> files = Files.walk(checkout.resolve("docs"))) {
             for (final Path file : files.filter(path -> path.toString().endsWith(".md")).sorted().toList()) {
                 pages.add(new Page(file));
             }

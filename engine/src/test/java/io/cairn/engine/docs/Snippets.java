@@ -77,6 +77,10 @@ final class Snippets {
      * @return what the compiler has to say, one line each; empty when all is well.
      */
     List<String> compile(final Path target) {
+        return compile(target, System.getProperty("java.class.path"));
+    }
+
+    List<String> compile(final Path target, final String classPath) {
         final List<String> complaints = new ArrayList<>();
         if (sources.isEmpty()) {
             return complaints;
@@ -84,7 +88,7 @@ final class Snippets {
         final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         final DiagnosticCollector<JavaFileObject> diagnostics = new DiagnosticCollector<>();
         final List<String> options = List.of(
-            "-d", target.toString(), "-classpath", System.getProperty("java.class.path"), "-proc:none", "-Xlint:all,-classfile,-path,-options",
+            "-d", target.toString(), "-classpath", classPath, "-proc:none", "-Xlint:all,-classfile,-path,-options",
             "--release", "17", "-Werror");
         compiler.getTask(null, null, diagnostics, options, null, sources).call();
         for (final Diagnostic<? extends JavaFileObject> diagnostic : diagnostics.getDiagnostics()) {

@@ -1,6 +1,7 @@
 package io.cairn.engine.cli;
 
 import io.cairn.engine.fixture.Members;
+import io.cairn.wal.ReleaseBuild;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

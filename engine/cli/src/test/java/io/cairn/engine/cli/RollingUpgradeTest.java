@@ -10,6 +10,7 @@ import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.pipeline.report.TransferCounts;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.wal.ReleaseBuild;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

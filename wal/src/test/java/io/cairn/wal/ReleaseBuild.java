@@ -1,4 +1,4 @@
-package io.cairn.engine.cli;
+package io.cairn.wal;
 
 import org.agrona.DirectBuffer;
 import org.agrona.IoUtil;
@@ -6,10 +6,12 @@ import org.agrona.IoUtil;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -22,11 +24,13 @@ import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
- * Builds the program {@code cairn} of an earlier release from the git history, and keeps it in {@code target/releases}. It runs the SBE generator
- * and javac directly, with the libraries of this build, which takes a fraction of Maven's time and needs no network.
+ * Builds the program {@code cairn} of an earlier release from the git history, and keeps it in the top {@code target/releases}. It runs the SBE
+ * generator and javac directly, with the libraries of this build, which takes a fraction of Maven's time and needs no network. It is in this module
+ * because the others share its test jar.
  */
-final class ReleaseBuild {
-    private static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
+public final class ReleaseBuild {
+    private static final Path ROOT = Stream.iterate(Path.of("").toAbsolutePath(), Objects::nonNull, Path::getParent)
+        .filter(dir -> Files.isDirectory(dir.resolve(".mvn"))).findFirst().orElseThrow();
     private static final List<String> MODULES = List.of("wal", "fsm", "snapshot", "engine/core", "engine/cli");
     private static final long TIMEOUT_S = 240;
 
@@ -34,14 +38,19 @@ final class ReleaseBuild {
     }
 
     /** Skips the calling test if git or the commit is missing. */
-    static String classPath(final String commit) throws IOException, InterruptedException {
-        final Path releases = Files.createDirectories(Path.of("target", "releases").toAbsolutePath());
+    public static String classPath(final String commit) throws IOException, InterruptedException {
+        final Path releases = Files.createDirectories(ROOT.resolve("target/releases"));
         final Path classes = releases.resolve(commit);
         if (!Files.isDirectory(classes)) {
             final Path work = Files.createTempDirectory(releases, "build");
             try {
                 // Renamed when complete, so that an interrupted build is never used.
                 Files.move(build(commit, work), classes);
+            } catch (final FileSystemException ex) {
+                // A test in another JVM may have built it meanwhile.
+                if (!Files.isDirectory(classes)) {
+                    throw ex;
+                }
             } finally {
                 IoUtil.delete(work.toFile(), true);
             }
@@ -49,12 +58,16 @@ final class ReleaseBuild {
         return classes + File.pathSeparator + libraries();
     }
 
-    private static Path build(final String commit, final Path work) throws IOException, InterruptedException {
+    /** Writes these files and directories of a commit into {@code work}. Skips the calling test if git or the commit is missing. */
+    public static void extract(final String commit, final Path work, final List<String> paths) throws IOException, InterruptedException {
         requireCommit(commit, work);
         final Path archive = work.resolve("sources.tar");
-        run(work, List.of("git", "-C", ROOT.toString(), "archive", "--output", archive.toString(), commit),
-            MODULES.stream().map(module -> module + "/src/main").toList());
+        run(work, List.of("git", "-C", ROOT.toString(), "archive", "--output", archive.toString(), commit), paths);
         run(work, List.of("tar", "-xf", archive.toString()), List.of());
+    }
+
+    private static Path build(final String commit, final Path work) throws IOException, InterruptedException {
+        extract(commit, work, MODULES.stream().map(module -> module + "/src/main").toList());
         run(work, List.of(jdkTool("java"), "-XX:TieredStopAtLevel=1", "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED",
             "-cp", sbeTool() + File.pathSeparator + libraries(), "-Dsbe.output.dir=generated", "-Dsbe.validation.stop.on.error=true",
             "uk.co.real_logic.sbe.SbeTool"), files(work, ".+/codec/[^/]+\\.xml"));
