@@ -27,8 +27,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** Large values travel between processes that move runs of datagrams and processes that cannot. */
 @Timeout(600)
 final class MixedOffloadTest {
-    /** Version 0.3.0. */
-    private static final String RELEASE = "a2f51797";
     private static final String MTU = "1216";
     private static final int VALUE_LENGTH = 60_000;
 
@@ -60,8 +58,8 @@ final class MixedOffloadTest {
 
     @Test
     @Tag("soak")
-    void shouldMixWithMembersAndClientsOfAnEarlierRelease() throws IOException, InterruptedException {
-        final Map<String, String> released = Map.of("CAIRN_CLASSPATH", ReleaseBuild.classPath(RELEASE));
+    void shouldMixWithMembersAndClientsOfThePreviousRelease() throws IOException, InterruptedException {
+        final Map<String, String> released = Map.of("CAIRN_CLASSPATH", ReleaseBuild.classPath(RollingUpgradeTest.PREVIOUS_RELEASE));
         start(List.of(released, withoutNativeCode(), Map.of()));
         for (int leader = 0; leader < members.size(); leader++) {
             cli("kv", "put", "key", newValue());

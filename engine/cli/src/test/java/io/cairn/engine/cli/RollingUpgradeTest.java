@@ -2,14 +2,18 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
+import io.cairn.engine.ChangeStream;
+import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.net.tls.TestCa;
+import io.cairn.engine.net.tls.TlsSettings;
 import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.pipeline.report.TransferCounts;
 import io.cairn.fsm.rules.FeatureLevel;
-import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.ReleaseBuild;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -21,13 +25,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -38,17 +42,19 @@ import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-/** Three processes of an earlier release are replaced one at a time while a client writes. Snapshots travel between the two programs both ways. */
-@Tag("full")
+/**
+ * Three processes of the previous release are replaced one at a time, while a client of each release writes and another watches. Snapshots travel
+ * between the two programs both ways.
+ */
 @Timeout(600)
 final class RollingUpgradeTest {
-    private static final String RELEASE = "c1a055e0";
-    private static final int RELEASE_FEATURE_LEVEL = 1;
-    private static final int RELEASE_SNAPSHOT_FORMAT = 2;
+    static final String PREVIOUS_RELEASE = "d600e94e";
+
     private static final int MEMBERS = 3;
     /** This member sends logical increments. The others send their files, which the receiver must be able to read. */
     private static final int SENDER_OF_INCREMENTS = 1;
@@ -64,17 +70,28 @@ final class RollingUpgradeTest {
     @TempDir
     private Path scratch;
     private CairnClient client;
-    private CompletableFuture<Void> writer = new CompletableFuture<>();
+    private List<String> memberOptions;
+    private List<String> clientOptions;
+    private CairnProcess releasedWriter;
+    private CairnProcess releasedWatcher;
+    private final List<CompletableFuture<Void>> writers = new ArrayList<>();
+    private final List<CompletableFuture<Void>> watchers = new ArrayList<>();
+    /** The kind and the key of each change that the watcher of each release has seen. */
+    private final List<String> seenByCurrent = Collections.synchronizedList(new ArrayList<>());
+    private final List<String> seenByReleased = Collections.synchronizedList(new ArrayList<>());
+    private volatile boolean isWatching = true;
     private volatile boolean isWriting = true;
     private volatile int acknowledged;
+    private volatile int acknowledgedToReleased;
 
     @AfterEach
     void stop() throws InterruptedException {
         isWriting = false;
+        isWatching = false;
         if (client != null) {
             client.close();
         }
-        for (final CairnProcess process : processes) {
+        for (final CairnProcess process : Stream.concat(Stream.of(releasedWriter, releasedWatcher), Stream.of(processes)).toList()) {
             if (process != null) {
                 process.close();
                 process.await();
@@ -83,8 +100,30 @@ final class RollingUpgradeTest {
     }
 
     @Test
-    void shouldKeepEveryWriteAndUseTheNewFormatOnlyAfterTheLastMember() throws IOException, InterruptedException {
-        final String released = ReleaseBuild.classPath(RELEASE);
+    @Tag("full")
+    void shouldKeepAndDeliverEveryWriteWithTls() throws IOException, InterruptedException {
+        final TestCa authority = new TestCa("authority");
+        final TlsSettings admin = authority.issue("CN=operator,OU=admin").save(scratch, "admin", authority);
+        memberOptions = options(authority.member().save(scratch, "member", authority));
+        clientOptions = options(admin);
+        roll(new CairnClientContext().tls(admin.caFile(), admin.certificateFile(), admin.keyFile()));
+    }
+
+    @Test
+    @Tag("soak")
+    void shouldKeepAndDeliverEveryWriteWithASecret() throws IOException, InterruptedException {
+        final Path secret = Files.writeString(Files.createTempFile(scratch, "secret", ""), "a secret of sufficient length");
+        memberOptions = List.of("--secret-file", secret.toString());
+        clientOptions = memberOptions;
+        roll(new CairnClientContext().authenticator(SharedSecret.ofFile(secret)));
+    }
+
+    private static List<String> options(final TlsSettings tls) {
+        return List.of("--cacert", tls.caFile().toString(), "--cert", tls.certificateFile().toString(), "--key", tls.keyFile().toString());
+    }
+
+    private void roll(final CairnClientContext context) throws IOException, InterruptedException {
+        final String released = ReleaseBuild.classPath(PREVIOUS_RELEASE);
         final String current = System.getProperty("java.class.path");
         for (int id = 0; id < MEMBERS; id++) {
             start(id, released);
@@ -92,19 +131,23 @@ final class RollingUpgradeTest {
         for (final CairnProcess process : processes) {
             assertNotNull(process.readLine(), process.errors());
         }
-        client = CairnClient.connect(new CairnClientContext().cluster(cluster).timeout(TIMEOUT));
-        writer = CompletableFuture.runAsync(this::write, task -> new Thread(task, "writer").start());
+        client = CairnClient.connect(context.cluster(cluster).timeout(TIMEOUT));
+        releasedWriter = CairnProcess.start(scratch, Map.of("CAIRN_CLASSPATH", released), asClient("kv", "batch"));
+        releasedWatcher = CairnProcess.start(
+            scratch, Map.of("CAIRN_CLASSPATH", released), with(clientOptions, "watch", "--from", "1", "--cluster", cluster));
+        writers.addAll(List.of(inThread(this::write), inThread(this::writeAsReleased)));
+        watchers.addAll(List.of(inThread(this::watch), inThread(this::watchAsReleased)));
         await("the first writes", () -> acknowledged >= FIRST_WRITES);
+        checkQueries();
 
         assertTrue(restartBehindTheLog(2, current, 0).snapshotsInstalled() > 0, "files from the old program to the new one");
         assertTrue(restartBehindTheLog(1, released, 2).snapshotsInstalled() > 0, "files from the new program to the old one");
         assertTrue(restartBehindTheLog(0, current, SENDER_OF_INCREMENTS).incrementsInstalled() > 0, "an increment from the old program");
         for (int id = 0; id < MEMBERS; id++) {
             snapshot(id);
-            assertEquals(RELEASE_FEATURE_LEVEL, status(id).configuration().featureLevel());
-            assertEquals(Set.of(RELEASE_SNAPSHOT_FORMAT), formats(id), "member " + id);
+            assertTrue(status(id).configuration().featureLevel() <= FeatureLevel.ADMITTED_TIMERS, "a level that member 1 does not know");
         }
-        cli("cluster", "digest", "--cluster", cluster);
+        cli(asClient("cluster", "digest"));
 
         lead(0);
         terminate(1);
@@ -114,32 +157,61 @@ final class RollingUpgradeTest {
             final int member = id;
             await("the feature level of member " + id, () -> status(member).configuration().featureLevel() == FeatureLevel.CURRENT);
             snapshot(id);
-            assertTrue(formats(id).contains(SnapshotManifest.FORMAT_VERSION), "member " + id);
         }
         checkResult();
     }
 
+    /** The client has no other way to ask these of a member of the previous release. */
+    private void checkQueries() {
+        try (KeyValueStore store = client.keyValueStore()) {
+            assertTrue(store.count() > FIRST_WRITES);
+            assertArrayEquals(value(1), store.multiGet(List.of(key(0), key(1))).get(1));
+            assertArrayEquals(value(1), store.transaction(tx -> tx.multiGet(List.of(key(0), key(1)))).get(1));
+            assertTrue(store.sync() > FIRST_WRITES);
+        }
+    }
+
+    private void checkWatchers() throws InterruptedException {
+        awaitWatchers();
+        isWatching = false;
+        releasedWatcher.terminate();
+        releasedWatcher.await();
+        watchers.forEach(CompletableFuture::join);
+        assertEquals(seenByCurrent, seenByReleased);
+        assertEquals(
+            IntStream.range(0, acknowledged).boxed().flatMap(i -> Stream.of("put " + text(key(i)), "increment count")).toList(),
+            seenByCurrent.stream().filter(change -> !change.startsWith("put released/")).toList());
+        assertEquals(
+            IntStream.range(0, acknowledgedToReleased).mapToObj(i -> "put released/" + i).toList(),
+            seenByCurrent.stream().filter(change -> change.startsWith("put released/")).toList());
+    }
+
     private void checkResult() throws IOException, InterruptedException {
         isWriting = false;
-        writer.join();
+        writers.forEach(CompletableFuture::join);
+        checkWatchers();
         try (KeyValueStore store = client.keyValueStore()) {
             assertEquals(acknowledged, store.increment(bytes("count"), 0));
             final List<CompletableFuture<byte[]>> values = IntStream.range(0, acknowledged).mapToObj(i -> store.getAsync(key(i))).toList();
             for (int i = 0; i < acknowledged; i++) {
                 assertArrayEquals(value(i), values.get(i).join(), "write " + i);
             }
+            assertEquals(acknowledged + acknowledgedToReleased + 1, store.count());
         }
-        cli("compact", "--cluster", cluster);
-        cli("cluster", "digest", "--cluster", cluster);
+        cli(asClient("compact"));
+        cli(asClient("cluster", "digest"));
         for (int id = 0; id < MEMBERS; id++) {
             terminate(id);
-            assertEquals(Set.of(SnapshotManifest.FORMAT_VERSION), formats(id), "member " + id + " after a compaction");
             cli("snapshot", "verify", directory(id).toString());
         }
     }
 
     private static byte[] bytes(final String text) {
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static String text(final byte[] bytes) {
+        return new String(bytes, StandardCharsets.UTF_8);
     }
 
     /** Ascending, so that an increment is smaller than the state. */
@@ -161,6 +233,56 @@ final class RollingUpgradeTest {
                 LockSupport.parkNanos(PAUSE_NS);
             }
         }
+    }
+
+    private void writeAsReleased() {
+        try {
+            for (int i = 0; isWriting; i++) {
+                releasedWriter.send("put\treleased/" + i + "\tvalue\n");
+                final String answer = releasedWriter.readLine();
+                assertTrue(answer != null && answer.startsWith("OK"), answer + releasedWriter.errors());
+                acknowledgedToReleased = i + 1;
+                LockSupport.parkNanos(PAUSE_NS);
+            }
+        } catch (final IOException ex) {
+            throw new UncheckedIOException(ex);
+        }
+    }
+
+    private void watch() {
+        final KeyValueChanges changes =
+            new KeyValueChanges(change -> seenByCurrent.add(change.kind().name().toLowerCase(Locale.ROOT) + " " + text(change.key())));
+        try (ChangeStream stream = client.subscribe(1)) {
+            while (isWatching) {
+                final int passed = stream.poll(changes, 100, Duration.ofMillis(100));
+                assertTrue(passed >= 0, "the stream ended with " + passed);
+            }
+        }
+    }
+
+    /** A line has the index, the kind, the table and the key. */
+    private void watchAsReleased() {
+        try {
+            for (String line = releasedWatcher.readLine(); line != null; line = releasedWatcher.readLine()) {
+                final String[] fields = line.split("\t");
+                seenByReleased.add(fields[1] + " " + fields[3]);
+            }
+            assertFalse(isWatching, releasedWatcher.errors());
+        } catch (final IOException ex) {
+            throw new UncheckedIOException(ex);
+        }
+    }
+
+    private static CompletableFuture<Void> inThread(final Runnable work) {
+        return CompletableFuture.runAsync(work, task -> new Thread(task, "load").start());
+    }
+
+    private String[] asClient(final String... arguments) {
+        return with(clientOptions, with(List.of("--cluster", cluster, "--timeout", TIMEOUT.toSeconds() + "s"), arguments));
+    }
+
+    private static String[] with(final List<String> options, final String... arguments) {
+        return Stream.concat(Stream.of(arguments), options.stream()).toArray(String[]::new);
     }
 
     /** Stops a member until the leader has compacted the entries that it needs next. @return the member's transfers once it has caught up. */
@@ -192,11 +314,12 @@ final class RollingUpgradeTest {
 
     private void start(final int id, final String classPath) throws IOException {
         final String members = IntStream.range(0, MEMBERS).mapToObj(i -> i + "=" + endpoints.get(i)).collect(Collectors.joining(","));
-        processes[id] = CairnProcess.start(scratch, Map.of("CAIRN_CLASSPATH", classPath), "node", "--id", Integer.toString(id), "--members", members,
+        processes[id] = CairnProcess.start(scratch, Map.of("CAIRN_CLASSPATH", classPath), with(memberOptions,
+            "node", "--id", Integer.toString(id), "--members", members,
             "--data-dir", directory(id).toString(), "--profile", "small", "--bootstrap", "--set", "wal.segment.size=64k",
             "--set", "wal.record.max=4k", "--set", "log.trailing.entries=0", "--set", "cluster.snapshot.increments=" + (id == SENDER_OF_INCREMENTS),
             // A busy machine must not elect another sender.
-            "--set", "cluster.election.timeout.min=3s", "--set", "cluster.election.timeout.max=4s");
+            "--set", "cluster.election.timeout.min=3s", "--set", "cluster.election.timeout.max=4s"));
     }
 
     private void terminate(final int id) throws IOException, InterruptedException {
@@ -246,33 +369,24 @@ final class RollingUpgradeTest {
         return scratch.resolve("member-" + id);
     }
 
-    /** The formats of a member's published snapshots. */
-    private Set<Integer> formats(final int id) throws IOException {
-        final Set<Integer> formats = new TreeSet<>();
-        try (Stream<Path> snapshots = Files.list(directory(id).resolve("snapshots"))) {
-            for (final Path snapshot : snapshots.filter(path -> path.getFileName().toString().matches("[0-9-]+")).toList()) {
-                try {
-                    Files.readAllLines(snapshot.resolve(SnapshotManifest.FILE_NAME)).stream().filter(line -> line.startsWith("format="))
-                        .forEach(line -> formats.add(Integer.valueOf(line.substring("format=".length()))));
-                } catch (final NoSuchFileException removed) {
-                    assertTrue(Files.notExists(snapshot), snapshot + " has no manifest");
-                }
-            }
-        }
-        return formats;
-    }
-
     private void awaitWrites() {
         final int target = acknowledged + WRITES_PER_STEP;
-        await("writes", () -> acknowledged >= target);
+        final int releasedTarget = acknowledgedToReleased + WRITES_PER_STEP;
+        await("writes", () -> acknowledged >= target && acknowledgedToReleased >= releasedTarget);
+        awaitWatchers();
+    }
+
+    /** Once the watchers have passed the snapshots so far, the next one cannot take the last copy of an entry that they need. */
+    private void awaitWatchers() {
+        final int changes = 2 * acknowledged + acknowledgedToReleased;
+        await("the watchers", () -> seenByCurrent.size() >= changes && seenByReleased.size() >= changes);
     }
 
     private void await(final String what, final BooleanSupplier condition) {
         final long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
-            if (writer.isCompletedExceptionally()) {
-                fail("the writer failed" + logs(), writer.handle((none, failure) -> failure).join());
-            }
+            Stream.concat(writers.stream(), watchers.stream()).filter(CompletableFuture::isCompletedExceptionally)
+                .forEach(failed -> fail("a client failed" + logs(), failed.handle((none, failure) -> failure).join()));
             assertTrue(System.nanoTime() - deadlineNs < 0, () -> "timed out: " + what + logs());
             LockSupport.parkNanos(4 * PAUSE_NS);
         }

@@ -35,7 +35,8 @@
     <field name="requestBytesMax" id="10" type="int32" description="Longest payload of a request"/>
     <field name="messageType" id="11" type="uint8" description="A type of engine.rpc.protocol.ClientMessage"/>
     <field name="flags" id="12" type="uint8" description="Bit 0: of this one member, whether it leads or not; bit 1: reads only; bit 2: reads what is applied; bit 3: takes parts"/>
-    <field name="unused" id="13" type="uint16"/>
+    <field name="protocolVersion" id="13" type="uint8" description="In CONNECT and CONNECTED: engine.net.ProtocolVersion; 0: not stated"/>
+    <field name="unused" id="16" type="uint8"/>
     <field name="checksum" id="14" type="uint32" description="CRC32C of header, block (but this field), length and body"/>
     <data name="body" id="15" type="bodyEncoding"/>
   </sbe:message>

@@ -8,6 +8,7 @@ import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.RecordingRelay;
 import io.cairn.engine.net.Endpoints;
+import io.cairn.engine.net.ProtocolVersion;
 import io.cairn.engine.net.auth.ConnectionMac;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.rpc.protocol.AuthenticatedCodec;
@@ -77,6 +78,7 @@ final class ClientAuthenticationTest {
             client.authenticate(ConnectionMac.deriveKeys(SECRET).get(0), hello, challenge);
             client.sayWithMac(ClientMessage.ANSWER, SECRET.answer(hello, challenge));
             assertTrue(client.await(ClientMessage.CONNECTED).hasMac());
+            assertEquals(ProtocolVersion.CURRENT, client.await(ClientMessage.CONNECTED).protocolVersion());
             client.sayWithMac(ClientMessage.REQUESTS, put("signed"));
             assertTrue(client.await(ClientMessage.REPLIES).hasMac());
             client.say(ClientMessage.REQUESTS, put("unsigned"));
@@ -98,16 +100,16 @@ final class ClientAuthenticationTest {
     }
 
     @Test
-    void shouldServeAClientOfAnEarlierReleaseWithoutMacs() {
+    void shouldServeAClientWhoseOwnAuthenticatorHasNoMacs() {
         try (RawClient client = launchAndOpen()) {
             final byte[] hello = SECRET.hello();
             client.say(ClientMessage.CONNECT, hello);
             client.say(ClientMessage.ANSWER, SECRET.answer(hello, client.await(ClientMessage.CHALLENGE).body()));
             client.await(ClientMessage.CONNECTED);
-            client.say(ClientMessage.REQUESTS, put("old"));
+            client.say(ClientMessage.REQUESTS, put("own"));
             client.await(ClientMessage.REPLIES);
         }
-        assertArrayEquals("old".getBytes(UTF_8), get("old"));
+        assertArrayEquals("own".getBytes(UTF_8), get("own"));
     }
 
     /** The relay translates addresses and ports. */

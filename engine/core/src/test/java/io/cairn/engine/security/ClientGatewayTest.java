@@ -5,6 +5,7 @@ import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.net.ProtocolVersion;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
@@ -104,6 +105,26 @@ final class ClientGatewayTest {
             assertEquals(CloseReason.VIOLATION, client.await(ClientMessage.CLOSED).status());
         }
         assertServes();
+    }
+
+    @Test
+    void shouldRefuseOnlyAClientThatStatesNeitherAVersionNorItsCapabilities() {
+        launchOne();
+        try (RawClient tooOld = newRawClient(1); RawClient previous = newRawClient(2); RawClient later = newRawClient(3)) {
+            tooOld.protocolVersion = ProtocolVersion.UNSTATED;
+            tooOld.say(ClientMessage.CONNECT, new byte[0]);
+            final RawClient.Heard closed = tooOld.await(ClientMessage.CLOSED);
+            assertTrue(CloseReason.isFinal(closed.status()));
+            assertTrue(new String(closed.body(), UTF_8).contains("too old for this cluster: upgrade the client"));
+
+            previous.protocolVersion = ProtocolVersion.UNSTATED;
+            previous.connectFlags = ClientMessage.FLAG_PARTS;
+            later.protocolVersion = 200;
+            for (final RawClient admitted : new RawClient[] {previous, later}) {
+                admitted.say(ClientMessage.CONNECT, new byte[0]);
+                assertEquals(ProtocolVersion.CURRENT, admitted.await(ClientMessage.CONNECTED).protocolVersion());
+            }
+        }
     }
 
     @Test

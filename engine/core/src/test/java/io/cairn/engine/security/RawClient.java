@@ -6,6 +6,7 @@ import io.aeron.FragmentAssembler;
 import io.aeron.Subscription;
 import io.aeron.logbuffer.FragmentHandler;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.net.ProtocolVersion;
 import io.cairn.engine.net.auth.ConnectionMac;
 import io.cairn.engine.net.driver.TransportChannels;
 import io.cairn.engine.rpc.protocol.AuthenticatedCodec;
@@ -27,10 +28,13 @@ final class RawClient implements AutoCloseable {
     private static final int LENGTH_MAX = 1 << 16;
 
     /** What the member said. */
-    record Heard(int type, int status, byte[] body, boolean hasMac) {
+    record Heard(int type, int status, byte[] body, boolean hasMac, int protocolVersion) {
     }
 
     final List<Heard> heard = new ArrayList<>();
+    /** What its CONNECT states. */
+    int protocolVersion = ProtocolVersion.CURRENT;
+    int connectFlags;
     private final Aeron aeron;
     private final ExclusivePublication publication;
     private final Subscription subscription;
@@ -67,7 +71,7 @@ final class RawClient implements AutoCloseable {
             final byte[] body = new byte[message.body.capacity()];
             message.body.getBytes(0, body);
             clusterId = message.clusterId;
-            heard.add(new Heard(message.type, message.status, body, hasMac));
+            heard.add(new Heard(message.type, message.status, body, hasMac, message.protocolVersion));
         }
     }
 
@@ -84,6 +88,10 @@ final class RawClient implements AutoCloseable {
         message.reset(type, connectionId).subchannel(subchannel);
         message.clusterId = type == ClientMessage.CONNECT ? 0 : clusterId;
         message.responseStream = responseStream;
+        if (type == ClientMessage.CONNECT) {
+            message.protocolVersion = protocolVersion;
+            message.flags = connectFlags;
+        }
         final UnsafeBuffer bytes = new UnsafeBuffer(out, ClientCodec.PREFIX_LENGTH, body.length);
         bytes.putBytes(0, body);
         codec.encode(message, bytes, 0, body.length, out, 0);
@@ -91,7 +99,7 @@ final class RawClient implements AutoCloseable {
     }
 
     void authenticate(final byte[] key, final byte[] hello, final byte[] challenge) {
-        authenticated = new AuthenticatedCodec(new ConnectionMac(key, true, connectionId, 0, hello, challenge), connectionId);
+        authenticated = new AuthenticatedCodec(new ConnectionMac(key, true, connectionId, connectFlags, hello, challenge), connectionId);
         writer.authenticate(authenticated);
     }
 

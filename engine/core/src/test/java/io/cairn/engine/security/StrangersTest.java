@@ -53,7 +53,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * An unauthenticated peer reaches a cluster's ports. It has a media driver, Cairn's encoders and a recording of all traffic between the members. It
  * must not change the state, stop a member or lock out clients.
  *
- * <p>One member uses an external media driver, so like an older release it has no gate and sends no admission tokens. The peer is on that member's
+ * <p>One member uses an external media driver, so it has no gate and sends no admission tokens. The peer is on that member's
  * host and is therefore admitted at all ports of the others, where only the MACs and the gateway reject it.
  */
 @Timeout(400)

@@ -22,8 +22,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <p>The sets are bit masks by member id. The list contains the members that have an incarnation or an endpoint, by ascending id.
  *
- * <p>Version 5 adds {@code historyId i64 | featureLevel i32} after {@code clusterId}. A cluster at {@link FeatureLevel#BASE} still writes version 4,
- * so that members of older releases can read it.
+ * <p>Version 5 adds {@code historyId i64 | featureLevel i32} after {@code clusterId}. A cluster at {@link FeatureLevel#BASE} writes version 4.
  *
  * <p>Version 6 adds the mask {@code readmitted i64} after {@code featureLevel}. It is written only if that mask is not empty, and only from feature
  * level 4 on. Below that level, only the memory of the leader that began a readmission has the mask.

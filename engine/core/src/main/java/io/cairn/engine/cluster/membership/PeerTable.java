@@ -62,7 +62,7 @@ public final class PeerTable {
     /**
      * Returns the highest feature level that this program and all peers in the bit mask {@code members} are known to support.
      *
-     * @param forNs how recently each peer must have sent a Hello. A silent peer may come back with an older release, so it counts as the base level.
+     * @param forNs how recently each peer must have sent a Hello. A silent peer may come back with a lower level, so it counts as the base level.
      */
     public int commonLevel(final long members, final long nowNs, final long forNs) {
         int level = FeatureLevel.CURRENT;

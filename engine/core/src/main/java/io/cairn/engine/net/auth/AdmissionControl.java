@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 /**
  * Admission control for Aeron streams. Creates the tokens that a member or client presents, and the filter for each of a member's ports.
  *
- * <p>A peer with an {@link AdmissionToken} gets its stream immediately, even during a flood. Older releases, external media drivers and clients
+ * <p>A peer with an {@link AdmissionToken} gets its stream immediately, even during a flood. External media drivers and clients
  * without the shared secret send no token. Their streams occupy the limited slots of {@link PendingStreams} until they authenticate: a client by its
  * handshake, a member by an authenticated message on its control stream. The log and snapshot ports have no such slots. Without a token, they admit
  * only the host of a member that has authenticated on the control port.

@@ -2,7 +2,7 @@ package io.cairn.engine.net.auth;
 
 /**
  * The first eight bytes of each authentication message. They have the layout of every header between members: block length, template, schema and
- * version. A release that does not know these templates drops the messages as an unsupported version.
+ * version. A member without a secret drops these messages.
  */
 final class AuthHeader {
     /** Header of a message that carries a MAC. */

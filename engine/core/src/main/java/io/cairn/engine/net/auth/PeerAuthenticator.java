@@ -190,7 +190,7 @@ public final class PeerAuthenticator {
             peer.pendingSessionId = newSessionId();
             peer.pendingSinceNs = nowNs;
         } else if (!isRequired && nowNs - peer.pendingSinceNs > SILENCE_NS && nowNs - peer.lastWithoutMacNs < SILENCE_NS) {
-            // The peer ignores the handshake but sends messages without MACs, so it was rolled back to an older release. Stop sending MACs.
+            // The peer ignores the handshake but sends messages without MACs, so it was restarted without the secret. Stop sending MACs.
             keys.sendKey(member, null);
         }
         peer.lastRequestNs = nowNs;
@@ -374,7 +374,7 @@ public final class PeerAuthenticator {
             return "members " + wrongSecret + " have another secret than this one: give all of them the same, or name both while you exchange it" +
                 " (cluster.secrets.accepted)";
         }
-        return plain.isEmpty() ? "" : "members " + plain + " do not authenticate and are ignored: they have no secret, or run an older version; "
-            + "while you upgrade, start this member with cluster.members.proof=accept";
+        return plain.isEmpty() ? "" : "members " + plain + " do not authenticate and are ignored: they have no secret; "
+            + "until they have it, start this member with cluster.members.proof=accept";
     }
 }

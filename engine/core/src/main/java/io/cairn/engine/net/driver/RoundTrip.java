@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The round trip of one stream's path: the latest, the base without queueing, and the jitter. Owned by the driver's receiver thread. */
 final class RoundTrip {
-    /** Applies until the sender answers a measurement. On a client's connection, release 0.2.1 never does. */
+    /** Applies until the sender answers a measurement. */
     static final long ASSUMED_NS = TimeUnit.MILLISECONDS.toNanos(40);
     /** The base is the minimum over two such periods, so it follows a longer route, or a queue that other traffic keeps full. */
     static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(2);

@@ -14,7 +14,7 @@ import java.net.InetAddress;
  * <p>Aeron gives every publication its own socket, so replies would reach a client as a new flow, which NAT and stateful firewalls drop. (Aeron's
  * response channels avoid that, but need a second port on the member.) Here a publication sends through the socket of a subscription instead: a
  * member replies from its client port, and a client sends requests from the socket on which it receives. The network sees one UDP flow per client and
- * member. The frames are Aeron's own, so either end may be an older version or an external driver.
+ * member. The frames are Aeron's own, so either end may be an external driver.
  *
  * <p>Each shared socket has a number. A member's client port is 0. A client has 1 to 4, for IPv4 and IPv6, each with and without loopback. The
  * subscription's channel carries the number as its tag, and the publication's channel carries it in its alias. A shared socket stays open as long as

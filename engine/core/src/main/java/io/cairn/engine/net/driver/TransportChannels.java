@@ -29,7 +29,7 @@ public final class TransportChannels {
     public static final int SHARED_MEMORY_MTU = 16 * 1024;
     /**
      * Initial term buffer length between a client and a member. A connection uses six term buffers at each end. A request longer than an eighth
-     * of a term is sent in parts, as a long reply is. Only for a member of an older release does the client reconnect with longer terms.
+     * of a term is sent in parts, as a long reply is.
      */
     public static final int CLIENT_TERM_LENGTH = 1 << 20;
     /** The term length for a handshake or one short request. Aeron's message limit, an eighth of it, holds the longest member list. */

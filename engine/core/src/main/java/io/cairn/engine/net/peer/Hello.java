@@ -1,7 +1,7 @@
 package io.cairn.engine.net.peer;
 
+import io.cairn.engine.net.ProtocolVersion;
 import io.cairn.fsm.rules.FeatureLevel;
-
 
 /**
  * The status message that each member periodically sends to every peer it knows. It is informational and changes no Raft state. Instances are reused,
@@ -25,13 +25,15 @@ public final class Hello {
     public long clusterId;
     /** The hash of the sender's initial member list; see {@code Bootstrap.hashOf}. */
     public long listHash;
+    /** The sender's {@link ProtocolVersion}. */
+    public int protocolVersion = ProtocolVersion.CURRENT;
     /** The highest {@link FeatureLevel} that the sender supports. */
     public int featureLevel = FeatureLevel.CURRENT;
     /** True if the sender has not received a Hello from the receiver recently. Set by the transport. */
     public boolean isReceiverSilent;
     /** The term of the sender's last entry. */
     public long logTerm;
-    /** The index of the sender's configuration, or 0 if it has none or its release does not report it. The next two fields describe it. */
+    /** The index of the sender's configuration, or 0 if it has none. The next two fields describe it. */
     public long configurationIndex;
     /** True if that configuration lists the sender with its {@link #incarnation} and {@link #endpoint}. */
     public boolean isSenderListed;
@@ -50,6 +52,7 @@ public final class Hello {
         copy.incarnation = incarnation;
         copy.clusterId = clusterId;
         copy.listHash = listHash;
+        copy.protocolVersion = protocolVersion;
         copy.featureLevel = featureLevel;
         copy.isReceiverSilent = isReceiverSilent;
         copy.logTerm = logTerm;

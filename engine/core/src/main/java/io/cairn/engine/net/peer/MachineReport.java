@@ -8,8 +8,7 @@ import org.agrona.MutableDirectBuffer;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
- * The part of a {@link Hello} that describes the sender's state machine. It is encoded after the endpoint, so releases below feature level 2 ignore
- * it:
+ * The part of a {@link Hello} that describes the sender's state machine. It is encoded after the endpoint:
  *
  * <pre>
  *   version i32 | name length u8 | name (ASCII) | count u8 | count x RangeHash
@@ -24,7 +23,7 @@ public final class MachineReport {
     private static final int NAME_LENGTH_OFFSET = Integer.BYTES;
     private static final int NAME_OFFSET = NAME_LENGTH_OFFSET + 1;
 
-    /** The state machine's name, or empty if the sender's release does not report it. */
+    /** The state machine's name, or empty if there is no report. */
     public String name = "";
     /** The newest state machine version that the sender's code implements. */
     public int version;
@@ -56,22 +55,25 @@ public final class MachineReport {
     /**
      * Decodes a report from the remaining {@code length} bytes of a Hello. Invalid bytes yield an empty report. Allocates only if the name has
      * changed.
+     *
+     * @return the length of the report: 0 if the bytes are too few for one, and all of them if they are invalid.
      */
-    public void decode(final DirectBuffer buffer, final int offset, final int length) {
+    public int decode(final DirectBuffer buffer, final int offset, final int length) {
         hashes.clear();
         final int nameLength = length < NAME_OFFSET ? 0 : buffer.getByte(offset + NAME_LENGTH_OFFSET);
         if (nameLength <= 0 || nameLength > NAME_LENGTH_MAX || length <= NAME_OFFSET + nameLength ||
             !readName(buffer, offset + NAME_OFFSET, nameLength)) {
             name = "";
             version = 0;
-            return;
+            return length < NAME_OFFSET ? 0 : length;
         }
         version = Math.max(0, buffer.getInt(offset, LITTLE_ENDIAN));
         final int countAt = NAME_OFFSET + nameLength;
-        final int count = Math.min(buffer.getByte(offset + countAt), (length - countAt - 1) / RangeHash.LENGTH);
+        final int count = Math.min(buffer.getByte(offset + countAt) & 0xFF, (length - countAt - 1) / RangeHash.LENGTH);
         for (int position = 0; position < count; position++) {
             hashes.add().decode(buffer, offset + countAt + 1 + position * RangeHash.LENGTH);
         }
+        return countAt + 1 + count * RangeHash.LENGTH;
     }
 
     /** Reads the state machine's name. Returns false if it is not printable ASCII. */

@@ -5,7 +5,7 @@ import io.cairn.engine.raft.Membership;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
-/** Holds the latest reason why each member could not be authenticated. A reason expires unless it recurs. Thread-safe. */
+/** Holds the latest reason why each member was refused. A reason expires unless it recurs. Thread-safe. */
 final class PeerNotices {
     private static final long LIFETIME_NS = TimeUnit.SECONDS.toNanos(4);
 
@@ -24,7 +24,7 @@ final class PeerNotices {
         return notice != null && nowNs - notice.setNs < LIFETIME_NS / 2;
     }
 
-    /** Returns why the member could not be authenticated, or null if there is no current reason. */
+    /** Returns why the member was refused, or null if there is no current reason. */
     String textFor(final int member, final long nowNs) {
         final Notice notice = notices.get(member);
         return notice != null && nowNs - notice.setNs < LIFETIME_NS ? notice.text : null;

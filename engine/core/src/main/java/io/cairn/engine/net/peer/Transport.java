@@ -107,12 +107,12 @@ public interface Transport extends AutoCloseable {
         return "";
     }
 
-    /** Returns why this member and the given one have just failed to authenticate each other, or null if they have not. */
-    default String authenticationFailure(final int id) {
+    /** Returns why this member and the given one have just refused each other, or null if they have not. */
+    default String refusal(final int id) {
         return null;
     }
 
-    /** Returns the number of messages dropped because they were not authenticated as coming from a member. */
+    /** Returns the number of messages dropped because they were not authenticated as coming from a member, or that member is refused. */
     default long refusedCount() {
         return 0;
     }

@@ -16,7 +16,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *   +--------+------+------+----+--------+----------+---------+---------
  * </pre>
  *
- * {@code HEADER} is an SBE header (schema 200, template 7), which older versions drop as unknown. {@code sequence} counts the DATA frames of one
+ * {@code HEADER} is an SBE header (schema 200, template 7). {@code sequence} counts the DATA frames of one
  * direction, and reveals a gap. {@code from}, {@code to} and {@code stream} are 0 on a client's connection.
  */
 public final class TlsFrame {

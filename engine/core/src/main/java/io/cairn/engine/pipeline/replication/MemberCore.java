@@ -92,7 +92,7 @@ public final class MemberCore {
             storage.knownCommitIndex(),
             WriteAheadLog.generation(log.appendedPosition()),
             startNs);
-        // Older releases can neither verify a log nor recognise a vote from an unverified one, so verification depends on the feature level.
+        // Verifying a log, and marking the votes of an unverified one, are features of a level.
         final boolean isSupported = configurations.current().featureLevel() >= FeatureLevel.RULES || !configurations.isKnown();
         if (settings.transport() != null && isSupported && log.repairs().isUnverified()) {
             core.markLogUnverified();

@@ -262,7 +262,7 @@ final class MembershipController {
         }
         firstConfiguration = bootstrapped;
         foundersLevel = peerTable.commonLevel(bootstrapped.membership().members() & ~(1L << selfId), nowNs, Long.MAX_VALUE);
-        // A release below level 4 would take a stored level for that of the first entry. It refuses a level that it does not know.
+        // In the stored format, a level below LEASES would stand for that of the first entry.
         final int storedLevel = Math.min(foundersLevel, FeatureLevel.CURRENT);
         final ClusterConfiguration stored = storedLevel >= FeatureLevel.LEASES ? bootstrapped.withFeatureLevel(storedLevel) : bootstrapped;
         syncerRequests.requestBootstrap(ConfigurationCodec.encode(bootstrapped), ConfigurationCodec.encode(stored));
@@ -464,7 +464,7 @@ final class MembershipController {
     private String contactRefusal(final PendingChange.Edit edit) {
         final int id = edit.id();
         if (!peerTable.hasRecentHello(id, nowNs, SETTLED_NS)) {
-            final String refusal = transport.authenticationFailure(id);
+            final String refusal = transport.refusal(id);
             if (refusal != null) {
                 return "member " + id + " at " + edit.endpoint() + " cannot be added: " + refusal;
             }

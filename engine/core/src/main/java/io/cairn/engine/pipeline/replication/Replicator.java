@@ -428,8 +428,8 @@ public final class Replicator implements Transport.Receiver {
                 continue;
             }
             if (membershipControl.isTooOld(peer) && core.leaderId() == selfId) {
-                // A peer with an old release gets no entries. In a log that began on a single node, commands it does not support precede the
-                // configuration entry that would stop it.
+                // A peer that does not know the cluster's level gets no entries. In a log that began on a single node, commands it does not
+                // support precede the configuration entry that would stop it.
                 continue;
             }
             for (int i = 0; i < SEND_LIMIT && core.nextMessage(peer, outgoing); i++) {

@@ -74,7 +74,7 @@ final class ClusterView {
     /**
      * Adopts the member list that a member sent. Returns false, and ignores the list, if that member belongs to another cluster.
      *
-     * @param term the member's term, or 0 if it runs a release that does not report it.
+     * @param term the member's term.
      */
     boolean updateMembers(final long ofCluster, final Map<Integer, String> listed, final long term, final boolean isFromLeader) {
         if (ofCluster != clusterId) {

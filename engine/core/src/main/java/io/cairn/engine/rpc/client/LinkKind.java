@@ -4,7 +4,7 @@ package io.cairn.engine.rpc.client;
 public enum LinkKind {
     /** An allocation-free client. It has a connection, and so a flow-control window, of its own. */
     EXCLUSIVE,
-    /** The client's stores. They use the shared connection, unless a member of an older release needs another for a long request. */
+    /** The client's stores. They use the shared connection. */
     STORES,
     /** Short requests that must not wait behind those of the stores. They are sent first on the shared connection, or {@link Bypass} it. */
     URGENT

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A subchannel to one member that several callers share in turn. It needs no correlation ids in replies, so it works with members of every release.
+ * A subchannel to one member that several callers share in turn. It needs no correlation ids in replies.
  * It connects when there is a caller, and disconnects after being idle for a while. Owned by the client's network thread.
  *
  * <p>On the shared connection, one request is in flight. While full replies come slowly, the channel moves to a bulk connection of its own, if the

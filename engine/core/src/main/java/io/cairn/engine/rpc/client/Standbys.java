@@ -20,7 +20,7 @@ final class Standbys implements MemberConnection.Listener {
     private static final int CONNECTIONS_MAX = 4;
     private static final long RETRY_MIN_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long RETRY_MAX_NS = TimeUnit.SECONDS.toNanos(2);
-    /** Retry delay for a member that refused the connection, for example because it is full or runs a release that admits clients only as leader. */
+    /** Retry delay for a member that refused the connection, for example because it is full. */
     private static final long RETRY_REFUSED_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final RemoteAgent agent;

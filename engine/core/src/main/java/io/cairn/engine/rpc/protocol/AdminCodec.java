@@ -87,7 +87,7 @@ public final class AdminCodec {
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH);
         final AdminReplyEncoder encoder = new AdminReplyEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
         final byte[] text = AdminFrames.text(reply.text());
-        // Older clients cannot decode a configuration with a feature level, so the level follows the message as one byte, which they ignore.
+        // The configuration is encoded without its feature level, which follows the message as one byte.
         final int level = status.configuration().featureLevel();
         final byte[] configuration = ConfigurationCodec.encode(status.configuration().withFeatureLevel(FeatureLevel.BASE));
         encoder.incarnation(status.incarnation())
@@ -120,10 +120,7 @@ public final class AdminCodec {
         return AdminFrames.copy(buffer, putProperties(buffer, encoder.limit() + 1, reply.properties()));
     }
 
-    /**
-     * Appends the properties after the feature level, where older clients ignore them: an i32 count, then each name and value as an i32 length and
-     * UTF-8 bytes.
-     */
+    /** Appends the properties after the feature level: an i32 count, then each name and value as an i32 length and UTF-8 bytes. */
     private static int putProperties(final ExpandableArrayBuffer buffer, final int offset, final Map<String, String> properties) {
         buffer.putInt(offset, properties.size(), LITTLE_ENDIAN);
         int at = offset + Integer.BYTES;

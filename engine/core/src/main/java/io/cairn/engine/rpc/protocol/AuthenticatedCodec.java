@@ -14,7 +14,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <pre>
  *   0   message header: schema 201, template 2     40  requestBytesMax
- *   8   clusterId                                  44  type, flags, partType, 0 (a byte each)
+ *   8   clusterId                                  44  type, flags, partType, protocolVersion (a byte each)
  *   16  context or term                            48  totalLength
  *   24  leaderId, memberId                         52  length of the body
  *   32  status, inFlightMax                        56  MAC, 16 bytes; then the body
@@ -35,6 +35,7 @@ public final class AuthenticatedCodec {
     private static final int TYPE_OFFSET = 44;
     private static final int FLAGS_OFFSET = 45;
     private static final int PART_TYPE_OFFSET = 46;
+    private static final int VERSION_OFFSET = 47;
     private static final int TOTAL_LENGTH_OFFSET = 48;
     private static final int BODY_LENGTH_OFFSET = 52;
     private static final int MAC_OFFSET = ClientCodec.PREFIX_LENGTH - ConnectionMac.LENGTH;
@@ -64,6 +65,7 @@ public final class AuthenticatedCodec {
         prefix.putInt(IN_FLIGHT_MAX_OFFSET, message.inFlightMax, LITTLE_ENDIAN);
         prefix.putInt(REQUEST_BYTES_MAX_OFFSET, message.requestBytesMax, LITTLE_ENDIAN);
         prefix.putInt(TYPE_OFFSET, message.type & 0xFF | (message.flags & 0xFF) << 8 | (message.partType & 0xFF) << 16, LITTLE_ENDIAN);
+        prefix.putByte(VERSION_OFFSET, (byte)message.protocolVersion);
         prefix.putInt(TOTAL_LENGTH_OFFSET, message.totalLength, LITTLE_ENDIAN);
         prefix.putInt(BODY_LENGTH_OFFSET, length, LITTLE_ENDIAN);
         mac.sign(prefix, MAC_OFFSET, body, offset, length);
@@ -90,6 +92,7 @@ public final class AuthenticatedCodec {
         message.requestBytesMax = buffer.getInt(offset + REQUEST_BYTES_MAX_OFFSET, LITTLE_ENDIAN);
         message.flags = buffer.getByte(offset + FLAGS_OFFSET) & 0xFF;
         message.partType = buffer.getByte(offset + PART_TYPE_OFFSET) & 0xFF;
+        message.protocolVersion = buffer.getByte(offset + VERSION_OFFSET) & 0xFF;
         message.totalLength = buffer.getInt(offset + TOTAL_LENGTH_OFFSET, LITTLE_ENDIAN);
         message.body.wrap(buffer, offset + ClientCodec.PREFIX_LENGTH, length - ClientCodec.PREFIX_LENGTH);
     }

@@ -20,9 +20,8 @@ import java.nio.ByteOrder;
  * @param nextIndex the index for the next request, which may go to any member.
  * @param text a human-readable explanation, if the request was refused.
  * @param entries complete entries, back to back; see {@link Entry}.
- * @param hasDetails true if the entries include details. Members before version 3 of the schema send none.
- * @param terms the terms from the entry before the request's first on. If known, they follow the message as three i64, which older clients ignore.
- *     Release 0.3.0 sends them only with a custom machine's details, and earlier ones never.
+ * @param hasDetails true if the entries include details.
+ * @param terms the terms from the entry before the request's first on. If known, they follow the message as three i64.
  * @param fromIndex the next index of the previous reply to the same request, or 0 if there was none. It follows the terms as an i64, and shows the
  *     client that it has lost no pushed reply.
  */
@@ -35,12 +34,10 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
     public static final int ELSEWHERE = 2;
     /** The request cannot be served, and the text says why. */
     public static final int REFUSED = 3;
-    /** This member has not applied what the cluster has committed, and the text says why. Older clients get {@link #ELSEWHERE} instead. */
+    /** This member has not applied what the cluster has committed, and the text says why. */
     public static final int LAGGING = 4;
     /** Like {@link #OK}, but a {@link ChangesRequest#STANDING} request goes on: its next reply starts at this one's next index. */
     public static final int PUSHED = 5;
-    /** The text that refuses a filter on a custom machine's commands. Releases without events refuse a request for events with it too. */
-    public static final String NO_KEYS = "the state machine of this cluster has no tables and keys: ask for all changes";
 
     private static final DirectBuffer NONE = new UnsafeBuffer(new byte[0]);
     private static final int BLOCK_OFFSET = MessageHeaderDecoder.ENCODED_LENGTH;
@@ -160,13 +157,10 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
             return 0;
         }
         final int length = Short.toUnsignedInt(body.getShort(MessageHeaderDecoder.blockLengthEncodingOffset(), ByteOrder.LITTLE_ENDIAN));
-        return length < ChangesReplyDecoder.hasDetailsEncodingOffset() || BLOCK_OFFSET + length > body.capacity() ? 0 : length;
+        return length < ChangesReplyDecoder.BLOCK_LENGTH || BLOCK_OFFSET + length > body.capacity() ? 0 : length;
     }
 
-    /**
-     * Decodes a reply, whose entries stay in the body. Returns null if it is not a valid reply, for example from a member too old to know the
-     * request.
-     */
+    /** Decodes a reply, whose entries stay in the body. Returns null if it is not a valid reply. */
     public static ChangesReply decode(final DirectBuffer body) {
         final int blockLength = blockLength(body);
         final int textAt = BLOCK_OFFSET + blockLength + ChangesReplyDecoder.textHeaderLength();
@@ -181,13 +175,12 @@ public record ChangesReply(int code, long nextIndex, String text, DirectBuffer e
         }
         final DirectBuffer entries = new UnsafeBuffer(body, at, length);
         final int startAt = at + length + ChangesFrame.TERMS_LENGTH;
-        final int detailsOffset = ChangesReplyDecoder.hasDetailsEncodingOffset();
         return !isWellFormed(entries) ? null : new ChangesReply(
             Byte.toUnsignedInt(body.getByte(BLOCK_OFFSET + ChangesReplyDecoder.codeEncodingOffset())),
             body.getLong(BLOCK_OFFSET + ChangesReplyDecoder.nextIndexEncodingOffset(), ByteOrder.LITTLE_ENDIAN),
             textLength == 0 ? "" : body.getStringWithoutLengthUtf8(textAt, textLength),
             entries,
-            blockLength > detailsOffset && body.getByte(BLOCK_OFFSET + detailsOffset) == 1,
+            body.getByte(BLOCK_OFFSET + ChangesReplyDecoder.hasDetailsEncodingOffset()) == 1,
             decodeTerms(body, at + length),
             body.capacity() - startAt < Long.BYTES ? 0 : body.getLong(startAt, ByteOrder.LITTLE_ENDIAN));
     }

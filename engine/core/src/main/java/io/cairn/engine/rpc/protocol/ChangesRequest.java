@@ -23,9 +23,9 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * @param waitMs how long the member may wait for new entries before it replies.
  * @param tableId the table to watch, or {@link CommandChanges#NO_TABLE} for all commands of any state machine.
  * @param prefix the key prefix to watch, or empty for all keys.
- * @param flags a combination of the flag constants; 0 from clients before version 3 of the schema.
+ * @param flags a combination of the flag constants.
  * @param filters the filters of several watches that share this request, all covered by the table and prefix. Each is appended to the message as an
- *     i32 table id, an i32 length and the prefix. An older member ignores them and sends a superset.
+ *     i32 table id, an i32 length and the prefix.
  */
 public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] prefix, int flags, List<KeyFilter> filters) {
     /** Flag: the client can decode batches of feature level 1. */
@@ -34,16 +34,14 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
     public static final int DETAILS = 2;
     /** Flag: the client understands {@link ChangesReply#LAGGING}. */
     public static final int LAG = 4;
-    /** Flag: the client can decode batches of feature level 6. It is in a second byte of flags after the filters, which older members ignore. */
+    /** Flag: the client can decode batches of feature level 6. It is in a second byte of flags after the filters. */
     public static final int LARGE_BATCHES = 1 << Byte.SIZE;
     /**
      * Flag: instead of entries, the client wants the index and term of an applied entry that a quorum has confirmed to cover all acknowledged writes.
-     * Older members ignore it, and reply without terms.
      */
     public static final int POSITION = 2 << Byte.SIZE;
     /**
      * Flag: the member may send {@link ChangesReply#PUSHED} replies before the last one, until they add up to {@link #replyBytes} or the wait ends.
-     * Releases up to 0.5.0 ignore it, and reply once.
      */
     public static final int STANDING = 4 << Byte.SIZE;
 
@@ -83,7 +81,7 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
         return tableId == KeyFilter.EVENTS;
     }
 
-    /** Returns the flags that ask for replies of about this length. Members of older releases ignore them. */
+    /** Returns the flags that ask for replies of about this length. */
     public static int flagsOfReplyBytes(final long bytes) {
         return Long.numberOfTrailingZeros(Long.highestOneBit(Math.max(REPLY_BYTES_MIN, Math.min(REPLY_BYTES_MAX, bytes)))) << LENGTH_SHIFT;
     }
@@ -115,7 +113,10 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
         return AdminFrames.copy(buffer, at);
     }
 
-    /** Decodes a request. Returns null if the bytes are not a valid request. */
+    /**
+     * Decodes a request. Returns null if the bytes are not a valid request. One that ends before its flags is valid, so that it is told why
+     * it is refused.
+     */
     public static ChangesRequest decode(final DirectBuffer buffer, final int offset, final int length) {
         final UnsafeBuffer bytes = new UnsafeBuffer(buffer, offset, length);
         final int flagsOffset = ChangesRequestDecoder.flagsEncodingOffset();

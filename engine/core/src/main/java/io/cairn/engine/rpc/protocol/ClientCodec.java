@@ -20,6 +20,7 @@ public final class ClientCodec {
         MessageHeaderEncoder.ENCODED_LENGTH + ClientMessageEncoder.BLOCK_LENGTH + ClientMessageEncoder.bodyHeaderLength();
 
     private static final int CHECKSUM_OFFSET = MessageHeaderEncoder.ENCODED_LENGTH + ClientMessageEncoder.checksumEncodingOffset();
+    private static final int VERSION_OFFSET = CHECKSUM_OFFSET - Short.BYTES;
     private static final int LENGTH_BYTES = ClientMessageEncoder.bodyHeaderLength();
 
     private final MessageHeaderEncoder headerEncoder = new MessageHeaderEncoder();
@@ -52,8 +53,8 @@ public final class ClientCodec {
             .inFlightMax(message.inFlightMax)
             .requestBytesMax(isPart ? message.totalLength : message.requestBytesMax)
             .messageType((short)message.type)
-            .flags((short)message.flags)
-            .unused(0);
+            .flags((short)message.flags);
+        prefix.putShort(offset + VERSION_OFFSET, (short)message.protocolVersion, LITTLE_ENDIAN);
         prefix.putInt(offset + PREFIX_LENGTH - LENGTH_BYTES, bodyLength, LITTLE_ENDIAN);
         int crc = Crc32c.compute(prefix, offset, CHECKSUM_OFFSET);
         crc = Crc32c.update(crc, prefix, offset + CHECKSUM_OFFSET + Integer.BYTES, LENGTH_BYTES);
@@ -91,6 +92,7 @@ public final class ClientCodec {
         message.requestBytesMax = isPart ? 0 : decoder.requestBytesMax();
         message.totalLength = isPart ? decoder.requestBytesMax() : 0;
         message.flags = decoder.flags();
+        message.protocolVersion = buffer.getByte(offset + VERSION_OFFSET) & 0xFF;
         message.body.wrap(buffer, bodyOffset, offset + length - bodyOffset);
         if (message.type < ClientMessage.CONNECT || message.type > ClientMessage.OPENED) {
             malformedCount++;

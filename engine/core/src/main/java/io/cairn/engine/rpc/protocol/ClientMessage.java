@@ -1,5 +1,6 @@
 package io.cairn.engine.rpc.protocol;
 
+import io.cairn.engine.net.ProtocolVersion;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -18,10 +19,10 @@ import org.agrona.concurrent.UnsafeBuffer;
  *     | CLOSED ----------------------------&gt; |
  * </pre>
  *
- * <p>With a shared secret, the messages from ANSWER on use {@link AuthenticatedCodec} if both ends support it. With {@link #FLAG_TLS}, a TLS
- * handshake replaces CHALLENGE and ANSWER.
+ * <p>If both ends have a {@code SharedSecret}, the messages from ANSWER on use {@link AuthenticatedCodec}. With {@link #FLAG_TLS}, a TLS
+ * handshake replaces CHALLENGE and ANSWER. {@link Compatibility} judges each end by its CONNECT or CONNECTED.
  *
- * <p>A member that reports {@link #FLAG_SUBCHANNELS} lets one connection serve several users. Each opens a <i>subchannel</i> with OPEN, which is
+ * <p>One connection can serve several users. Each opens a <i>subchannel</i> with OPEN, which is
  * answered by OPENED or CLOSED. A subchannel behaves like a connection that was made with the same flags: it has its own order and in-flight limit,
  * and a redirect or a denial closes it alone. Subchannel 0 is the connection itself.
  *
@@ -31,7 +32,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * <li>CONNECTED: {@code u16 length, proof, members}, with the members as {@code id=HOST:PORT,…}.
  * <li>OPENED: {@code u16 0, members}.
  * <li>CLOSED: {@code u16 length, reason, members}.
- * <li>HEARTBEAT: empty, or {@code u16 0, members} after the member's list has changed. Older clients ignore it.
+ * <li>HEARTBEAT: empty, or {@code u16 0, members} after the member's list has changed.
  * <li>REQUESTS and REPLIES: a sequence of {@link RequestEntry} or {@link ReplyEntry}.
  * <li>PART: a piece of a longer body.
  * <li>ADMIN and ADMIN_REPLY: the application's own bytes, or a message for the engine. A digest request is {@code u8 all}, and its reply is {@code u8
@@ -59,7 +60,7 @@ public final class ClientMessage {
     public static final int ADMIN = 9;
     /** The reply to an administrative request. */
     public static final int ADMIN_REPLY = 10;
-    /** A piece of a REQUESTS, REPLIES or ADMIN_REPLY body that is too long for one message. Sent only to a peer that set {@link #FLAG_PARTS}. */
+    /** A piece of a REQUESTS, REPLIES or ADMIN_REPLY body that is too long for one message. */
     public static final int PART = 11;
     /** The client requests a subchannel, with the flags of a CONNECT. */
     public static final int OPEN = 12;
@@ -100,7 +101,7 @@ public final class ClientMessage {
     public static final int FLAGS_BULK = FLAG_ANY_MEMBER | FLAG_READER;
     /** In OPEN: the replies are short, so a small reply ring is enough. */
     public static final int FLAG_SHORT_REPLIES = 16;
-    /** In CONNECT, both together: the connection is for one short request, so small term buffers are enough. Releases up to 0.5.0 ignore that. */
+    /** In CONNECT, both together: the connection is for one short request, so small term buffers are enough. */
     public static final int FLAGS_BRIEF = FLAG_ANY_MEMBER | FLAG_SHORT_REPLIES;
 
     /** The message type, from {@link #CONNECT} to {@link #OPENED}. */
@@ -111,7 +112,7 @@ public final class ClientMessage {
     public long connectionId;
     /** The recipient of an administrative request: {@link #TO_APPLICATION} or {@link #TO_ENGINE}. In a client's PART: its offset in the body. */
     public long context;
-    /** In CONNECTED, HEARTBEAT and CLOSED: the term of {@link #leaderId}; 0 from a member of an earlier release. */
+    /** In CONNECTED, HEARTBEAT and CLOSED: the term of {@link #leaderId}. */
     public long term;
     /** The leader as far as the member knows, or -1 if it knows none. */
     public int leaderId;
@@ -133,6 +134,8 @@ public final class ClientMessage {
     public int totalLength;
     /** A combination of the {@code FLAG_} constants. */
     public int flags;
+    /** In CONNECT and CONNECTED: the sender's {@link ProtocolVersion}. */
+    public int protocolVersion;
     /** A view of the body in the receive buffer, valid only while the message is being handled. */
     public final UnsafeBuffer body = new UnsafeBuffer(0, 0);
 
@@ -146,7 +149,10 @@ public final class ClientMessage {
         return (connectFlags & FLAGS_BULK) == FLAGS_BULK;
     }
 
-    /** Prepares this object for a new message on the given connection, and returns it. Member ids become -1 and the other numeric fields 0. */
+    /**
+     * Prepares this object for a new message on the given connection, and returns it. Member ids become -1, a type that states a protocol version
+     * gets this program's, and the other numeric fields become 0.
+     */
     public ClientMessage reset(final int newType, final long newConnection) {
         type = newType;
         clusterId = 0;
@@ -163,6 +169,7 @@ public final class ClientMessage {
         partType = 0;
         totalLength = 0;
         flags = 0;
+        protocolVersion = newType == CONNECT || newType == CONNECTED ? ProtocolVersion.CURRENT : ProtocolVersion.UNSTATED;
         return this;
     }
 

@@ -14,7 +14,10 @@ public final class CloseReason {
     public static final int TIMED_OUT = 4;
     /** The client sent an invalid message or exceeded a limit. */
     public static final int VIOLATION = 5;
-    /** The client failed to authenticate. Retrying does not help. */
+    /**
+     * One end failed to authenticate, or is too old for the other. Retrying does not help. The two share a code because a client retries after any
+     * code that it does not know.
+     */
     public static final int NOT_AUTHENTICATED = 6;
     /** The client expects a different cluster id. Retrying does not help. */
     public static final int WRONG_CLUSTER = 7;

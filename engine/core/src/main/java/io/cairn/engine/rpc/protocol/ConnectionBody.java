@@ -12,7 +12,7 @@ import java.util.TreeMap;
 /**
  * Encodes and decodes the body of CONNECTED, CLOSED and HEARTBEAT: {@code u16 length, bytes, members}. The members are text, {@code id=HOST:PORT}
  * separated by commas, with an empty endpoint if it is unknown. A member that is listed by name may have a second entry,
- * {@code @id=ADDRESS:PORT}, with the address at which the sender reaches it. Older clients skip that as malformed.
+ * {@code @id=ADDRESS:PORT}, with the address at which the sender reaches it.
  *
  * <p>This is not on the data path, so it allocates.
  */

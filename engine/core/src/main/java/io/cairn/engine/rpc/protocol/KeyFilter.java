@@ -9,7 +9,7 @@ import java.util.Arrays;
 
 /** Selects the keys of one watch: those that start with a prefix, in one table, in all tables or among events. Immutable. */
 public final class KeyFilter {
-    /** The table id that selects a custom state machine's events. Releases without events refuse it, like any filter for such a machine. */
+    /** The table id that selects a custom state machine's events. */
     public static final int EVENTS = Integer.MIN_VALUE + 1;
 
     private final int tableId;

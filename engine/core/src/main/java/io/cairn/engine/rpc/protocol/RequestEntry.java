@@ -80,8 +80,4 @@ public final class RequestEntry {
     public static int type(final DirectBuffer buffer, final int offset) {
         return buffer.getInt(offset + 20);
     }
-
-    public static void flags(final MutableDirectBuffer buffer, final int offset, final int flags) {
-        buffer.putInt(offset + 16, flags);
-    }
 }

@@ -20,7 +20,7 @@ import java.nio.charset.StandardCharsets;
  * @param index the last log index that the version includes.
  * @param text a human-readable explanation, if there is no version.
  * @param body the state machine's answer to the query.
- * @param position the position of the version, or null. Its history and term follow the message as two i64, which older clients ignore.
+ * @param position the position of the version, or null. Its history and term follow the message as two i64.
  */
 public record VersionReply(int code, long versionId, long index, int status, String text, DirectBuffer body, StreamPosition position) {
     /** The version is pinned, and the query, if any, was answered. */
@@ -51,7 +51,7 @@ public record VersionReply(int code, long versionId, long index, int status, Str
         return AdminFrames.copy(buffer, encoder.limit() + POSITION_LENGTH);
     }
 
-    /** Decodes a reply from a copy of the bytes. Returns null if it is not a valid reply, for example from a member too old to know the request. */
+    /** Decodes a reply from a copy of the bytes. Returns null if it is not a valid reply. */
     public static VersionReply decode(final DirectBuffer received) {
         final UnsafeBuffer bytes = new UnsafeBuffer(AdminFrames.copy(received, received.capacity()));
         return AdminFrames.decode(bytes, VersionReplyDecoder.TEMPLATE_ID, VersionReplyDecoder.BLOCK_LENGTH, header -> {

@@ -82,7 +82,7 @@ public record AdminServer(
                 failure == null ? "" : String.valueOf(failure.getMessage())));
             case AdminRequest.COMPACT -> answer.complete(AdminCodec.encode(compactions.begin(status)));
             case AdminRequest.COMPACTION -> answer.complete(AdminCodec.encode(compactions.progress(status)));
-            default -> reply(answer, AdminReply.REFUSED, status, 0, 0, "this member does not know the request: it may be of an older version");
+            default -> reply(answer, AdminReply.REFUSED, status, 0, 0, "this member does not know the request: upgrade it to the client's release");
         }
     }
 

@@ -7,6 +7,7 @@ import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.ChangesWriter;
+import io.cairn.engine.rpc.protocol.Compatibility;
 import io.cairn.wal.LogCursor;
 import org.agrona.concurrent.NanoClock;
 
@@ -20,6 +21,8 @@ import java.util.function.Supplier;
 public final class ChangeService implements AutoCloseable {
     /** Why a store with the key-value machine refuses a subscription to events. */
     public static final String NO_EVENTS = "the key-value machine emits no events: subscribe to its changes instead";
+
+    private static final String NO_KEYS = "the state machine of this cluster has no tables and keys: ask for all changes";
 
     private final PipelinePositions positions;
     private final boolean hasKeys;
@@ -71,12 +74,16 @@ public final class ChangeService implements AutoCloseable {
         }
     }
 
-    /** Returns why this state machine cannot serve the request, or null if it can. */
+    /** Returns why the request cannot be served, or null if it can. */
     private String refusalOf(final ChangesRequest request) {
+        final String tooOld = Compatibility.refusalOfWatch(request);
+        if (tooOld != null) {
+            return tooOld;
+        }
         if (request.isForEvents()) {
             return hasKeys ? NO_EVENTS : null;
         }
-        return request.isSelective() && !hasKeys ? ChangesReply.NO_KEYS : null;
+        return request.isSelective() && !hasKeys ? NO_KEYS : null;
     }
 
     /** Begins a duty cycle with a new budget, and serves the requests that are up to date. Returns the amount of work done. */

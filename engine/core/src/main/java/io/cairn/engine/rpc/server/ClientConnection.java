@@ -6,6 +6,7 @@ import io.cairn.engine.net.tls.TlsSession;
 import io.cairn.engine.pipeline.link.RequestSource;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
+import io.cairn.engine.rpc.protocol.Compatibility;
 import io.cairn.engine.rpc.protocol.ConnectionBody;
 import io.cairn.engine.rpc.protocol.HeartbeatInterval;
 import org.agrona.CloseHelper;
@@ -429,8 +430,7 @@ final class ClientConnection {
 
     private int connect(final RequestSource.Sink sink, final long nowNs) {
         final ClientMessage connected = main.sender().begin(ClientMessage.CONNECTED);
-        connected.flags = ClientMessage.FLAG_UNORDERED_QUERIES | ClientMessage.FLAG_SUBCHANNELS | ClientMessage.FLAG_PARTS |
-            (settings.isSharedMemory() ? 0 : ClientMessage.FLAG_BULK_CONNECTIONS);
+        connected.flags = Compatibility.MEMBER_FLAGS | (settings.isSharedMemory() ? 0 : ClientMessage.FLAG_BULK_CONNECTIONS);
         // Advertise slightly less than the enforced limit, to leave room for the client's session keep-alives.
         connected.inFlightMax = Math.max(1, settings.inFlightMax() - 2);
         connected.status = HeartbeatInterval.encode(settings.timeoutNs() / HEARTBEATS_PER_TIMEOUT);

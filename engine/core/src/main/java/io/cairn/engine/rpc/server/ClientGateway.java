@@ -21,6 +21,7 @@ import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.rpc.protocol.ClientCodec;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.CloseReason;
+import io.cairn.engine.rpc.protocol.Compatibility;
 import io.cairn.engine.rpc.protocol.HeartbeatInterval;
 import io.cairn.engine.rpc.server.ReplyPublisher.Purpose;
 import org.agrona.CloseHelper;
@@ -438,11 +439,12 @@ public final class ClientGateway implements RequestSource {
         bySession.put(polledImage.sessionId(), client);
         clients.add(client);
         publishClients();
-        final String tlsMismatch = tlsMismatch();
-        if (tlsMismatch != null) {
+        final String tooOld = Compatibility.refusalOfClient(message);
+        final String mismatch = tooOld != null ? tooOld : tlsMismatch();
+        if (mismatch != null) {
             onRefused();
-            settings.tls().refusals().refuse("refused the client at " + client.address() + ": " + tlsMismatch);
-            client.close(CloseReason.NOT_AUTHENTICATED, tlsMismatch, nowNs);
+            settings.tls().refusals().refuse("refused the client at " + client.address() + ": " + mismatch);
+            client.close(CloseReason.NOT_AUTHENTICATED, mismatch, nowNs);
         } else if (isForOtherCluster()) {
             refuseOtherCluster(client);
         } else if (isStopping) {

@@ -26,7 +26,7 @@ record ConnectionLimits(GatewaySettings settings, List<ClientConnection> clients
     private static final long ADMIN_RESERVE_BYTES = 48L << 20;
     private static final int ADMIN_RESERVE_DIVISOR = 16;
 
-    /** A client with eight auxiliary connections gets no more from the last quarter of the table. Older clients open one for each watch. */
+    /** A client with eight auxiliary connections gets no more from the last quarter of the table. */
     private static final int RESERVED_SHARE = 4;
     private static final int AUXILIARY_SHARE = 8;
     private static final int BULK_CONNECTIONS_MAX = 8;
@@ -68,7 +68,7 @@ record ConnectionLimits(GatewaySettings settings, List<ClientConnection> clients
         if (client.isAuxiliary() && count > max - max / RESERVED_SHARE &&
             count(client, other -> other.isAuxiliary() && other.source().equals(client.source())) > AUXILIARY_SHARE) {
             return "member " + settings.memberId() + " keeps its remaining connections for other clients: " +
-                "upgrade this client so that its watches share connections, make fewer requests at once, or raise clients.max";
+                "make fewer requests at once, or raise clients.max";
         }
         return hasCertificate && !isAdmin ?
             spaceRefusal(driverDirectory, Math.min(ADMIN_RESERVE_BYTES, driverDirectory.getTotalSpace() / ADMIN_RESERVE_DIVISOR)) : null;

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 /** A watch request that has not had its last reply. It belongs to the Sequencer, until that hands it to {@link ChangeThread} for good. */
 final class PendingWatch {
     private static final int WAIT_MAX_MS = 10_000;
-    /** How long a quorum may take to confirm a position. The client asks for no wait, so that older members reply at once. */
+    /** How long a quorum may take to confirm a position. The request's own wait does not apply. */
     private static final int CONFIRM_MS = 3_000;
 
     final ChangesRequest request;

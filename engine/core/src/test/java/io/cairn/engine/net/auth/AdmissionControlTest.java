@@ -132,7 +132,7 @@ final class AdmissionControlTest {
         nowNs += AdmittedStream.EXPIRY_NS + 1;
         roomBytes = 100 * MIB;
         assertEquals(0, admittedOfAHundred(ONE, 32 * MIB));
-        assertEquals(1, admittedOfAHundred(ONE, 16 * MIB), "an older client, alone");
+        assertEquals(1, admittedOfAHundred(ONE, 16 * MIB), "a client without a token, alone");
     }
 
     @Test

@@ -2,6 +2,8 @@ package io.cairn.engine.net.peer;
 
 import io.cairn.engine.codec.IntroductionMessageEncoder;
 import io.cairn.engine.codec.MessageHeaderEncoder;
+import io.cairn.engine.net.Endpoints;
+import io.cairn.engine.net.ProtocolVersion;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.BufferUtil;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -57,6 +59,32 @@ final class HelloCodecTest {
     }
 
     @Test
+    void shouldFindTheVersionAfterAnyReportAndNoneWhereItIsLeftOut() {
+        final Hello out = new Hello();
+        out.status = Hello.MEMBER;
+        out.endpoint = "h".repeat(Endpoints.LENGTH_MAX - 2) + ":1";
+        out.protocolVersion = 200;
+        for (final String name : new String[] {"", "kv", "m".repeat(64), "m".repeat(64), "m".repeat(64)}) {
+            out.machine.name = name;
+            if (name.length() == 64) {
+                out.machine.hashes.add();
+            }
+            final int length = codec.encode(out, 0);
+            buffer.putBytes(AT, codec.encoded(), 0, length);
+            assertTrue(codec.decode(buffer, AT, length, in));
+            assertEquals(200, in.protocolVersion);
+
+            final int checksumAt = AT + MessageHeaderEncoder.ENCODED_LENGTH + IntroductionMessageEncoder.checksumEncodingOffset();
+            buffer.putInt(checksumAt, 0, ByteOrder.LITTLE_ENDIAN);
+            buffer.putInt(checksumAt, Crc32c.compute(buffer, AT, length - 1), ByteOrder.LITTLE_ENDIAN);
+            assertTrue(codec.decode(buffer, AT, length - 1, in));
+            assertEquals(ProtocolVersion.UNSTATED, in.protocolVersion);
+            assertEquals(name, in.machine.name);
+            assertEquals(out.machine.hashes.size(), in.machine.hashes.size());
+        }
+    }
+
+    @Test
     void shouldMakeNoNewNameOfOneThatItKnows() {
         final Hello out = new Hello();
         out.status = Hello.MEMBER;
@@ -91,7 +119,7 @@ final class HelloCodecTest {
         out.endpoint = "127.0.0.1:2000";
         final int length = codec.encode(out, 0);
         buffer.putBytes(AT, codec.encoded(), 0, length);
-        buffer.putByte(AT + length - 1, (byte)0xFF);
+        buffer.putByte(AT + length - 2, (byte)0xFF);
         final int checksumAt = AT + MessageHeaderEncoder.ENCODED_LENGTH + IntroductionMessageEncoder.checksumEncodingOffset();
         buffer.putInt(checksumAt, 0, ByteOrder.LITTLE_ENDIAN);
         buffer.putInt(checksumAt, Crc32c.compute(buffer, AT, length), ByteOrder.LITTLE_ENDIAN);
@@ -99,7 +127,7 @@ final class HelloCodecTest {
     }
 
     @Test
-    void shouldReadTheShorterBlockOfOlderReleases() {
+    void shouldNameTheSenderOfAShortBlock() {
         final int blockLength = IntroductionMessageEncoder.unheardEncodingOffset();
         final int missing = IntroductionMessageEncoder.BLOCK_LENGTH - blockLength;
         final int length = encoded() - missing;
@@ -111,6 +139,7 @@ final class HelloCodecTest {
         buffer.putInt(checksumAt, Crc32c.compute(buffer, AT, length), ByteOrder.LITTLE_ENDIAN);
         assertTrue(codec.decode(buffer, AT, length, in));
         assertFalse(in.isReceiverSilent);
+        assertEquals(2, in.from);
         assertEquals(0, in.configurationIndex);
         assertEquals("höst.example:2000", in.endpoint);
     }

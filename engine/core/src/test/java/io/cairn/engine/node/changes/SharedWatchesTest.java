@@ -272,7 +272,7 @@ final class SharedWatchesTest {
         }
     }
 
-    /** Administrative requests take a connection each, as the watches of older clients do. */
+    /** Administrative requests take a connection each. */
     @Test
     void shouldKeepConnectionsForOthersWhenOneClientAsksForAll() {
         final AtomicInteger held = new AtomicInteger();

@@ -34,23 +34,11 @@ final class RemotePositionsTest {
 
     @Test
     void shouldNotResumeOnAMemberThatCannotCheckTheTerm() {
-        feed.member = new MemberWatches(null, watches, "old");
+        feed.member = new MemberWatches(null, watches, "blank");
         feed.requireTerm(3);
-        assertEquals("member old runs a release without positions; upgrade it", feed.objectionTo(WITHOUT_TERMS).text());
+        assertEquals(WatchRefusals.Cause.BUSY, feed.objectionTo(WITHOUT_TERMS).cause());
         assertEquals(WatchRefusals.Cause.COMPACTED, feed.objectionTo(WITHOUT_TERMS.withTerms(new LogTerms(0, 10, 4))).cause());
         assertNull(feed.objectionTo(WITHOUT_TERMS.withTerms(new LogTerms(3, 10, 4))));
-    }
-
-    @Test
-    void shouldContinueAWatchFromAnIndexThroughAnElectionOnAnOlderMember() {
-        feed.checkTerms(new LogTerms(3, 9, 3));
-        assertNull(feed.objectionTo(WITHOUT_TERMS));
-        feed.checkTerms(LogTerms.UNKNOWN);
-        feed.advance(20);
-        assertEquals(0, feed.termOf(19));
-        feed.checkTerms(new LogTerms(4, 25, 4));
-        assertNull(feed.failure());
-        assertEquals(4, feed.termOf(19));
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.cairn.engine.pipeline.outcome.RecentEntries;
 import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
+import io.cairn.engine.rpc.protocol.Compatibility;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.Bytes;
@@ -38,7 +39,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class LiveWatchesTest {
     private static final int APPLIER = 1;
     private static final int WAIT_MS = 500;
-    private static final int POLLING = ChangesRequest.EXTENDED_BATCHES | ChangesRequest.LARGE_BATCHES | ChangesRequest.DETAILS;
+    private static final int POLLING = Compatibility.WATCH_FLAGS | ChangesRequest.DETAILS;
     private static final int STANDING = POLLING | ChangesRequest.STANDING;
     private static final byte[] KEY = {1};
     private static final int REPLIES_PER_CYCLE = LiveWatches.CYCLE_BYTES / LiveWatches.REPLY_COST_BYTES;
@@ -163,15 +164,15 @@ final class LiveWatchesTest {
     }
 
     @Test
-    void shouldReplyOnlyOnceToAnOlderClientOrOneThatDoesNotRead() {
-        final Client older = request(POLLING);
+    void shouldReplyOnlyOnceToAPollOrAClientThatDoesNotRead() {
+        final Client polling = request(POLLING);
         final Client frozen = request(STANDING);
         frozen.reads = false;
         final long first = put(1);
         service.doWork();
         put(1);
         service.doWork();
-        for (final Client client : List.of(older, frozen)) {
+        for (final Client client : List.of(polling, frozen)) {
             assertEquals(List.of(ChangesReply.OK), client.codes());
             assertEquals(List.of(first), client.indexes());
         }
@@ -278,12 +279,12 @@ final class LiveWatchesTest {
     }
 
     @Test
-    void shouldRefuseAnOlderClientInsteadOfSkippingAnEntryThatItCannotDecode() {
-        final Client older = request(0);
-        send(client -> client.write(new WriteBatch().increment(new byte[] {2}, 1)));
-        service.doWork();
-        service.catchUp();
-        assertEquals(List.of(ChangesReply.REFUSED), older.codes());
+    void shouldRefuseAtOnceAClientThatWouldSkipABatch() {
+        for (final int flags : List.of(0, POLLING & ~ChangesRequest.LARGE_BATCHES, POLLING & ~ChangesRequest.EXTENDED_BATCHES)) {
+            final Client tooOld = request(flags);
+            assertEquals(List.of(ChangesReply.REFUSED), tooOld.codes());
+            assertTrue(tooOld.replies.get(0).text().endsWith("upgrade the client"), tooOld.replies.get(0).text());
+        }
     }
 
     @Test
@@ -302,7 +303,7 @@ final class LiveWatchesTest {
         // The member does not run, so it cannot confirm the read index that the first request asks for.
         request(STANDING);
         nowNs += TimeUnit.SECONDS.toNanos(3);
-        final Client client = request(STANDING | ChangesRequest.LAG);
+        final Client client = request(STANDING);
         service.doWork();
         service.catchUp();
         assertEquals(List.of(ChangesReply.LAGGING), client.codes());
