@@ -10,7 +10,6 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.rpc.client.RemoteSettings;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.EpochClock;
@@ -18,7 +17,6 @@ import org.agrona.concurrent.EpochClock;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /** Gives tests in other packages the package-private members of {@code io.cairn.engine} that {@link EngineAccess} does not expose. */
 public final class EngineInternals {
@@ -97,9 +95,5 @@ public final class EngineInternals {
 
     public static SnapshotCopy.Result take(final Backup backup, final StorageEngine engine, final Runnable pause) {
         return backup.take(engine.backupSource(), pause);
-    }
-
-    public static SnapshotCopy.Result take(final Backup backup, final Version.Source members, final LongSupplier readIndex, final Runnable pause) {
-        return backup.take(members, readIndex, pause);
     }
 }

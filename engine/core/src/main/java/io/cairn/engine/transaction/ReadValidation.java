@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * the scans of a body, which has no later read that would gain from it.</li>
  * <li>Otherwise, or if that fails, their conditions are sent as one query. That is linearizable like any other, and is sent after the
  * last read, so the reads are serialized at the version that answers it. It changes nothing, so a crash or failover can only make it fail or run
- * again. Members of 0.2.1 refuse it.</li>
+ * again.</li>
  * <li>If the reads are many, or no version is found in these ways, the caller pins one.</li>
  * </ol>
  */

@@ -146,12 +146,7 @@ public final class ClusterGroup extends Subcommand {
 
     @Command(name = "abandon", description = "Gives up a change that cannot finish: the voters stay, and new members remain as learners.")
     void abandon() {
-        try {
-            change(List.of(new AdminRequest.Edit(MemberChange.ABANDON, 0, "")), false);
-        } catch (final CliFailure ex) {
-            final boolean isUnknown = ex.getMessage().startsWith("no such change");
-            throw isUnknown ? new CliFailure("the leader's release cannot abandon a change: upgrade it, or remove the new members") : ex;
-        }
+        change(List.of(new AdminRequest.Edit(MemberChange.ABANDON, 0, "")), false);
     }
 
     private List<AdminRequest.Edit> parseEdits(final int action, final List<String> members) {

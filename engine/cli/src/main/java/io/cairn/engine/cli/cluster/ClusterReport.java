@@ -183,7 +183,7 @@ final class ClusterReport {
     private static String builds(final ClusterConsole.View view) {
         final Map<String, List<Integer>> members = new LinkedHashMap<>();
         view.reachable().forEach(member -> members
-            .computeIfAbsent(member.properties().getOrDefault(AdminReply.BUILD, "of an older release"), any -> new ArrayList<>()).add(member.id()));
+            .computeIfAbsent(member.properties().getOrDefault(AdminReply.BUILD, "of an unknown build"), any -> new ArrayList<>()).add(member.id()));
         final StringJoiner lines = new StringJoiner("\n", "", "\n");
         lines.add("feature level in effect: " + view.configuration().featureLevel());
         members.forEach((build, ids) -> lines.add("Cairn " + build + " runs on " + ids));

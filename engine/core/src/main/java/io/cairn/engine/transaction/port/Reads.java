@@ -11,7 +11,7 @@ public interface Reads {
     /** Returns null if the key is absent. The caller must not modify the key afterwards. */
     Row row(Table table, byte[] key);
 
-    /** Returns a row or null for each key. Returns no elements if the member runs a release without the multi-key query. */
+    /** Returns a row or null for each key. */
     List<Row> rows(Table table, List<byte[]> keys);
 
     /** Like {@link #rows}, for so many leading keys that their values are of bounded size. */

@@ -16,7 +16,6 @@ import io.cairn.engine.node.backup.write.CommittedLog;
 import io.cairn.engine.node.backup.write.LogFollower;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
-import io.cairn.engine.versions.Version;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
@@ -210,9 +209,9 @@ final class MemberBackupTest {
         }
     }
 
-    /** A member of an earlier release does not tell its history. */
+    /** A directory that has recorded no history does not tell it. */
     @Test
-    void shouldNotFollowAnOlderMemberThroughARecovery() {
+    void shouldNotFollowASourceWithoutAHistoryThroughARecovery() {
         final CommittedLog member =
             CommittedLog.ofCluster(least -> BackupSession.open(EngineInternals.source(cluster.member(0)), least, cluster::cycle));
         final CommittedLog withoutHistory = new CommittedLog() {
@@ -258,19 +257,6 @@ final class MemberBackupTest {
         cluster.change(MemberChange.REMOVE, removed);
         cluster.put(1);
         assertRefused("cannot confirm", () -> takeSession(cluster.member(removed), cluster::cycle));
-    }
-
-    /** A member of the previous release serves its snapshot files and confirms nothing. */
-    @Test
-    void shouldDemandAReadIndexOfAnOlderMember() {
-        final StorageEngine member = cluster.member(0);
-        final Version.Source older =
-            least -> new SnapshotFiles(new MappedStorageIo(), EngineInternals.storage(member).snapshotDirectory(), member::takeSnapshot,
-                SnapshotCopy.Holds.NONE);
-        assertRefused("before entry 1000", () -> EngineInternals.take(backup, older, () -> 1_000, cluster::cycle));
-        EngineInternals.take(backup, older, member::committedIndex, cluster::cycle);
-        assertTrue(backup.report().isCurrent());
-        assertRefused("cannot send its log", () -> EngineInternals.take(backup.includeLog(true), older, member::committedIndex, cluster::cycle));
     }
 
     /** Without {@code backup.info} the directory is as the previous release wrote it, which also let clusters share one. */

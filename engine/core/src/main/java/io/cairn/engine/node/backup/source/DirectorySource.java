@@ -151,7 +151,7 @@ public final class DirectorySource implements AutoCloseable {
         EmptySnapshot.write(context, isMember() ? single.withClusterId(historyId) : single.withSingleHistoryId(historyId), first.timestampMs());
     }
 
-    /** Returns the highest level in the readable part of a log that starts at entry 1. Later entries that raise it refuse older programs too. */
+    /** Returns the highest level in the readable part of a log that starts at entry 1. Later entries may raise it further. */
     private int featureLevelOfLog(final ReadPace pace) {
         final EntryCursor entries = new EntryCursor(LogPoint.ORIGIN);
         int level = FeatureLevel.BASE;

@@ -106,7 +106,7 @@ public final class SnapshotFiles implements Version {
                 case TAKE -> takeSnapshot();
                 case CLOSE -> close(path);
                 case SPACE -> longAnswer(io.usableSpaceBytes(directory));
-                default -> failed("this member does not know the request: it may be of an older version");
+                default -> failed("this member does not know the request: upgrade it to the client's release");
             };
         } catch (final StorageException ex) {
             return text(ex.kind() == StorageException.Kind.NOT_FOUND ? NOT_FOUND : FAILED, String.valueOf(ex.getMessage()));

@@ -102,7 +102,7 @@ public abstract class CommittedLog implements LogSource, AutoCloseable {
                 if (index.isPresent()) {
                     return index.getAsLong();
                 }
-                // Opening a session confirms too. That finds another member, and works with those below level 4.
+                // Opening a session confirms too. That finds another member.
                 close();
                 final Version session = members.open(0);
                 session.failFast();
