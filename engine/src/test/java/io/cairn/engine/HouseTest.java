@@ -75,8 +75,10 @@ final class HouseTest {
             .and(not(resideInAnyPackage("io.cairn.snapshot", "io.cairn.snapshot.plan", "io.cairn.snapshot.pace",
                 "io.cairn.snapshot.sort"))));
 
+    /** A documented type cannot move, so the internals that it uses may name it, as {@code client.typed} names the public types of its parent. */
     @ArchTest
-    static final ArchRule PACKAGES_HAVE_NO_CYCLES = slices().matching("io.cairn.(**)").should().beFreeOfCycles();
+    static final ArchRule PACKAGES_HAVE_NO_CYCLES = slices().matching("io.cairn.(**)").should().beFreeOfCycles()
+        .ignoreDependency(resideInAPackage("io.cairn.engine.client.typed"), resideInAPackage("io.cairn.engine.client"));
 
     /** Each package counts together with its subpackages. */
     @ArchTest
@@ -159,6 +161,17 @@ final class HouseTest {
         .should().dependOnClassesThat(resideInAnyPackage("io.cairn.engine..", "io.cairn.wal..", "io.cairn.snapshot..")
             .and(not(resideInAPackage("io.cairn.engine.client.."))))
         .because("a remote client offers the same interfaces");
+
+    @ArchTest
+    static final ArchRule CLIENT_REFERS_TO_NOTHING_IN_TABLE = noClasses().that().resideInAPackage("io.cairn.engine.client..")
+        .should().dependOnClassesThat().resideInAPackage("io.cairn.engine.table..")
+        .because("the engine's tables supply the indexes and the map, through the interfaces of client.typed");
+
+    @ArchTest
+    static final ArchRule TABLE_REACHES_A_STORE_THROUGH_CLIENT = noClasses().that().resideInAPackage("io.cairn.engine.table..")
+        .should().dependOnClassesThat(resideInAPackage("io.cairn.engine..")
+            .and(not(resideInAnyPackage("io.cairn.engine.table..", "io.cairn.engine.client.."))))
+        .because("embedded, remote and read-only stores share it");
 
     @ArchTest
     static final ArchRule CLIENTS_KNOW_WHAT_JOINS_THEM_TO_THE_AGENTS_ONLY = noClasses()

@@ -366,6 +366,16 @@ public final class Cairn implements KeyValueStore {
     }
 
     @Override
+    public Page pageKeys(final KeyRange range) {
+        return store.pageKeys(range);
+    }
+
+    @Override
+    public SizeEstimate estimateSize(final KeyRange range) {
+        return store.estimateSize(range);
+    }
+
+    @Override
     public CompletableFuture<Long> countAsync() {
         return store.countAsync();
     }

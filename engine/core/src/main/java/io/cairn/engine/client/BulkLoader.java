@@ -54,7 +54,7 @@ public interface BulkLoader extends AutoCloseable {
 
     /** Adds a row of a typed table with a time to live, which begins when the row is written. */
     default <K, V> void put(final TypedTable<K, V> table, final K key, final V value, final Duration timeToLive) {
-        if (table.writes() instanceof IndexedWrites) {
+        if (table.hasIndexes()) {
             throw new IllegalArgumentException("table '" + table.raw().name() + "' has indexes, which a bulk load would bypass; use putAll, " +
                 "or drop them, load, and open the table with them again");
         }

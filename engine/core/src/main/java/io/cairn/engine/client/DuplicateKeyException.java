@@ -6,7 +6,12 @@ public final class DuplicateKeyException extends IllegalStateException {
 
     private final String indexName;
 
-    DuplicateKeyException(final String indexName, final String message) {
+    /**
+     * Internal: only an index throws this.
+     *
+     * @hidden
+     */
+    public DuplicateKeyException(final String indexName, final String message) {
         super(message);
         this.indexName = indexName;
     }

@@ -1,5 +1,6 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.typed.IndexDefinition;
 import io.cairn.fsm.key.RangeBounds;
 
 import java.util.Objects;
@@ -25,11 +26,7 @@ import java.util.regex.Pattern;
 public final class Index<V, I> {
     private static final Pattern NAME = Pattern.compile("[!-~]{1,64}");
 
-    private final String name;
-    private final KeyCodec<I> keys;
-    private final Function<? super V, ? extends I> function;
-    private final boolean isUnique;
-    private final boolean isDeferred;
+    private final IndexDefinition<V, I> definition;
 
     private Index(
         final String name,
@@ -43,11 +40,7 @@ public final class Index<V, I> {
         if (keys.name() == null) {
             throw new IllegalArgumentException("index '" + name + "': the codec of its keys has no name to record; add .named(\"...\")");
         }
-        this.name = name;
-        this.keys = keys;
-        this.function = Objects.requireNonNull(function, "function");
-        this.isUnique = isUnique;
-        this.isDeferred = isDeferred;
+        definition = new IndexDefinition<>(name, keys, Objects.requireNonNull(function, "function"), isUnique, isDeferred);
     }
 
     /**
@@ -66,36 +59,23 @@ public final class Index<V, I> {
 
     /** Returns a copy that opening the table does not build. Writes maintain it at once; call {@link TableIndex#build()} on a thread of yours. */
     public Index<V, I> deferred() {
-        return new Index<>(name, keys, function, isUnique, true);
+        return new Index<>(name(), definition.keys(), definition.function(), definition.isUnique(), true);
     }
 
     /** Returns the index's name. */
     public String name() {
-        return name;
+        return definition.name();
     }
 
     /** Returns the range of one key of this index, which a table refuses. The index's {@link KeyCodec} makes all other ranges. */
     public KeyRange equalTo(final I key) {
+        final KeyCodec<I> keys = definition.keys();
         final byte[] bytes = keys.encode(key);
         return KeyRange.between(bytes, RangeBounds.successor(bytes))
-            .encodedAs(new RangeEncoding(keys.partEncodings(), keys.isUnescaped() ? RangeEncoding.Keys.PLAIN : RangeEncoding.Keys.ANY, name));
+            .encodedAs(new RangeEncoding(keys.partEncodings(), keys.isUnescaped() ? RangeEncoding.Keys.PLAIN : RangeEncoding.Keys.ANY, name()));
     }
 
-    KeyCodec<I> keys() {
-        return keys;
-    }
-
-    boolean isUnique() {
-        return isUnique;
-    }
-
-    boolean isDeferred() {
-        return isDeferred;
-    }
-
-    /** Returns the encoded key of a value, or null if the value is not in the index. */
-    byte[] keyOf(final V value) {
-        final I key = function.apply(value);
-        return key == null ? null : keys.encode(key);
+    IndexDefinition<V, I> definition() {
+        return definition;
     }
 }

@@ -1,5 +1,7 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.typed.CodecNames;
+import io.cairn.engine.client.typed.KeyParts;
 import io.cairn.fsm.key.RangeBounds;
 
 import java.io.ByteArrayOutputStream;
@@ -129,7 +131,7 @@ public final class KeyCodec<K> implements Codec<K> {
 
     @Override
     public KeyCodec<K> named(final String newName) {
-        return new KeyCodec<>(NamedCodec.checkName(newName), writer, reader, standaloneCodec, partEncodings);
+        return new KeyCodec<>(CodecNames.check(newName), writer, reader, standaloneCodec, partEncodings);
     }
 
     /**

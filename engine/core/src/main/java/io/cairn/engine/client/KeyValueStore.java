@@ -1,5 +1,8 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.typed.IndexDefinition;
+import io.cairn.engine.client.typed.TypedTables;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -90,6 +93,11 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
         return AsyncKeyValue.DEFAULT_TABLE;
     }
 
+    @Override
+    default KeyValueStore store() {
+        return this;
+    }
+
     /**
      * Opens an existing table.
      *
@@ -121,7 +129,9 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      */
     default <K, V> TypedTable<K, V> table(
         final String name, final KeyCodec<K> keys, final Codec<V> values, final List<? extends Index<V, ?>> indexes) {
-        return IndexedValues.open(this, name, keys, values, indexes);
+        final List<IndexDefinition<V, ?>> definitions = indexes.stream().<IndexDefinition<V, ?>>map(Index::definition).toList();
+        final TypedTables.Opened<K, V> opened = TypedTables.of(this).open(this, name, keys, values, definitions);
+        return new TypedTable<>(opened.rows(), opened.indexes());
     }
 
     /**
@@ -189,9 +199,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * @throws KeyValueException with {@code NOT_MATCHED} if every attempt conflicted, or after 60 s in the queue; otherwise as for {@link #write}.
      * @throws IllegalStateException if called inside another transaction on the same engine or cluster.
      */
-    default <T> T transaction(final Function<Transaction, T> body) {
-        throw new UnsupportedOperationException("this store has no transactions");
-    }
+    <T> T transaction(Function<Transaction, T> body);
 
     /**
      * Runs a {@linkplain #transaction transaction} whose body <b>may see uncommitted values</b>, so that such transactions on one key share their
@@ -215,9 +223,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * Begins a serializable transaction that the caller commits, or rolls back by closing it. It belongs to no thread, so a thread may have several,
      * and may write or run other transactions beside them.
      */
-    default OpenTransaction begin() {
-        throw new UnsupportedOperationException("this store has no transactions");
-    }
+    OpenTransaction begin();
 
     /** Runs a {@linkplain #transaction transaction} that has no result. */
     default void runTransaction(final Consumer<Transaction> body) {
@@ -238,9 +244,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      *
      * @throws KeyValueException if no member can pin a version, as for {@link #iterate}.
      */
-    default KeyValueStore pin() {
-        throw new UnsupportedOperationException("this store cannot pin a version");
-    }
+    KeyValueStore pin();
 
     /**
      * Waits until all acknowledged writes, and all writes made through this store, are fsynced on this node or on a majority of the cluster. Needed
@@ -248,9 +252,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      *
      * @return the log index up to which all entries are durable.
      */
-    default long sync() {
-        throw new UnsupportedOperationException("this store cannot sync");
-    }
+    long sync();
 
     /** Returns a loader that writes many rows in any order, much faster than batches do once the data exceeds memory. The caller must close it. */
     default BulkLoader bulkLoader() {
@@ -258,17 +260,13 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     }
 
     /** Like {@link #bulkLoader()}, with the given memory and spill directory. */
-    default BulkLoader bulkLoader(final BulkLoader.Options options) {
-        throw new UnsupportedOperationException("this store has no bulk loader");
-    }
+    BulkLoader bulkLoader(BulkLoader.Options options);
 
     /**
      * Writes all tables, keys, values and expiry times of one consistent state, in the format of {@code cairn export}, while the store keeps serving.
      * The state is pinned as for {@link #iterate}, and includes every write acknowledged before this call. The stream is flushed but not closed.
      */
-    default ExportSummary exportTo(final OutputStream out) throws IOException {
-        throw new UnsupportedOperationException("this store cannot export");
-    }
+    ExportSummary exportTo(OutputStream out) throws IOException;
 
     /**
      * Writes the rows of an export, which may be compressed with gzip, and waits until they are durable. Each row is verified before it is written.
@@ -279,9 +277,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * @throws IllegalStateException if a table has keys and this is no merge.
      * @throws IllegalArgumentException if a table has other codecs than in the export.
      */
-    default ExportSummary importFrom(final InputStream in, final boolean merge) throws IOException {
-        throw new UnsupportedOperationException("this store cannot import");
-    }
+    ExportSummary importFrom(InputStream in, boolean merge) throws IOException;
 
     /**
      * Returns a view of this store whose requests fail with {@link ReplyStatus#UNKNOWN} after a timeout, also those of its tables, futures and
@@ -291,9 +287,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * latency. A large read that is repeated on a pinned version counts as one request, unless it is remote and blocking. Closing either the view or
      * this store closes both.
      */
-    default KeyValueStore withTimeout(final Duration timeout) {
-        throw new UnsupportedOperationException("this store has no timeouts");
-    }
+    KeyValueStore withTimeout(Duration timeout);
 
     /** Waits for requests in flight and closes this store; the engine stays open. In an outage, a remote store waits only briefly for reads. */
     @Override

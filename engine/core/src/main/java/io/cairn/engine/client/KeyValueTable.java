@@ -1,6 +1,7 @@
 package io.cairn.engine.client;
 
 import io.cairn.engine.client.buffer.BufferParts;
+import io.cairn.engine.client.typed.PlainWrites;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
@@ -101,31 +102,14 @@ public interface KeyValueTable {
     /**
      * Estimates the size of a range from a sample of at most 100 pages. Expired keys count until they are evicted. The estimate is usually within
      * 25 %. But if a few pages hold most of the rows or bytes, the sample may miss them, or give them too much weight.
-     *
-     * @throws KeyValueException with {@code UNSUPPORTED} if the member that answers runs a release without estimates.
      */
-    default SizeEstimate estimateSize(final KeyRange range) {
-        return underlying("estimate its size").estimateSize(range);
-    }
+    SizeEstimate estimateSize(KeyRange range);
 
     /** Returns the store through which this table was opened. */
-    default KeyValueStore store() {
-        return this instanceof KeyValueStore store ? store : underlying("name its store").store();
-    }
-
-    /** A store, or an application's wrapper, passes its underlying table to {@link #call}. */
-    private KeyValueTable underlying(final String purpose) {
-        final KeyValueTable table = call(CompletableFuture::completedFuture);
-        if (table == this) {
-            throw new UnsupportedOperationException("this table cannot " + purpose);
-        }
-        return table;
-    }
+    KeyValueStore store();
 
     /** Asynchronous form of {@link #count}. */
-    default CompletableFuture<Long> countAsync() {
-        throw new UnsupportedOperationException("this table cannot count its keys");
-    }
+    CompletableFuture<Long> countAsync();
 
     /**
      * Sets the value of a key, and returns once the write is committed with the configured durability.
@@ -344,9 +328,7 @@ public interface KeyValueTable {
      * Returns an iterator over a range of any size, which sees the state as of this call. The caller must close it. The state is pinned by this
      * process or by a cluster member. If that member fails, the iterator throws, and a new iterator sees a later state.
      */
-    default RowIterator iterate(final KeyRange range) {
-        throw new UnsupportedOperationException("this table holds no versions of its state");
-    }
+    RowIterator iterate(KeyRange range);
 
     /** Atomically reads as many rows of a range as fit in one reply. The page has at least one row unless the range is empty. */
     default Page page(final KeyRange range) {
@@ -355,10 +337,6 @@ public interface KeyValueTable {
 
     /** Like {@link #page}, but the rows have empty values. Large values are then neither read nor sent. */
     default Page pageKeys(final KeyRange range) {
-        final KeyValueTable table = call(CompletableFuture::completedFuture);
-        if (table != this && this instanceof KeyValueStore) {
-            return table.pageKeys(range);
-        }
         final Page page = page(range);
         return new Page(page.rows().stream().map(row -> new Row(row.key(), new byte[0], row.expiryMs())).toList(), page.hasMore());
     }
@@ -378,9 +356,7 @@ public interface KeyValueTable {
     CompletableFuture<byte[]> getAsync(byte[] key);
 
     /** Asynchronous form of {@link #multiGet}. */
-    default CompletableFuture<List<byte[]>> multiGetAsync(final List<byte[]> keys) {
-        return underlying("read several keys from one state").multiGetAsync(keys);
-    }
+    CompletableFuture<List<byte[]>> multiGetAsync(List<byte[]> keys);
 
     /** Asynchronous form of {@link #getRow}. */
     CompletableFuture<Row> getRowAsync(byte[] key);
@@ -433,7 +409,7 @@ public interface KeyValueTable {
 
     /**
      * Makes a request and waits for its result. The blocking operations are built on this method. Because the caller is known to wait, an engine on
-     * few cores can run its duty cycle on the calling thread.
+     * few cores can run its duty cycle on the calling thread. A wrapper should forward this method, through which Cairn finds the wrapped table.
      *
      * @param request makes one asynchronous request on the table passed to it.
      */

@@ -1,19 +1,11 @@
 package io.cairn.engine.client;
 
-import java.util.Objects;
-import java.util.regex.Pattern;
+import io.cairn.engine.client.typed.CodecNames;
 
 /** Implements {@link Codec#of(String, Codec.Conversion, Codec.Conversion)}. */
 record NamedCodec<T>(String name, Codec.Conversion<? super T, byte[]> encoder, Codec.Conversion<byte[], ? extends T> decoder) implements Codec<T> {
     NamedCodec {
-        checkName(name);
-    }
-
-    static String checkName(final String name) {
-        if (!Pattern.matches("[!-~]{1,200}", Objects.requireNonNull(name, "name"))) {
-            throw new IllegalArgumentException("'" + name + "' cannot name a codec; use 1 to 200 printable ASCII characters without spaces");
-        }
-        return name;
+        CodecNames.check(name);
     }
 
     @Override

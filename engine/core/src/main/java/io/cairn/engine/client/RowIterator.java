@@ -13,12 +13,10 @@ public interface RowIterator extends Iterator<KeyValueTable.Row>, AutoCloseable 
     /**
      * Returns the position of the iterated state. A change stream from there delivers exactly the later changes.
      *
-     * @throws KeyValueException with {@code UNSUPPORTED} in a transaction that can write, in a store that was opened read-only, and if the member
-     *     that serves the iterator runs release 0.3.0 or an earlier one.
+     * @throws KeyValueException with {@code UNSUPPORTED} in a transaction that can write, and in a store that was opened read-only.
      */
     default StreamPosition position() {
-        throw new KeyValueException(ReplyStatus.UNSUPPORTED,
-            "this iterator has no position; iterate outside a transaction, on a running store whose members are all newer than release 0.3.0");
+        throw new KeyValueException(ReplyStatus.UNSUPPORTED, "this iterator has no position; iterate outside a transaction, on a running store");
     }
 
     /**
@@ -28,9 +26,7 @@ public interface RowIterator extends Iterator<KeyValueTable.Row>, AutoCloseable 
      * @param key the key to seek to, which need not exist.
      * @throws IllegalStateException if the iterator is closed, or has released its state by returning its last row before any seek.
      */
-    default void seek(final byte[] key) {
-        throw new UnsupportedOperationException("this iterator cannot seek");
-    }
+    void seek(byte[] key);
 
     @Override
     void close();

@@ -1,5 +1,7 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.typed.Increments;
+
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -42,9 +44,7 @@ public interface Transaction {
      *
      * @throws IllegalStateException if this transaction gave the key a time to live, because the expiry is not known until the commit.
      */
-    default KeyValueTable.Row getRow(final byte[] key) {
-        throw new UnsupportedOperationException("this transaction cannot read expiries");
-    }
+    KeyValueTable.Row getRow(byte[] key);
 
     /** Returns a value for each key, in the same order, and null for an absent key. It needs fewer queries than a {@link #get} of each. */
     default List<byte[]> multiGet(final List<byte[]> keys) {
@@ -62,9 +62,7 @@ public interface Transaction {
      *
      * <p>The iterator pins nothing, can seek until it is closed, and ends with the transaction. It does not support {@link RowIterator#index}.
      */
-    default RowIterator iterate(final KeyRange range) {
-        throw new UnsupportedOperationException("this transaction has no iterators");
-    }
+    RowIterator iterate(KeyRange range);
 
     /**
      * Returns a view of this table, and through {@link #table} of the others, whose reads cause no conflict and are not kept in memory. They see the
@@ -74,9 +72,7 @@ public interface Transaction {
      *
      * <p>These reads may miss a row that another writer adds to a range whose rows this transaction has all deleted.
      */
-    default Transaction unchecked() {
-        throw new UnsupportedOperationException("this transaction has no unchecked reads");
-    }
+    Transaction unchecked();
 
     /** Sets the value of a key. */
     default void put(final byte[] key, final byte[] value) {
@@ -91,9 +87,7 @@ public interface Transaction {
     void put(byte[] key, byte[] value, Duration timeToLive);
 
     /** Sets the value of a key and keeps its expiry. An absent key gets no expiry. This counts as a read of the key, like {@link #getRow}. */
-    default void putKeepingExpiry(final byte[] key, final byte[] value) {
-        throw new UnsupportedOperationException("this transaction cannot keep expiries");
-    }
+    void putKeepingExpiry(byte[] key, byte[] value);
 
     /**
      * Adds to a 64-bit integer stored as decimal text, keeps its expiry, and returns the sum. An absent key counts as 0. This counts as a read of the
@@ -111,22 +105,16 @@ public interface Transaction {
      *
      * @param source the table of {@code sourceKey}, within this transaction.
      */
-    default void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
-        throw new UnsupportedOperationException("this transaction cannot copy expiries");
-    }
+    void putWithExpiryOf(byte[] key, byte[] value, Transaction source, byte[] sourceKey);
 
     /**
      * Makes the transaction commit only if a lease is alive. Otherwise it throws {@link LeaseLostException}, and is not run again. Even a transaction
      * without writes is then logged, within the limits of one that writes.
      */
-    default void requireLease(final long leaseId) {
-        throw new UnsupportedOperationException("this transaction cannot require leases");
-    }
+    void requireLease(long leaseId);
 
     /** Sets a key that is removed when a lease ends. This implies {@link #requireLease}. */
-    default void putLeased(final byte[] key, final byte[] value, final long leaseId) {
-        throw new UnsupportedOperationException("this transaction cannot require leases");
-    }
+    void putLeased(byte[] key, byte[] value, long leaseId);
 
     /** Deletes a key, which may be absent. */
     void delete(byte[] key);

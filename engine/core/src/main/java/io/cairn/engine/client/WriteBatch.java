@@ -32,7 +32,7 @@ import java.util.Objects;
  * another store's table, fails with {@code UNKNOWN_TABLE}. The manual's page on Raft says how that is detected, under "Tables in another history".
  *
  * <p>A cluster rejects a batch with {@code increment}, {@code deleteRange}, {@code ifCount}, {@code putUntil} or a condition on an expiry or a lease
- * until every member runs a release that supports it.
+ * until its feature level supports it.
  */
 public final class WriteBatch {
     private static final int INITIAL_BYTES = 512;

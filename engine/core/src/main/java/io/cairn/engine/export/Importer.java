@@ -10,8 +10,8 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.node.events.ApiEvents;
+import io.cairn.engine.table.StoredTables;
 import org.agrona.CloseHelper;
 
 import java.io.IOException;
@@ -82,17 +82,13 @@ public final class Importer implements ExportReader.Visitor {
             }
             final long index = opened.finish();
             // Again, because a program may have built an index meanwhile, from a part of the rows.
-            importedTables.forEach(Importer::suspendIndexes);
+            importedTables.forEach(StoredTables::onImport);
             return new ExportSummary(tables, count, index);
         }
     }
 
     private static boolean isOutage(final Exception failure) {
         return failure instanceof KeyValueException failed && List.of(ReplyStatus.UNAVAILABLE, ReplyStatus.UNKNOWN).contains(failed.status());
-    }
-
-    private static void suspendIndexes(final KeyValueTable table) {
-        new TypedTable<>(table, KeyCodec.BYTES, Codec.BYTES).onImport();
     }
 
     /** Returns true if an existing table has keys that only a merge may replace. */
@@ -116,7 +112,7 @@ public final class Importer implements ExportReader.Visitor {
         if (names != null) {
             store.table(name, KeyCodec.BYTES.named(names.keys()), Codec.BYTES.named(names.values()));
         }
-        suspendIndexes(table);
+        StoredTables.onImport(table);
         importedTables.add(table);
         isInCodecs = KeyValueStore.CODECS_TABLE.equals(name);
         tables++;

@@ -110,23 +110,22 @@ final class EverydayCallsTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // A limit of 0 is the reason for the deprecation.
     void shouldDeleteNothingWhenTheLimitIsZero() {
         final TypedTable<String, String> typed = cairn.table("typed", KeyCodec.STRING, Codec.STRING);
         typed.put("a", "1");
         final KeyValueTable raw = typed.raw();
         final byte[] open = new byte[0];
-        final KeyRange zero = KeyRange.all().limit(0).from(bytes("a"));
+        final KeyRange zero = KeyRange.all().atMost(0).from(bytes("a"));
 
         assertThrows(IllegalArgumentException.class, () -> raw.deleteRange(open, open, 0));
         assertThrows(IllegalArgumentException.class, () -> raw.deleteRangeAsync(open, open, 0));
-        assertThrows(IllegalArgumentException.class, () -> raw.deleteRange(zero));
-        assertThrows(IllegalArgumentException.class, () -> typed.deleteRange(zero));
+        assertEquals(0, raw.deleteRange(zero));
+        assertEquals(0, typed.deleteRange(zero));
         try (AsyncKeyValue client = cairn.engine().newClient()) {
             assertThrows(IllegalArgumentException.class, () -> client.deleteRange(raw.id(), new Bytes(), new Bytes(), 0));
         }
 
-        assertEquals(1, raw.scan(zero).size());
+        assertEquals(1, raw.count());
         assertEquals(new KeyValueTable.RangeRemoval(1, false), raw.deleteRange(open, open, Integer.MAX_VALUE));
     }
 

@@ -56,8 +56,8 @@ final class RemoteCalls implements AutoCloseable {
         new Api(MachineClient.class, "command commandAsync query queryAsync", "await"),
         new Api(TypedTable.class, """
             count estimateSize put putAll putIfAbsent compareAndSet increment get containsKey first last floor ceiling getRow multiGet delete
-            deleteRange scan scanKeys stream streamKeys asMap indexNames dropIndex invalidateIndexes onImport iterate forEach forEachWithPosition""",
-            "raw keys values by in watch changes"),
+            deleteRange scan scanKeys stream streamKeys asMap indexNames dropIndex invalidateIndexes iterate forEach forEachWithPosition""",
+            "raw keys values by in watch"),
         new Api(TableIndex.class, "get findAll scan count page deleteRange stream distinctKeys isComplete build rebuild check", "in"),
         new Api(OpenTransaction.class, "get getRow multiGet scan iterate putKeepingExpiry putWithExpiryOf increment commit",
             "table unchecked put putLeased requireLease delete commitIndex"),

@@ -1,6 +1,7 @@
 package io.cairn.engine.client;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.client.typed.BatchSize;
 import io.cairn.engine.fixture.UncheckedRows;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

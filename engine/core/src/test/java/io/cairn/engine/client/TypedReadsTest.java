@@ -32,7 +32,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** The ordinary reads of a typed table, {@code putAll}, and what guava-testlib's suite leaves out of {@code asMap}. */
-final class TypedReadsTest {
+public final class TypedReadsTest {
     private static Cairn cairn;
 
     @BeforeAll
@@ -45,14 +45,14 @@ final class TypedReadsTest {
         cairn.close();
     }
 
-    static TreeMap<Long, String> evenKeys(final int count) {
+    public static TreeMap<Long, String> evenKeys(final int count) {
         final TreeMap<Long, String> model = new TreeMap<>();
         LongStream.range(0, count).forEach(i -> model.put(2 * i - 100, "v" + i));
         return model;
     }
 
     /** Compares a table that holds {@link #evenKeys} with that model. */
-    static void assertReadsLike(final TreeMap<Long, String> model, final TypedTable<Long, String> table) {
+    public static void assertReadsLike(final TreeMap<Long, String> model, final TypedTable<Long, String> table) {
         assertEquals(model.firstEntry(), table.first());
         assertEquals(model.lastEntry(), table.last());
         for (final long key : new long[] {Long.MIN_VALUE, -100, -1, 0, 1, model.lastKey(), Long.MAX_VALUE}) {

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -70,7 +71,6 @@ final class TypedTableTest {
         }
     }
 
-    @SuppressWarnings("deprecation") // Released programs use changes() and limit().
     private static void exercise(final KeyValueStore store, final ChangeStream changes) {
         final TypedTable<Long, Order> orders = new TypedTable<>(store.createTable("orders"), KeyCodec.LONG, Codec.marshallable(Order::new));
         final TypedTable<Pair<String, Long>, Long> index = new TypedTable<>(store.createTable("index"), BY_CUSTOMER, Codec.DECIMAL);
@@ -84,7 +84,7 @@ final class TypedTableTest {
             });
         }
 
-        assertEquals(3, orders.scan(KeyRange.all().limit(0)).size());
+        assertEquals(3, orders.scan(KeyRange.all()).size());
         assertEquals("adam", orders.get(2L).customer);
         assertFalse(orders.putIfAbsent(2L, order("", 0)));
         assertEquals(List.of(-1L, 2L), orders.scan(KeyCodec.LONG.between(-5L, 300L)).stream().map(Map.Entry::getKey).toList());
@@ -101,10 +101,24 @@ final class TypedTableTest {
         store.dropTable("orders");
 
         final List<String> seen = new ArrayList<>();
-        final KeyValueChanges handler = new KeyValueChanges(orders.changes(
-            change -> seen.add(change.raw().kind() + " " + change.key() + (change.value() == null ? "" : " " + change.value().cents))));
-        Members.await(() -> changes.poll(handler, 100) >= 0 && seen.contains("DROP_TABLE null"));
-        assertEquals(List.of("PUT 2 20", "PUT -1 -10", "PUT 300 3000", "DELETE 2", "DELETE_RANGE null", "DROP_TABLE null"), seen);
+        final KeyValueChanges handler = new KeyValueChanges(orders.watch(new TypedTable.Listener<>() {
+            @Override
+            public void onPut(final Long key, final Order value, final KeyValueChange change) {
+                seen.add(change.kind() + " " + key + " " + value.cents);
+            }
+
+            @Override
+            public void onDelete(final Long key, final KeyValueChange change) {
+                seen.add(change.kind() + " " + key);
+            }
+
+            @Override
+            public void onDeleteRange(final Predicate<Long> isDeleted, final KeyValueChange change) {
+                seen.add(change.kind() + " " + isDeleted.test(300L));
+            }
+        }));
+        Members.await(() -> changes.poll(handler, 100) >= 0 && seen.contains("DROP_TABLE true"));
+        assertEquals(List.of("PUT 2 20", "PUT -1 -10", "PUT 300 3000", "DELETE 2", "DELETE_RANGE true", "DROP_TABLE true"), seen);
     }
 
     @Test

@@ -144,7 +144,7 @@ final class EveryMethod {
     }
 
     private static boolean isWalked(final Class<?> type) {
-        return type.getName().startsWith("io.cairn.") && !type.isEnum() && !type.isRecord();
+        return type.getName().startsWith("io.cairn.") && !type.isEnum() && !type.isRecord() && type != TypedTable.class;
     }
 
     /** The root first: what it gave away is then used without it; then each of the others, and all again. */

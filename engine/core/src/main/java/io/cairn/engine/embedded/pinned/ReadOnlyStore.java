@@ -118,6 +118,11 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
     }
 
     @Override
+    public KeyValueStore withTimeout(final Duration timeout) {
+        throw new UnsupportedOperationException("a pinned or read-only store has no timeouts; call withTimeout on a running store, and pin that");
+    }
+
+    @Override
     public void close() {
         CloseHelper.closeAll(pinnedStores, owned);
     }
@@ -219,6 +224,16 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
         @Override
         public void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
             throw readOnlyError();
+        }
+
+        @Override
+        public void requireLease(final long leaseId) {
+            throw new UnsupportedOperationException("a transaction of a pinned or read-only store cannot require leases; use the running store");
+        }
+
+        @Override
+        public void putLeased(final byte[] key, final byte[] value, final long leaseId) {
+            requireLease(leaseId);
         }
 
         @Override

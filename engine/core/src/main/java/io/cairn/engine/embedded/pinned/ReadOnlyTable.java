@@ -6,6 +6,8 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.typed.TypedTables;
+import io.cairn.engine.table.StoredTables;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
@@ -21,7 +23,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** A table of a {@link ReadOnlyStore}. Each read opens a version and runs on the caller's thread, so all futures are complete. Thread-safe. */
-public class ReadOnlyTable implements KeyValueTable {
+public class ReadOnlyTable implements KeyValueTable, TypedTables.Source {
     public final Version.Source versions;
     private final String name;
     private final int id;
@@ -124,6 +126,11 @@ public class ReadOnlyTable implements KeyValueTable {
             }
             return keys;
         }));
+    }
+
+    @Override
+    public final TypedTables typedTables() {
+        return StoredTables.INSTANCE;
     }
 
     @Override

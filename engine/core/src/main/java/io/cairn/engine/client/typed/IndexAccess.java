@@ -1,0 +1,47 @@
+package io.cairn.engine.client.typed;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.TableIndex;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.typed.PagedIterator.Part;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The lookups and the maintenance of one index, on encoded keys and on ranges that are known to be of this index. The methods are those of
+ * {@link TableIndex}, unless they say otherwise.
+ */
+public interface IndexAccess<K, V> {
+    /** Returns the start of a message about this index. */
+    String describe();
+
+    IndexAccess<K, V> in(Transaction transaction);
+
+    /** @param range that of the key. */
+    Map.Entry<K, V> get(KeyRange range, byte[] indexKey);
+
+    List<Map.Entry<K, V>> scan(KeyRange range);
+
+    long count(KeyRange range);
+
+    /** @param after the last key of the page before; empty for the first. */
+    Part<Map.Entry<K, V>> page(KeyRange range, byte[] after, int rowsMax);
+
+    /** @param check runs first, on this index within the transaction that deletes, and throws if the range is refused. */
+    long deleteRange(KeyRange range, Consumer<IndexAccess<K, V>> check);
+
+    Stream<Map.Entry<K, V>> stream(KeyRange range);
+
+    Stream<byte[]> distinctKeys(KeyRange range);
+
+    boolean isComplete();
+
+    void build();
+
+    void rebuild();
+
+    TableIndex.Check check();
+}

@@ -1,0 +1,249 @@
+package io.cairn.engine.table;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.TableIndex;
+import io.cairn.engine.client.Transaction;
+import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.engine.client.attempt.UncheckedView;
+import io.cairn.engine.client.typed.DecodingList;
+import io.cairn.engine.client.typed.IndexAccess;
+import io.cairn.engine.client.typed.PagedIterator;
+import io.cairn.engine.client.typed.PagedIterator.Part;
+import io.cairn.engine.client.typed.TypedRows;
+import io.cairn.engine.table.IndexReader.Match;
+import io.cairn.engine.table.IndexRecord.Recorded;
+import io.cairn.fsm.ApplyStatus;
+import org.agrona.collections.MutableBoolean;
+
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Implements {@link TableIndex}: gives each lookup its transaction and its {@link IndexReader}, and catches up first if rows have notes. */
+final class IndexLookups<K, V> implements IndexAccess<K, V> {
+    private static final long DELETED_BYTES_MAX = 16 << 20;
+
+    private final TypedRows<K, V> table;
+    private final IndexCatalog<V> catalog;
+    private final IndexMaintenance<V> maintenance;
+    private final String name;
+    /** Null if each lookup is a transaction of its own. */
+    private final Transaction transaction;
+
+    IndexLookups(final TypedRows<K, V> table, final IndexCatalog<V> catalog, final String name, final Transaction transaction) {
+        this.table = table;
+        this.catalog = catalog;
+        this.name = name;
+        this.transaction = transaction;
+        maintenance = new IndexMaintenance<>(catalog, name);
+    }
+
+    @Override
+    public String describe() {
+        return catalog.describe(name);
+    }
+
+    @Override
+    public IndexLookups<K, V> in(final Transaction within) {
+        return new IndexLookups<>(table, catalog, name, within);
+    }
+
+    @Override
+    public Map.Entry<K, V> get(final KeyRange range, final byte[] indexKey) {
+        final Match<K, V> match = read(range, reader -> reader.get(indexKey));
+        return match == null ? null : decode(match);
+    }
+
+    private Map.Entry<K, V> decode(final Match<K, V> match) {
+        return table.entry(match.row().key(), match.row().stored());
+    }
+
+    /** A lookup also decodes rows that it does not return. A single match cannot show whether they have overwritten it, so it is decoded again. */
+    private List<Map.Entry<K, V>> entries(final List<Match<K, V>> matches) {
+        if (matches.size() == 1) {
+            return Collections.singletonList(decode(matches.get(0)));
+        }
+        return DecodingList.ifRowsShare(matches.stream().map(Match::entry).toList(), i -> decode(matches.get(i)));
+    }
+
+    @Override
+    public Part<Map.Entry<K, V>> page(final KeyRange range, final byte[] after, final int limit) {
+        final Part<Match<K, V>> page = read(range, reader -> reader.fullPage(after, limit));
+        return new Part<>(entries(page.elements()), page.lastKey());
+    }
+
+    @Override
+    public List<Map.Entry<K, V>> scan(final KeyRange range) {
+        return entries(read(range, reader -> reader.all().toList()));
+    }
+
+    @Override
+    public long count(final KeyRange range) {
+        return read(range, reader -> reader.all().count());
+    }
+
+    @Override
+    public long deleteRange(final KeyRange range, final Consumer<IndexAccess<K, V>> check) {
+        if (transaction != null) {
+            final Transaction checked = transaction instanceof UncheckedView<?> view ? (Transaction)view.checked() : transaction;
+            return in(checked).deleteRows(range, check, Long.MAX_VALUE);
+        }
+        try {
+            return catalog.store().transaction(own -> in(own).deleteRows(range, check, DELETED_BYTES_MAX));
+        } catch (final KeyValueException ex) {
+            final boolean isTooLarge = ex.status() == ReplyStatus.TOO_LARGE || ex.status() == ApplyStatus.BATCH_TOO_LARGE;
+            throw !isTooLarge ? ex : new KeyValueException(ex.status(), describe() +
+                ": the rows of this range do not fit into one commit, so none was deleted; delete range.atMost(n) until that returns 0");
+        }
+    }
+
+    /** @param bytesMax ends a range that no commit could hold, before it fills the heap. */
+    private long deleteRows(final KeyRange range, final Consumer<IndexAccess<K, V>> check, final long bytesMax) {
+        final IndexedTransaction<V> rows = new IndexedWrites<>(catalog).in(transaction);
+        check.accept(this);
+        final Iterator<DecodedRow> found =
+            completePages(range, part -> read(range, reader -> reader.decodedPage(part.after(), part.limit()))).iterator();
+        long count = 0;
+        long bytes = 0;
+        while (found.hasNext()) {
+            final DecodedRow row = found.next();
+            bytes += IndexReader.ROW_OVERHEAD_BYTES + row.key().length + row.stored().length;
+            if (bytes > bytesMax) {
+                throw new KeyValueException(ApplyStatus.BATCH_TOO_LARGE);
+            }
+            rows.delete(row);
+            count++;
+        }
+        return count;
+    }
+
+    @Override
+    public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
+        return completePages(range, part -> page(range, part.after(), part.limit()));
+    }
+
+    @Override
+    public Stream<byte[]> distinctKeys(final KeyRange range) {
+        return completePages(range, new DistinctKeys(range)::next);
+    }
+
+    /** Reads a few rows, and continues beyond the key of the last. The fewer keys it finds among them, the fewer rows it reads next. */
+    private final class DistinctKeys {
+        private KeyRange rest;
+        private int rowsMax = 1;
+
+        DistinctKeys(final KeyRange range) {
+            rest = range;
+        }
+
+        Part<byte[]> next(final KeyRange part) {
+            final int limit = Math.min(rowsMax, part.limit());
+            final Part<Match<K, V>> page = read(rest, reader -> reader.fullPage(new byte[0], limit));
+            final List<byte[]> keys = page.elements().stream()
+                .map(match -> ByteBuffer.wrap(match.row().indexKeys().get(name))).distinct().map(ByteBuffer::array).toList();
+            if (page.lastKey() != null) {
+                final byte[] last = keys.get(keys.size() - 1);
+                rest = rest.isReversed() ? rest.below(last, false) : rest.above(last, false);
+                rowsMax = Math.min(2 * keys.size(), IndexReader.ROWS_MAX);
+            }
+            return new Part<>(keys, page.lastKey());
+        }
+    }
+
+    private <T> Stream<T> completePages(final KeyRange range, final Function<KeyRange, Part<T>> pages) {
+        final Recorded recorded = maintenance.recorded();
+        if (!recorded.isComplete()) {
+            throw catalog.incomplete(recorded);
+        }
+        return new PagedIterator<>(IndexReader.paging(range), pages).stream();
+    }
+
+    @Override
+    public boolean isComplete() {
+        return maintenance.recorded().isComplete();
+    }
+
+    @Override
+    public void build() {
+        maintenance.build(true);
+        maintenance.resume(true);
+    }
+
+    @Override
+    public void rebuild() {
+        maintenance.rebuild();
+    }
+
+    @Override
+    public TableIndex.Check check() {
+        return maintenance.check();
+    }
+
+    /** Runs a lookup, after a catch-up if there are notes. The result is exact either way. */
+    private <T> T read(final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
+        catalog.discardEmptySample();
+        if (transaction instanceof UncheckedView<?> view) {
+            return readUnchecked(view, range, lookup);
+        }
+        if (transaction != null) {
+            return readWithin(range, lookup);
+        }
+        final Function<Transaction, IndexReader<K, V>> open =
+            own -> new IndexReader<>(table, new IndexEntries<>(catalog, own), name, range, true);
+        final MutableBoolean isBehind = new MutableBoolean();
+        final T result = catalog.store().transaction(open.andThen(reader -> {
+            isBehind.set(reader.isBehind());
+            return isBehind.get() ? null : lookup.apply(reader);
+        }));
+        if (!isBehind.get()) {
+            return result;
+        }
+        maintenance.tryCatchUp();
+        return catalog.store().transaction(open.andThen(lookup));
+    }
+
+    /** A noted row gets its entry later, perhaps among those that the transaction has deleted, so later lookups must not skip these. */
+    private <T> T readUnchecked(final UncheckedView<?> view, final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
+        final MutableBoolean maySkipLater = new MutableBoolean();
+        return view.readTogether(own -> in((Transaction)own).readWithin(range, reader -> {
+            maySkipLater.set(!reader.hasNotedRows());
+            return lookup.apply(reader);
+        }), maySkipLater::get);
+    }
+
+    /** Runs a lookup in the application's transaction. Only the first of an attempt catches up. */
+    private <T> T readWithin(final KeyRange range, final Function<IndexReader<K, V>, T> lookup) {
+        final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
+        final Supplier<IndexReader<K, V>> open = () -> new IndexReader<>(table, state, name, range, false);
+        if (!(state.rows() instanceof AttemptTable attempt)) {
+            if (Transactions.tryRun(table.raw(), catalog::read)) {
+                maintenance.tryCatchUp();
+            }
+            return lookup.apply(open.get());
+        }
+        final Recorded recorded = catalog.requireComplete(state.entries(), name);
+        @SuppressWarnings("unchecked") // The owner holds the catalog, so both have the same type of values.
+        final NotedRowsCheck<V> check = attempt.attachment(maintenance, NotedRowsCheck.class, () -> new NotedRowsCheck<>(catalog, recorded));
+        IndexReader<K, V> reader = open.get();
+        if (check.isEmpty() && reader.isBehind()) {
+            Transactions.runBeside(state.rows(), maintenance::tryCatchUp);
+            reader = open.get();
+        }
+        // A lookup that throws needs no check, because the rows that caused that stay conditions.
+        final T result = lookup.apply(reader);
+        if (check.isEmpty()) {
+            attempt.addCheck(check);
+        }
+        check.add(reader);
+        attempt.onCheckExtended();
+        return result;
+    }
+}
