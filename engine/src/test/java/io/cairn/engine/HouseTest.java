@@ -31,6 +31,7 @@ import static com.tngtech.archunit.lang.conditions.ArchConditions.callMethod;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMembers;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -232,6 +233,16 @@ final class HouseTest {
                 .anyMatch(access -> !"io.cairn.engine.config".equals(access.getOriginOwner().getPackageName()) ||
                     "ThreadChoice".equals(access.getOriginOwner().getSimpleName())))))
         .because("a key without effect is a promise that nobody keeps");
+
+    @ArchTest
+    static final ArchRule NO_CLASS_IS_DEPRECATED = noClasses().that().resideOutsideOfPackage(GENERATED)
+        .should().beAnnotatedWith(Deprecated.class)
+        .because("a replaced name is deleted, with a step in docs/upgrading.md");
+
+    @ArchTest
+    static final ArchRule NO_MEMBER_IS_DEPRECATED = noMembers().that().areDeclaredInClassesThat().resideOutsideOfPackage(GENERATED)
+        .should().beAnnotatedWith(Deprecated.class)
+        .because("a replaced name is deleted, with a step in docs/upgrading.md");
 
     @ArchTest
     static final ArchRule CLASSES_ARE_FINAL_UNLESS_PADDED = classes()
