@@ -13,8 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,14 +31,46 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 /** Directories that earlier releases wrote with {@link ReleaseFixture} open with all their data, accept writes, and open again. */
 @Timeout(120)
 final class ReleasedDataTest {
     private static final int ROUNDS_MAX = 400;
+    /** Oldest first. */
+    private static final List<String> RELEASES = List.of(
+        "199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c", "81781d08", "e23d2ff8", "8997e29c",
+        "05638589", "791052f0", "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0", "0.6.0");
 
     @TempDir
     private Path dir;
+
+    static List<String> releases() {
+        return RELEASES;
+    }
+
+    static List<String> releasesFrom(final String first) {
+        return RELEASES.subList(RELEASES.indexOf(first), RELEASES.size());
+    }
+
+    static List<String> releasesWithBackups() {
+        return releasesFrom("7fa6afe");
+    }
+
+    static List<String> releasesWithChains() {
+        return releasesFrom("ac0424c9");
+    }
+
+    static Stream<Arguments> singleNodes() {
+        return Stream.concat(
+            RELEASES.stream().flatMap(release -> Stream.of(arguments(release, "node"), arguments(release, "killed"))),
+            releasesWithChains().stream().flatMap(release -> Stream.of(arguments(release, "chain"), arguments(release, "compacted"))));
+    }
+
+    /** A backup by 7fa6afe ends at the newest snapshot; later ones include the log after it. */
+    private static boolean backsUpTheLog(final String release) {
+        return !"7fa6afe".equals(release);
+    }
 
     private void unpack(final String release) throws IOException {
         unpack(release, dir);
@@ -78,14 +111,7 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "199df4d, node", "199df4d, killed", "7fa6afe, node", "7fa6afe, killed", "cbeed25c, node", "cbeed25c, killed",
-        "c1a055e0, node", "c1a055e0, killed", "ac0424c9, killed", "ac0424c9, chain", "ac0424c9, compacted",
-        "a68ef3c3, killed", "a68ef3c3, chain", "a68ef3c3, compacted", "8968940e, killed", "8968940e, chain", "1416d4e0, killed",
-        "1416d4e0, chain", "1416d4e0, compacted", "b3c22e5c, killed", "b3c22e5c, chain", "b3c22e5c, compacted", "81781d08, killed",
-        "81781d08, chain", "81781d08, compacted", "8997e29c, killed", "8997e29c, chain", "8997e29c, compacted", "791052f0, killed",
-        "791052f0, chain", "c6c475d9, killed", "c6c475d9, chain", "0.2.0, killed", "0.2.0, chain", "0.2.1, killed", "0.2.1, chain",
-        "0.3.0, killed", "0.3.0, chain", "0.4.0, killed", "0.4.0, chain", "0.5.0, killed", "0.5.0, chain", "0.6.0, killed", "0.6.0, chain"})
+    @MethodSource("singleNodes")
     void shouldOpenASingleNode(final String release, final String name) throws IOException {
         unpack(release);
         checkAndContinue(dir.resolve(name), digest(name), 42, "Rome");
@@ -102,9 +128,7 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c", "81781d08", "8997e29c",
-        "791052f0", "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
+    @MethodSource("releases")
     @Tag("full")
     void shouldContinueACluster(final String release) throws IOException {
         unpack(release);
@@ -132,22 +156,18 @@ final class ReleasedDataTest {
         }
     }
 
-    /** A backup by 7fa6afe ends at the newest snapshot; later ones include the log after it. */
     @ParameterizedTest
-    @CsvSource({
-        "7fa6afe, node-backup, 40, Turin", "cbeed25c, node, 42, Rome", "c1a055e0, node, 42, Rome", "ac0424c9, node, 42, Rome",
-        "a68ef3c3, node, 42, Rome", "8968940e, node, 42, Rome", "1416d4e0, node, 42, Rome", "b3c22e5c, node, 42, Rome",
-        "81781d08, node, 42, Rome", "8997e29c, node, 42, Rome", "791052f0, node, 42, Rome", "c6c475d9, node, 42, Rome",
-        "0.2.0, node, 42, Rome", "0.2.1, node, 42, Rome", "0.3.0, node, 42, Rome", "0.4.0, node, 42, Rome", "0.5.0, node, 42, Rome",
-        "0.6.0, node, 42, Rome"})
+    @MethodSource("releasesWithBackups")
     @Tag("full")
-    void shouldRestoreTheBackupOfASingleNode(final String release, final String state, final long visits, final String city) throws IOException {
+    void shouldRestoreTheBackupOfASingleNode(final String release) throws IOException {
         unpack(release);
+        final boolean hasLog = backsUpTheLog(release);
+        final String city = hasLog ? "Rome" : "Turin";
         try (KeyValueStore inPlace = Cairn.openReadOnly(context(dir.resolve("node-backup")))) {
             assertArrayEquals(bytes(city), inPlace.table("cities").get(bytes("IT")));
         }
         new Backup(dir.resolve("node-backup")).restore(context(dir.resolve("restored")), null);
-        checkAndContinue(dir.resolve("restored"), digest(state), visits, city);
+        checkAndContinue(dir.resolve("restored"), digest(hasLog ? "node" : "node-backup"), hasLog ? 42 : 40, city);
     }
 
     @ParameterizedTest
@@ -166,6 +186,17 @@ final class ReleasedDataTest {
     void shouldRestoreABackupWithAMergedBase() throws IOException {
         unpack("ac0424c9");
         new Backup(dir.resolve("chain-backup")).restore(context(dir.resolve("restored")), null);
+        checkAndContinue(dir.resolve("restored"), digest("chain"), 42, "Rome");
+    }
+
+    @ParameterizedTest
+    @MethodSource("releasesWithChains")
+    @Tag("full")
+    void shouldRestoreTheBackupOfALongChain(final String release) throws IOException {
+        unpack(release);
+        final Backup backup = new Backup(dir.resolve("chain-backup"));
+        assertEquals(List.of(), backup.verify());
+        backup.restore(context(dir.resolve("restored")), null);
         checkAndContinue(dir.resolve("restored"), digest("chain"), 42, "Rome");
     }
 
@@ -223,9 +254,7 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c", "81781d08", "8997e29c", "791052f0",
-        "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
+    @MethodSource("releasesWithBackups")
     @Tag("full")
     void shouldAddToABackupAndPruneItAfterTheUpgrade(final String release) throws IOException {
         unpack(release);
@@ -248,19 +277,16 @@ final class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "7fa6afe, cluster-backup", "cbeed25c, cluster", "c1a055e0, cluster", "ac0424c9, cluster", "a68ef3c3, cluster", "8968940e, cluster",
-        "1416d4e0, cluster", "b3c22e5c, cluster", "81781d08, cluster", "8997e29c, cluster", "791052f0, cluster", "c6c475d9, cluster",
-        "0.2.0, cluster", "0.2.1, cluster", "0.3.0, cluster", "0.4.0, cluster", "0.5.0, cluster", "0.6.0, cluster"})
+    @MethodSource("releasesWithBackups")
     @Tag("full")
-    void shouldRecoverAClusterFromTheBackupOfAMember(final String release, final String state) throws IOException {
+    void shouldRecoverAClusterFromTheBackupOfAMember(final String release) throws IOException {
         unpack(release);
         try (HandDrivenCluster cluster = new HandDrivenCluster(Files.createDirectory(dir.resolve("restored")), 1, 1)) {
             cluster.restore(dir.resolve("cluster-backup"), 0);
             cluster.recover(0);
             cluster.launch(0);
             cluster.awaitEqualStates();
-            assertEquals(digest(state), cluster.member(0).digest(false).value());
+            assertEquals(digest(backsUpTheLog(release) ? "cluster" : "cluster-backup"), cluster.member(0).digest(false).value());
             cluster.put(10);
         }
     }

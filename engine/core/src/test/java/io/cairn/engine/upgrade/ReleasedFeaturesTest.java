@@ -16,14 +16,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 import static io.cairn.engine.fixture.ReleaseFeatureFixture.BY_CITY;
 import static io.cairn.engine.fixture.ReleaseFeatureFixture.BY_NAME;
@@ -37,6 +38,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 /** The leases, locks, indexes and loaded rows that earlier releases wrote with {@link ReleaseFeatureFixture} keep working. */
 @Timeout(120)
@@ -44,20 +46,23 @@ final class ReleasedFeaturesTest {
     @TempDir
     private Path dir;
 
+    static List<String> releases() {
+        return ReleasedDataTest.releasesFrom("81781d08");
+    }
+
+    static Stream<Arguments> singleNodes() {
+        return releases().stream().flatMap(release -> Stream.of(arguments(release, "features"), arguments(release, "features-checkpoint")));
+    }
+
     @ParameterizedTest
-    @CsvSource({
-        "81781d08, features", "81781d08, features-checkpoint", "8997e29c, features", "8997e29c, features-checkpoint", "791052f0, features",
-        "791052f0, features-checkpoint", "c6c475d9, features", "c6c475d9, features-checkpoint", "0.2.0, features", "0.2.0, features-checkpoint",
-        "0.2.1, features", "0.2.1, features-checkpoint", "0.3.0, features", "0.3.0, features-checkpoint",
-        "0.4.0, features", "0.4.0, features-checkpoint", "0.5.0, features", "0.5.0, features-checkpoint",
-        "0.6.0, features", "0.6.0, features-checkpoint"})
+    @MethodSource("singleNodes")
     void shouldOpenASingleNode(final String release, final String name) throws IOException, InterruptedException {
         ReleasedDataTest.unpack(release, dir);
         checkAndContinue(dir.resolve(name));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"81781d08", "8997e29c", "791052f0", "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
+    @MethodSource("releases")
     @Tag("full")
     void shouldRestoreAndContinueABackupThatFollowedTheLog(final String release) throws IOException, InterruptedException {
         ReleasedDataTest.unpack(release, dir);

@@ -34,7 +34,7 @@ final class ReleasedLevelSixTest {
     private Path dir;
 
     static List<String> releases() {
-        return List.of("0.3.0", "0.4.0", "0.5.0", "0.6.0");
+        return ReleasedDataTest.releasesFrom("0.3.0");
     }
 
     @ParameterizedTest
