@@ -77,7 +77,7 @@ public final class SessionTable {
      */
     public void enterHistory(final long historyId, final long index, final boolean isNew) {
         if (historyId != ids.historyId()) {
-            ids = new SessionIds(historyId, isNew || ids.historyId() != 0 ? 0 : index);
+            ids = new SessionIds(historyId, ReplayRules.keepsPlainSessionIds(isNew, ids.historyId()) ? index : 0);
             rows.putIds(ids);
             if (isNew) {
                 tables.nextTableId(ids.firstTableId(tables.nextTableId()));

@@ -27,6 +27,15 @@ public final class ReplayRules {
     }
 
     /**
+     * If true, the sessions that are open when ids become tied to a history keep their ids, by which later entries name them.
+     *
+     * @param earlierHistoryId the history that ids were tied to before, or 0.
+     */
+    public static boolean keepsPlainSessionIds(final boolean isNewHistory, final long earlierHistoryId) {
+        return !isNewHistory && earlierHistoryId == 0;
+    }
+
+    /**
      * If false, a member keeps page format 1, on which {@link #searchesWholeRangeForExpiries} depends.
      *
      * @param configurationLevel the level in a configuration entry.

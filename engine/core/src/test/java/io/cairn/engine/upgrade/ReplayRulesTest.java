@@ -54,16 +54,20 @@ final class ReplayRulesTest {
         }
     }
 
-    /** The same for the logs of clusters at level 0. */
+    /** The same for the logs of clusters, with the level at which each ends. */
     enum ClusterLog {
-        PLAIN_SESSION_IDS("7fa6afe", "tiesSessionIdsToHistory"),
-        LONG_RANGE_DELETE("7fa6afe", "searchesWholeRangeForExpiries", "upgradesPageFormat");
+        PLAIN_SESSION_IDS("7fa6afe", FeatureLevel.BASE, "tiesSessionIdsToHistory"),
+        /** 7fa6afe began this log, as the case {@code session-before-upgrade}. */
+        SESSION_ACROSS_UPGRADE("0.6.0", FeatureLevel.ADMITTED_TIMERS, "keepsPlainSessionIds"),
+        LONG_RANGE_DELETE("7fa6afe", FeatureLevel.BASE, "searchesWholeRangeForExpiries", "upgradesPageFormat");
 
         private final String release;
+        private final int level;
         private final List<String> rules;
 
-        ClusterLog(final String release, final String... rules) {
+        ClusterLog(final String release, final int level, final String... rules) {
             this.release = release;
+            this.level = level;
             this.rules = List.of(rules);
         }
     }
@@ -125,7 +129,7 @@ final class ReplayRulesTest {
         try (HandDrivenCluster cluster = new HandDrivenCluster(dir, ReleaseRuleFixture.MEMBERS, ReleaseRuleFixture.MEMBERS)) {
             for (int id = 0; id < ReleaseRuleFixture.MEMBERS; id++) {
                 // Keeps the level, so that no sweep removes a row that the replay has wrongly left.
-                cluster.advertise(id, FeatureLevel.BASE);
+                cluster.advertise(id, log.level);
                 cluster.launch(id);
             }
             cluster.driveUntil("the log is replayed", () -> cluster.member(0).appliedIndex() > released.index());
