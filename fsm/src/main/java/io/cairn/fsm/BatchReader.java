@@ -391,7 +391,7 @@ final class BatchReader {
         }
         final int wideOffset = reader.block(Integer.BYTES);
         final int wideCount = wideOffset < 0 ? -1 : buffer.getInt(wideOffset, LITTLE_ENDIAN);
-        // Older releases cannot read this form, so a batch that they would have to apply must not use it.
+        // This form is new at feature level 6, so a batch that is allowed below it must not use it.
         return wideCount < WIDE_COUNT ? -1 : wideCount;
     }
 

@@ -175,7 +175,7 @@ final class KeyValueOperations {
 
     /**
      * Returns true if only the deleted keys matter, and not how many range deletes remove them. Each removes a bounded number of expiry index rows,
-     * and a listener hashes each, and both must agree between releases.
+     * and a listener hashes each, and both must be the same in every replay.
      */
     boolean mayJoinRanges(final BTree tree) {
         return expiries.isEmpty() && !tree.isObserved();

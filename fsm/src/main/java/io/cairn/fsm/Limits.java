@@ -33,7 +33,7 @@ public final class Limits {
      * condition on a single key allows one more.
      */
     public static final int BATCH_COUNTED_KEYS_MAX = 1 << 20;
-    /** The maximum number of operations and conditions together in a cluster, where an older member sends no heartbeat during a batch. */
+    /** The maximum number of operations and conditions together in a cluster, which bounds the time that a batch occupies a member. */
     public static final int CLUSTER_BATCH_ROWS_MAX = 16_384;
     /** The maximum number of expired keys that one log entry evicts. */
     public static final int EXPIRIES_PER_ENTRY_MAX = 64;

@@ -3,8 +3,7 @@ package io.cairn.fsm;
 /**
  * Maps the keys under which sessions are stored to the session ids that clients see. An id is the key plus an offset derived from the cluster's
  * history id, which changes on a restore from backup. A restore therefore invalidates all ids without rewriting any row, and named sessions can still
- * be resumed. The offset is between 2^51 and 2^52, so ids differ from the plain log indexes that older releases used, and remain exact as JSON
- * numbers.
+ * be resumed. The offset is between 2^51 and 2^52, so ids differ from the plain log indexes of feature level 0, and remain exact as JSON numbers.
  *
  * @param historyId the cluster's history id, or 0 while ids equal keys.
  * @param firstKey the lowest key that gets the offset, so that sessions opened before an upgrade keep their ids.

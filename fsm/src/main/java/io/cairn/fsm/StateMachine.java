@@ -141,7 +141,7 @@ public interface StateMachine extends AutoCloseable {
     }
 
     /**
-     * Returns the Cairn feature level that every member needs in order to apply a command, or 0 if every release can apply it. A cluster below that
+     * Returns the Cairn feature level that every member needs in order to apply a command, or 0 if every level allows it. A cluster below that
      * level rejects the command. Override this method only to delegate to a {@link KeyValueStateMachine}. Called on the Sequencer after
      * {@link #validate}; must depend only on the command.
      */

@@ -4,7 +4,7 @@ package io.cairn.fsm.lease;
  * The constants of leases. They affect replicated behaviour, so changing one needs a new feature level.
  *
  * <p>A lease id is also a log time, more than 200 million years from now. A key belongs to a lease if its expiry time equals the id. So the expiry
- * index lists the keys of each lease, and every reader, of any release, sees a key that does not expire by itself.
+ * index lists the keys of each lease, and every reader sees a key that does not expire by itself.
  */
 public final class LeaseRules {
     /** The shortest time to live. A third of it must exceed {@link #STEP_MAX_MS}, for the client's warning to come in time. */

@@ -2,7 +2,7 @@ package io.cairn.fsm.page;
 
 /**
  * Controls which version of the page format an arena's trees write. Version 2, the default, is a superset of version 1. A cluster member stays at
- * version 1 while a member with an older release may need its snapshots.
+ * version 1 while its cluster is at feature level 0.
  *
  * @hidden
  */
