@@ -158,7 +158,7 @@ final class ArchiveTest {
             assertTrue(artifact.find());
             built.add(artifact.group(1));
         }
-        assertTrue(built.remove("cairn-bench") && built.remove("cairn-bench-peers") && built.remove("bench") && built.remove("cairn-bom"));
+        assertTrue(built.remove("cairn-bench") && built.remove("cairn-bench-peers") && built.remove("cairn-bom"));
         final String bom = Files.readString(Path.of("bom/pom.xml"));
         final String managed = bom.substring(bom.indexOf("<dependencies>"), bom.indexOf("</dependencies>"));
         final Set<String> named = ARTIFACT.matcher(managed).results().map(found -> found.group(1))
