@@ -325,6 +325,8 @@ final class ApiTest {
                 final String pattern = name.endsWith("." + member) ? "instantiable|new\\(.*" : "(.* )?" + member + "[(:].*";
                 facts.removeIf(fact -> fact.matches(pattern) && !before.contains(fact));
             }
+            supertypes(load(name)).filter(parent -> isOwn(parent) && !listed.contains(topLevel(parent.getName())))
+                .forEach(internal -> facts.remove("is " + internal.getName()));
             if (isImplementedByUsers(load(name), before)) {
                 facts.removeIf(fact -> fact.startsWith(ABSTRACT) && !before.contains(fact));
             }
@@ -352,6 +354,7 @@ final class ApiTest {
         assertFalse(types.containsKey("io.cairn.snapshot.SnapshotCopy$Holds"));
         assertTrue(types.containsKey("io.cairn.snapshot.SnapshotCopy$Result"));
         assertEquals(List.of(), types.get("io.cairn.engine.embedded.EmbeddedClient").stream().filter(fact -> fact.startsWith("new(")).toList());
+        assertFalse(types.get("io.cairn.wal.io.MappedStorageIo").contains("is io.cairn.wal.io.disk.ForwardingStorageIo"));
         assertFalse(types.get("io.cairn.wal.WriteAheadLog").contains("static SEGMENT_EMPTY:long"));
         assertEquals(facts(load("io.cairn.engine.Cairn"), false), types.get("io.cairn.engine.Cairn"));
         assertTrue(facts(load("io.cairn.fsm.LogEntry"), false).contains("holdsTimers()boolean"));

@@ -10,6 +10,13 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
+import io.cairn.wal.io.Advice;
+import io.cairn.wal.io.DirectoryLock;
+import io.cairn.wal.io.MappedRegion;
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.StorageIo;
 
 import java.io.PrintStream;
 import java.util.Set;
@@ -76,10 +83,15 @@ final class HouseTest {
             .and(not(resideInAnyPackage("io.cairn.snapshot", "io.cairn.snapshot.plan", "io.cairn.snapshot.pace",
                 "io.cairn.snapshot.sort"))));
 
-    /** A documented type cannot move, so the internals that it uses may name it, as {@code client.typed} names the public types of its parent. */
+    /**
+     * A documented type cannot move, so the internals that it uses may name it, as {@code client.typed} names the public types of its parent.
+     * The other subpackages may name only the listed types of their parent, which they are built on.
+     */
     @ArchTest
     static final ArchRule PACKAGES_HAVE_NO_CYCLES = slices().matching("io.cairn.(**)").should().beFreeOfCycles()
-        .ignoreDependency(resideInAPackage("io.cairn.engine.client.typed"), resideInAPackage("io.cairn.engine.client"));
+        .ignoreDependency(resideInAPackage("io.cairn.engine.client.typed"), resideInAPackage("io.cairn.engine.client"))
+        .ignoreDependency(resideInAnyPackage("io.cairn.wal.io.system", "io.cairn.wal.io.disk"), belongToAnyOf(
+            Advice.class, DirectoryLock.class, MappedRegion.class, OpenMode.class, StorageException.class, StorageFile.class, StorageIo.class));
 
     /** Each package counts together with its subpackages. */
     @ArchTest

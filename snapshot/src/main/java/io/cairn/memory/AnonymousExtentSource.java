@@ -2,10 +2,10 @@ package io.cairn.memory;
 
 import io.cairn.fsm.page.ExtentSource;
 import io.cairn.wal.io.Advice;
-import io.cairn.wal.io.Fallbacks;
-import io.cairn.wal.io.NativeMemory;
-import io.cairn.wal.io.PosixMemory;
-import io.cairn.wal.io.SystemPages;
+import io.cairn.wal.io.system.Fallbacks;
+import io.cairn.wal.io.system.NativeMemory;
+import io.cairn.wal.io.system.PosixMemory;
+import io.cairn.wal.io.system.SystemPages;
 import org.agrona.UnsafeApi;
 import org.agrona.collections.LongArrayList;
 

@@ -1,6 +1,6 @@
 package io.cairn.memory;
 
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.UnsafeApi;
 
 import java.util.concurrent.atomic.AtomicLong;

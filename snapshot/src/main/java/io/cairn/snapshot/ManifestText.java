@@ -5,7 +5,7 @@ import io.cairn.snapshot.SnapshotManifest.SnapshotBase;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.BitFlip;
 import io.cairn.snapshot.format.SnapshotLayout;
-import io.cairn.wal.io.MemoryChecksum;
+import io.cairn.wal.io.system.MemoryChecksum;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -3,11 +3,11 @@ package io.cairn.snapshot;
 import io.cairn.snapshot.directory.DirectoryTree;
 import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.PageFile;
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.CloseHelper;
 
 import java.nio.ByteBuffer;

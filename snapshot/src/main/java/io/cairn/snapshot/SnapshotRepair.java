@@ -7,11 +7,11 @@ import io.cairn.snapshot.format.Findings;
 import io.cairn.snapshot.parity.ParityFile;
 import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.snapshot.parity.ParityWriter;
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -17,7 +17,7 @@ import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
-import io.cairn.wal.io.SystemPages;
+import io.cairn.wal.io.system.SystemPages;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;

@@ -1,10 +1,10 @@
 package io.cairn.wal;
 
-import io.cairn.wal.io.NativeMemory;
-import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.ReadRetry;
+import io.cairn.wal.io.system.NativeMemory;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -1,7 +1,7 @@
 package io.cairn.wal;
 
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.system.NativeMemory;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;

@@ -3,13 +3,13 @@ package io.cairn.wal;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;
 import io.cairn.wal.io.Advice;
-import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.MappedRegion;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.FileRefusal;
 import org.agrona.CloseHelper;
 
 import java.nio.file.Path;

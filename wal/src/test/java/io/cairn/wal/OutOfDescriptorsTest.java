@@ -1,10 +1,10 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.FaultPlan;
-import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.disk.FileRefusal;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;

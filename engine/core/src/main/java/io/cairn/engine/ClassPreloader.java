@@ -1,7 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.threads.Threads;
-import io.cairn.wal.io.PosixMemory;
+import io.cairn.wal.io.system.PosixMemory;
 
 import java.io.IOException;
 import java.io.InputStream;

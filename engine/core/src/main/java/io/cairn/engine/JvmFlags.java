@@ -1,7 +1,7 @@
 package io.cairn.engine;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.wal.io.Platform;
+import io.cairn.wal.io.system.Platform;
 
 import java.util.List;
 

@@ -2,8 +2,8 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.fsm.page.ExtentSource;
 import io.cairn.wal.io.Advice;
-import io.cairn.wal.io.PosixMemory;
-import io.cairn.wal.io.SystemPages;
+import io.cairn.wal.io.system.PosixMemory;
+import io.cairn.wal.io.system.SystemPages;
 import org.agrona.collections.LongArrayList;
 
 import java.util.Arrays;

@@ -2,8 +2,8 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.snapshot.format.PageDecoder;
 import io.cairn.snapshot.format.PageRecord;
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.BufferUtil;
 
 import java.nio.ByteBuffer;

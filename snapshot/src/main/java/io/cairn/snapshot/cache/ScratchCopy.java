@@ -2,9 +2,9 @@ package io.cairn.snapshot.cache;
 
 import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.PageRecord;
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.BufferUtil;
 import org.agrona.collections.IntArrayList;
 

@@ -3,8 +3,8 @@ package io.cairn.snapshot.chain;
 import io.cairn.snapshot.format.PageEncoder;
 import io.cairn.snapshot.format.PageProvider;
 import io.cairn.snapshot.format.PageRecord;
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.UnsafeApi;
 
 import java.nio.ByteBuffer;

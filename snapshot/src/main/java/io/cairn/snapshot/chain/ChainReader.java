@@ -4,8 +4,8 @@ import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.snapshot.format.PageFile;
 import io.cairn.snapshot.format.PageRecord;
 import io.cairn.threads.Threads;
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.BufferUtil;
 import org.agrona.LangUtil;
 

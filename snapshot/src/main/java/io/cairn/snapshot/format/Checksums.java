@@ -1,6 +1,6 @@
 package io.cairn.snapshot.format;
 
-import io.cairn.wal.io.MemoryChecksum;
+import io.cairn.wal.io.system.MemoryChecksum;
 import org.agrona.DirectBuffer;
 
 import java.util.HexFormat;

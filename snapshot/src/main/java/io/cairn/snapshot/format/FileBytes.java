@@ -2,10 +2,10 @@ package io.cairn.snapshot.format;
 
 import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.ReadRetry;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -1,6 +1,6 @@
 package io.cairn.snapshot.format;
 
-import io.cairn.wal.io.Fallbacks;
+import io.cairn.wal.io.system.Fallbacks;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;

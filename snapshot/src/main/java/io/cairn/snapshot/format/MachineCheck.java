@@ -1,9 +1,9 @@
 package io.cairn.snapshot.format;
 
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 

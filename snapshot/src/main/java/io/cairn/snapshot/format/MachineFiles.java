@@ -2,11 +2,11 @@ package io.cairn.snapshot.format;
 
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.snapshot.parity.RepairingFile;
-import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.FileRefusal;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 

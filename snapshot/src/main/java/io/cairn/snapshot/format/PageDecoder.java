@@ -1,7 +1,7 @@
 package io.cairn.snapshot.format;
 
 import io.cairn.fsm.page.PageDescriptor;
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.system.NativeMemory;
 import net.jpountz.lz4.LZ4Exception;
 import org.agrona.BufferUtil;
 import org.agrona.UnsafeApi;

@@ -1,6 +1,6 @@
 package io.cairn.snapshot.format;
 
-import io.cairn.wal.io.MemoryChecksum;
+import io.cairn.wal.io.system.MemoryChecksum;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;

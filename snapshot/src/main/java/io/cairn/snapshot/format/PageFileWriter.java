@@ -2,10 +2,10 @@ package io.cairn.snapshot.format;
 
 import io.cairn.memory.NativeBlock;
 import io.cairn.snapshot.parity.ParityWriter;
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
 

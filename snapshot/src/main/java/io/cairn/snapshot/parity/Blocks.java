@@ -1,9 +1,9 @@
 package io.cairn.snapshot.parity;
 
-import io.cairn.wal.io.MemoryChecksum;
-import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.disk.ReadRetry;
+import io.cairn.wal.io.system.MemoryChecksum;
 import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;

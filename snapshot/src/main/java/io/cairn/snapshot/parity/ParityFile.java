@@ -1,10 +1,10 @@
 package io.cairn.snapshot.parity;
 
 import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.ReadRetry;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 

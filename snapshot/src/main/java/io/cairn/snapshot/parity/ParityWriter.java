@@ -1,10 +1,10 @@
 package io.cairn.snapshot.parity;
 
 import io.cairn.memory.NativeBlock;
-import io.cairn.wal.io.MemoryChecksum;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.system.MemoryChecksum;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.LongArrayList;

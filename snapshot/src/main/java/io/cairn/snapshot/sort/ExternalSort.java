@@ -1,8 +1,8 @@
 package io.cairn.snapshot.sort;
 
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.CloseHelper;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.collections.Int2ObjectHashMap;

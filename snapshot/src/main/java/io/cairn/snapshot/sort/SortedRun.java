@@ -1,6 +1,6 @@
 package io.cairn.snapshot.sort;
 
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;

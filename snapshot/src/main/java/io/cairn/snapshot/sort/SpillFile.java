@@ -1,14 +1,14 @@
 package io.cairn.snapshot.sort;
 
 import io.cairn.snapshot.format.Lz4;
-import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.MappedStorageIo;
-import io.cairn.wal.io.MemoryChecksum;
-import io.cairn.wal.io.NativeMemory;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.FileRefusal;
+import io.cairn.wal.io.system.MemoryChecksum;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.cairn.snapshot.cache;
 
 import io.cairn.memory.AnonymousExtentSource;
-import io.cairn.wal.io.PosixMemory;
-import io.cairn.wal.io.SystemPages;
+import io.cairn.wal.io.system.PosixMemory;
+import io.cairn.wal.io.system.SystemPages;
 import org.agrona.UnsafeApi;
 import org.junit.jupiter.api.Test;
 

@@ -1,5 +1,13 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.io.disk.ForwardingStorageIo;
+import io.cairn.wal.io.disk.GuardedStorageIo;
+import io.cairn.wal.io.disk.PendingRename;
+import io.cairn.wal.io.disk.ProcessDirectoryLock;
+import io.cairn.wal.io.disk.SharedDirectoryLock;
+import io.cairn.wal.io.disk.SystemStorageIo;
+import io.cairn.wal.io.disk.WindowsStorageIo;
+import io.cairn.wal.io.system.PosixMemory;
 import io.cairn.wal.platform.OperatingSystem;
 import io.cairn.wal.platform.Volumes;
 
@@ -18,7 +26,7 @@ import java.util.function.Consumer;
  */
 public final class MappedStorageIo extends ForwardingStorageIo {
     /** The name of the lock file in a locked directory. */
-    public static final String LOCK_FILE_NAME = "lock";
+    public static final String LOCK_FILE_NAME = ProcessDirectoryLock.FILE_NAME;
 
     private static final StorageIo SYSTEM = new SystemStorageIo();
     /** Shared by all instances, because on Windows it must track every file that the process has open. */

@@ -1,5 +1,7 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.io.system.NativeMemory;
+import io.cairn.wal.io.system.PosixMemory;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;

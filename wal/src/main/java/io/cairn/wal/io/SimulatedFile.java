@@ -1,5 +1,6 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.io.disk.FailedRead;
 import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;

@@ -1,5 +1,7 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.io.disk.WindowsStorageIo;
+
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -27,8 +27,8 @@ public final class StorageException extends RuntimeException {
         UNSUPPORTED,
 
         /**
-         * The stored data is corrupt, or a media error has persisted through {@link ReadRetry}. A failed read of any other kind does not prove
-         * damage.
+         * The stored data is corrupt, or a media error has persisted through {@link io.cairn.wal.io.disk.ReadRetry}. A failed read of any other kind
+         * does not prove damage.
          */
         DAMAGED
     }

@@ -1,6 +1,5 @@
 package io.cairn.wal.io;
 
-
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;

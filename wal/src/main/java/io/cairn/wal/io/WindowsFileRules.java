@@ -1,5 +1,7 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.io.disk.ForwardingStorageIo;
+
 import java.nio.file.Path;
 
 /**

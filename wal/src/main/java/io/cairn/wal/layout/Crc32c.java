@@ -1,6 +1,6 @@
 package io.cairn.wal.layout;
 
-import io.cairn.wal.io.MemoryChecksum;
+import io.cairn.wal.io.system.MemoryChecksum;
 import org.agrona.DirectBuffer;
 
 /** Computes CRC32C (Castagnoli) over on-heap buffers, off-heap buffers and raw addresses, without allocating. */

@@ -1,5 +1,6 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.io.disk.SystemStorageIo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

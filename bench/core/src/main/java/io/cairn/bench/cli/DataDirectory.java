@@ -1,7 +1,7 @@
 package io.cairn.bench.cli;
 
 import io.cairn.bench.report.MachineFacts;
-import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.io.disk.FileTrees;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -11,7 +11,7 @@ import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Spread;
 import io.cairn.engine.config.ThreadChoice;
-import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.io.disk.FileTrees;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

@@ -7,7 +7,7 @@ import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
 import io.cairn.bench.report.Result;
-import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.io.disk.FileTrees;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

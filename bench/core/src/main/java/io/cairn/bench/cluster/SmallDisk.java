@@ -1,8 +1,8 @@
 package io.cairn.bench.cluster;
 
 import io.cairn.bench.process.Programs;
-import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.disk.FileRefusal;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

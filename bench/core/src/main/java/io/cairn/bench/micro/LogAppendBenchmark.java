@@ -1,7 +1,7 @@
 package io.cairn.bench.micro;
 
 import io.cairn.bench.log.LogRig;
-import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.io.disk.FileTrees;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Level;

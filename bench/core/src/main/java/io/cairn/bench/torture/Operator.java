@@ -8,7 +8,7 @@ import io.cairn.engine.net.tls.TlsRole;
 import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Role;
-import io.cairn.wal.io.FileRefusal;
+import io.cairn.wal.io.disk.FileRefusal;
 
 import java.time.Duration;
 import java.util.List;

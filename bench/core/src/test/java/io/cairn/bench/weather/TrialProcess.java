@@ -35,9 +35,12 @@ final class TrialProcess {
         Runtime.getRuntime().addShutdownHook(hook);
         try {
             final Path temporary = Files.createDirectory(directory.resolve(Setup.TEMPORARY));
+            // The faults use internal classes of today's module wal, which the release may have in another package.
+            final String classPath = String.join(File.pathSeparator, System.getProperty("java.class.path"), build.classPath(),
+                today.checkout().resolve("wal/target/classes").toString());
             final List<String> command = MemberProcess.javaCommand(
                 List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx512m", "-Djava.io.tmpdir=" + temporary),
-                System.getProperty("java.class.path") + File.pathSeparator + build.classPath(), Trial.class.getName());
+                classPath, Trial.class.getName());
             Stream.of(scenario.label(), build.checkout(), today.checkout(), directory, logs).map(Object::toString).forEach(command::add);
             final ProcessBuilder trial = new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));

@@ -6,7 +6,7 @@ import io.cairn.bench.peers.service.StoreWorker;
 import io.cairn.bench.process.ClassPaths;
 import io.cairn.bench.workload.ServiceData;
 import io.cairn.engine.config.ConfigKeys;
-import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.io.disk.FileTrees;
 import org.agrona.CloseHelper;
 
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.cairn.engine.machine;
 
-import io.cairn.wal.io.FileRefusal;
+import io.cairn.wal.io.disk.FileRefusal;
 
 import java.io.IOException;
 import java.nio.file.FileSystemException;

@@ -2,7 +2,7 @@ package io.cairn.engine.machine;
 
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.SnapshotSource;
-import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.io.disk.FileTrees;
 import io.cairn.wal.lock.LockFile;
 import io.cairn.wal.platform.PrivateFiles;
 import org.agrona.CloseHelper;

@@ -40,7 +40,7 @@ import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.telemetry.MissTimes;
 import io.cairn.threads.Threads;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.Fallbacks;
+import io.cairn.wal.io.system.Fallbacks;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.errors.ErrorLogReader;

@@ -8,7 +8,7 @@ import io.cairn.fsm.ReadViews;
 import io.cairn.fsm.SnapshotSink;
 import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.StateMachine;
-import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.io.disk.FileTrees;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -1,6 +1,6 @@
 package io.cairn.engine.status;
 
-import io.cairn.wal.io.FileRefusal;
+import io.cairn.wal.io.disk.FileRefusal;
 import org.agrona.BitUtil;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;

@@ -1,8 +1,8 @@
 package io.cairn.engine.status;
 
-import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.disk.FileRefusal;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.UnsafeBuffer;

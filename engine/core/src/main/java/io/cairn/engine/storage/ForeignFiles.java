@@ -5,10 +5,10 @@ import io.cairn.wal.LogFormat;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.ReadRetry;
 import io.cairn.wal.lock.LockFile;
 
 import java.nio.ByteBuffer;

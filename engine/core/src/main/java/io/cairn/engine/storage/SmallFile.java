@@ -2,10 +2,10 @@ package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.wal.io.OpenMode;
-import io.cairn.wal.io.ReadRetry;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.ReadRetry;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.concurrent.UnsafeBuffer;
 

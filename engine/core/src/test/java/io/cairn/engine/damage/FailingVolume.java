@@ -2,7 +2,7 @@ package io.cairn.engine.damage;
 
 import io.cairn.wal.io.Advice;
 import io.cairn.wal.io.MappedStorageIo;
-import io.cairn.wal.io.PosixMemory;
+import io.cairn.wal.io.system.PosixMemory;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

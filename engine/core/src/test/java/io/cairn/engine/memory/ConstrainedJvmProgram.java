@@ -9,7 +9,7 @@ import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
-import io.cairn.wal.io.PosixMemory;
+import io.cairn.wal.io.system.PosixMemory;
 
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;

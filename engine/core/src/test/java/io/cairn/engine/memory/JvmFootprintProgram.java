@@ -6,8 +6,8 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.status.FlightEventsTest;
 import io.cairn.wal.WalInspector;
-import io.cairn.wal.io.Fallbacks;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.system.Fallbacks;
 import jdk.jfr.FlightRecorder;
 import jdk.jfr.Recording;
 

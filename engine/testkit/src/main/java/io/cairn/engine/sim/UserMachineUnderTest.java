@@ -13,7 +13,7 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.memory.AnonymousExtentSource;
-import io.cairn.wal.io.PosixMemory;
+import io.cairn.wal.io.system.PosixMemory;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;

@@ -1,6 +1,6 @@
 package io.cairn.engine.cli.command;
 
-import io.cairn.wal.io.FileRefusal;
+import io.cairn.wal.io.disk.FileRefusal;
 
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -23,8 +23,8 @@ import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.storage.StateFactory;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
-import io.cairn.wal.io.Fallbacks;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.system.Fallbacks;
 
 import java.nio.file.Files;
 import java.nio.file.Path;

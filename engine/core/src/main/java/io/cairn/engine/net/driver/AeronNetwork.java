@@ -14,7 +14,7 @@ import io.cairn.engine.config.IdleKind;
 import io.cairn.engine.net.Endpoints;
 import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.threads.Threads;
-import io.cairn.wal.io.Fallbacks;
+import io.cairn.wal.io.system.Fallbacks;
 import org.agrona.CloseHelper;
 import org.agrona.ErrorHandler;
 import org.agrona.concurrent.Agent;

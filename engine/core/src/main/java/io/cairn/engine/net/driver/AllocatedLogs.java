@@ -8,11 +8,11 @@ import io.aeron.driver.buffer.RawLog;
 import io.aeron.driver.status.SystemCounterDescriptor;
 import io.aeron.exceptions.StorageSpaceException;
 import io.aeron.logbuffer.LogBufferDescriptor;
-import io.cairn.wal.io.Fallbacks;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.system.Fallbacks;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.CloseHelper;
 

@@ -1,7 +1,7 @@
 package io.cairn.engine.net.driver;
 
 import io.aeron.driver.Sender;
-import io.cairn.wal.io.Fallbacks;
+import io.cairn.wal.io.system.Fallbacks;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.CompositeAgent;
 

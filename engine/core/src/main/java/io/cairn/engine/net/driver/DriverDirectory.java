@@ -1,8 +1,8 @@
 package io.cairn.engine.net.driver;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.wal.io.Fallbacks;
 import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.system.Fallbacks;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.CloseHelper;
 

@@ -1,6 +1,6 @@
 package io.cairn.engine.net.driver;
 
-import io.cairn.wal.io.FileTrees;
+import io.cairn.wal.io.disk.FileTrees;
 import io.cairn.wal.lock.LockFile;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.CloseHelper;

@@ -7,7 +7,7 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.driver.media.UdpChannel;
 import io.cairn.engine.net.auth.AdmissionControl;
 import io.cairn.engine.net.auth.AdmissionToken;
-import io.cairn.wal.io.Fallbacks;
+import io.cairn.wal.io.system.Fallbacks;
 import org.agrona.concurrent.status.AtomicCounter;
 
 import java.io.File;

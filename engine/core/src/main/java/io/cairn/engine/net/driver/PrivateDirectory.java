@@ -3,7 +3,7 @@ package io.cairn.engine.net.driver;
 import io.aeron.CommonContext;
 import io.aeron.driver.MediaDriver;
 import io.cairn.engine.client.EngineException;
-import io.cairn.wal.io.FileRefusal;
+import io.cairn.wal.io.disk.FileRefusal;
 import io.cairn.wal.platform.PrivateFiles;
 
 import java.io.File;

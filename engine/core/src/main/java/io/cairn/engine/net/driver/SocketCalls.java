@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
 
 /**
  * The socket calls of 64-bit Linux that Java lacks. Each returns the C function's result, or the negated errno value. Use this class only if
- * {@link io.cairn.wal.io.NativeMemory#hasNativeCode} is true. Thread-safe.
+ * {@link io.cairn.wal.io.system.NativeMemory#hasNativeCode} is true. Thread-safe.
  */
 final class SocketCalls {
     private static final Invoker INVOKER = Invoker.getInstance();

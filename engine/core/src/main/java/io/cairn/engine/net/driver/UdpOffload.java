@@ -1,7 +1,7 @@
 package io.cairn.engine.net.driver;
 
 import io.cairn.engine.config.ConfigException;
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.UnsafeApi;
 
 import java.nio.channels.NetworkChannel;

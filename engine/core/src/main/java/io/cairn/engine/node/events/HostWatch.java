@@ -2,7 +2,7 @@ package io.cairn.engine.node.events;
 
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.FileRefusal;
+import io.cairn.wal.io.disk.FileRefusal;
 import org.slf4j.event.Level;
 
 /**

@@ -3,7 +3,7 @@ package io.cairn.engine.node.events;
 import io.cairn.engine.build.Build;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.wal.RecoveryReport;
-import io.cairn.wal.io.Fallbacks;
+import io.cairn.wal.io.system.Fallbacks;
 import org.slf4j.event.Level;
 
 import java.nio.file.Path;

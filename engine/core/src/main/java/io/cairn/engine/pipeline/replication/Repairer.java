@@ -12,7 +12,7 @@ import io.cairn.engine.raft.RaftLog;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.LogRepair;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.system.NativeMemory;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;

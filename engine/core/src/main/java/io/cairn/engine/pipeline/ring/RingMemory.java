@@ -1,7 +1,7 @@
 package io.cairn.engine.pipeline.ring;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;

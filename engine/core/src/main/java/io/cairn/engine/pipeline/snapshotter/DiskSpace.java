@@ -19,8 +19,8 @@ import io.cairn.snapshot.plan.Plan;
 import io.cairn.snapshot.plan.PlanLimits;
 import io.cairn.snapshot.plan.Planner;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.disk.FileRefusal;
 
 import java.util.concurrent.TimeUnit;
 

@@ -6,9 +6,9 @@ import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.FileRefusal;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.FileRefusal;
 
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;

@@ -1,7 +1,7 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.engine.rpc.protocol.ClientMessage;
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**

@@ -3,7 +3,7 @@ package io.cairn.engine.rpc.server;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.rpc.protocol.ClientMessage;
 import io.cairn.engine.rpc.protocol.RequestEntry;
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.BitUtil;
 import org.agrona.concurrent.UnsafeBuffer;
 

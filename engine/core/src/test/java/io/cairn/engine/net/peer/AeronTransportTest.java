@@ -16,7 +16,7 @@ import io.cairn.engine.net.tls.TlsService;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Message;
-import io.cairn.wal.io.NativeMemory;
+import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
