@@ -10,6 +10,9 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
+import io.cairn.snapshot.SnapshotException;
+import io.cairn.snapshot.SnapshotFile;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.wal.io.Advice;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.MappedRegion;
@@ -48,6 +51,9 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 @AnalyzeClasses(packages = "io.cairn", importOptions = HouseTest.WithoutTests.class)
 final class HouseTest {
     private static final String GENERATED = "io.cairn..codec..";
+    /** The types of the packages store, write and catalog that other modules may use, with their nested types and arrays. */
+    private static final String SNAPSHOT_FRONT_DOOR = ".*\\.(ArenaFactory|LoadedSnapshot|PageCache|ReadPace|RestoreReport|" +
+        "Snapshot(Archive|Context|Damage|Finding|Installer|Lease|Request|Store|Upkeep|Verifier|Writer))([$;].*)?";
 
     /** The tests of other modules come as directories from {@code mvn test} and as jars from {@code mvn verify}. */
     static final class WithoutTests implements ImportOption {
@@ -81,7 +87,8 @@ final class HouseTest {
         .that().resideOutsideOfPackages("io.cairn.snapshot..", "io.cairn.engine.sim..")
         .should().dependOnClassesThat(resideInAPackage("io.cairn.snapshot..")
             .and(not(resideInAnyPackage("io.cairn.snapshot", "io.cairn.snapshot.plan", "io.cairn.snapshot.pace",
-                "io.cairn.snapshot.sort"))));
+                "io.cairn.snapshot.sort")))
+            .and(not(nameMatching(SNAPSHOT_FRONT_DOOR))));
 
     /**
      * A documented type cannot move, so the internals that it uses may name it, as {@code client.typed} names the public types of its parent.
@@ -91,7 +98,9 @@ final class HouseTest {
     static final ArchRule PACKAGES_HAVE_NO_CYCLES = slices().matching("io.cairn.(**)").should().beFreeOfCycles()
         .ignoreDependency(resideInAPackage("io.cairn.engine.client.typed"), resideInAPackage("io.cairn.engine.client"))
         .ignoreDependency(resideInAnyPackage("io.cairn.wal.io.system", "io.cairn.wal.io.disk"), belongToAnyOf(
-            Advice.class, DirectoryLock.class, MappedRegion.class, OpenMode.class, StorageException.class, StorageFile.class, StorageIo.class));
+            Advice.class, DirectoryLock.class, MappedRegion.class, OpenMode.class, StorageException.class, StorageFile.class, StorageIo.class))
+        .ignoreDependency(resideInAnyPackage("io.cairn.snapshot.catalog", "io.cairn.snapshot.write", "io.cairn.snapshot.store"), belongToAnyOf(
+            SnapshotException.class, SnapshotFile.class, SnapshotManifest.class));
 
     /** Each package counts together with its subpackages. */
     @ArchTest

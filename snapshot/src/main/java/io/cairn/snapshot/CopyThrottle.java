@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.snapshot.pace.Pacer;
 import io.cairn.wal.io.IoBudget;
 

@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.catalog.SnapshotContext;
 import io.cairn.snapshot.directory.HeldSpace;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;

@@ -14,12 +14,12 @@ import io.cairn.snapshot.format.StoredFile;
  */
 public record SnapshotFile(String name, long lengthBytes, int checksum, boolean linked) {
     /** Describes a file that this snapshot wrote itself and that shares no sectors with other files. */
-    static SnapshotFile unshared(final StoredFile file) {
+    public static SnapshotFile unshared(final StoredFile file) {
         return new SnapshotFile(file.name(), file.lengthBytes(), file.checksum(), false);
     }
 
     /** Returns the name, length and checksum that the file on disk must match. */
-    StoredFile stored() {
+    public StoredFile stored() {
         return new StoredFile(name, lengthBytes, checksum);
     }
 }

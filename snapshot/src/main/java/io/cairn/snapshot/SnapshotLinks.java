@@ -1,5 +1,6 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.catalog.ManifestText;
 import io.cairn.snapshot.directory.DirectoryTree;
 import io.cairn.snapshot.directory.Publication;
 import io.cairn.snapshot.format.MachineFiles;

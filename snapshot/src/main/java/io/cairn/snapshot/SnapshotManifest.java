@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /**
  * Describes a published snapshot: the last included index and term, the cluster configuration at that index, the page version, and every file with
- * its length and checksum. Immutable. It is stored as readable text with its own checksum (see {@link ManifestText}).
+ * its length and checksum. Immutable. It is stored as readable text with its own checksum (see {@link io.cairn.snapshot.catalog.ManifestText}).
  */
 public final class SnapshotManifest {
     /** The newest snapshot format that this program reads and writes; see {@link #formatVersion()}. */
@@ -117,8 +117,10 @@ public final class SnapshotManifest {
 
     /**
      * Returns the snapshot whose chain was merged into this one, or null. Both hold the same pages, so its dependants may use this one as their base.
+     *
+     * @hidden
      */
-    SnapshotBase replaced() {
+    public SnapshotBase replaced() {
         return replaced;
     }
 
@@ -164,14 +166,21 @@ public final class SnapshotManifest {
         return lengthBytes() - holes;
     }
 
-    /** Returns the size of the page records and state machine files, excluding headers and indexes. */
-    long contentBytes() {
+    /**
+     * Returns the size of the page records and state machine files, excluding headers and indexes.
+     *
+     * @hidden
+     */
+    public long contentBytes() {
         final long pageBytes = layout.header().hasRecords() ? lengthBytes(PageFile.FILE_NAME) - PageFile.HEADER_LENGTH :
             (long)pages.storedPages() * pages.pageSize();
         return Math.max(0, pageBytes) + machineBytes();
     }
 
-    long machineBytes() {
+    /**
+     * @hidden
+     */
+    public long machineBytes() {
         return lengthBytes(MachineFiles.DIRECTORY + '/');
     }
 
@@ -183,8 +192,12 @@ public final class SnapshotManifest {
         return sum;
     }
 
-    /** Returns the header and file list that the files on disk must match. */
-    SnapshotLayout layout() {
+    /**
+     * Returns the header and file list that the files on disk must match.
+     *
+     * @hidden
+     */
+    public SnapshotLayout layout() {
         return layout;
     }
 
@@ -216,32 +229,37 @@ public final class SnapshotManifest {
     public record SnapshotBase(String name, long epoch, int manifestChecksum) {
     }
 
-    static final class Builder {
-        int formatVersion = FORMAT_VERSION;
-        long index;
-        long term;
-        long timestampMs;
-        long createdMs;
-        int walChain;
-        long clusterId;
-        String machineName = "";
-        int machineVersion;
-        byte[] configuration = new byte[0];
-        PageImage pages;
-        SnapshotBase base;
-        SnapshotBase replaced;
-        String oldest;
-        long liveRecordBytes;
-        List<SnapshotFile> files = List.of();
+    /**
+     * Collects the values of a manifest while its snapshot is written or its text is parsed.
+     *
+     * @hidden
+     */
+    public static final class Builder {
+        public int formatVersion = FORMAT_VERSION;
+        public long index;
+        public long term;
+        public long timestampMs;
+        public long createdMs;
+        public int walChain;
+        public long clusterId;
+        public String machineName = "";
+        public int machineVersion;
+        public byte[] configuration = new byte[0];
+        public PageImage pages;
+        public SnapshotBase base;
+        public SnapshotBase replaced;
+        public String oldest;
+        public long liveRecordBytes;
+        public List<SnapshotFile> files = List.of();
 
         /** Returns the header of the page files. The page image and the base must be set first. */
-        PageHeader header() {
+        public PageHeader header() {
             return new PageHeader(
                 formatVersion, index, term, createdMs, pages.epoch(), pages.catalogRoot(), pages.pageSize(), pages.pageCount(), pages.livePages(),
                 pages.storedPages(), base != null, base == null ? -1 : base.epoch());
         }
 
-        SnapshotManifest build() {
+        public SnapshotManifest build() {
             return new SnapshotManifest(this);
         }
     }

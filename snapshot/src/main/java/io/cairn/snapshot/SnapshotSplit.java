@@ -1,11 +1,22 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.catalog.DamagedChainException;
+import io.cairn.snapshot.catalog.ManifestText;
+import io.cairn.snapshot.catalog.ReadPace;
+import io.cairn.snapshot.catalog.Repairs;
+import io.cairn.snapshot.catalog.SnapshotCatalog;
+import io.cairn.snapshot.catalog.SnapshotCatalogReader;
+import io.cairn.snapshot.catalog.SnapshotContext;
+import io.cairn.snapshot.catalog.SnapshotFinding;
 import io.cairn.snapshot.chain.ChainUsage;
 import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageEncoder;
 import io.cairn.snapshot.format.SnapshotBuffers;
 import io.cairn.snapshot.plan.CleaningPace;
+import io.cairn.snapshot.store.SnapshotRewrite;
+import io.cairn.snapshot.write.Cleaning;
+import io.cairn.snapshot.write.SnapshotBuild;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;

@@ -3,6 +3,6 @@
  * with their original page ids and epochs.
  *
  * <p>All file access goes through {@link io.cairn.wal.io.StorageIo}, and the caller supplies the time. No thread is started unless
- * {@link io.cairn.snapshot.SnapshotContext#readThreads(int)} is above 1. The file format is described in {@code docs/formats/snapshot.md}.
+ * {@link io.cairn.snapshot.catalog.SnapshotContext#readThreads(int)} is above 1. The file format is described in {@code docs/formats/snapshot.md}.
  */
 package io.cairn.snapshot;

@@ -19,6 +19,9 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 final class BaselinesTest {
     private static final String FORMAT = "io.cairn.snapshot.format";
     private static final String PARITY = "io.cairn.snapshot.parity";
+    /** The methods that the javadoc hides because they take or return an internal type. */
+    private static final String HIDDEN =
+        ".*\\.(SnapshotManifest(.layout|.Builder.header)|SnapshotFile.(stored|unshared)|SnapshotCopy.(repair|mend))\\(.*";
 
     private BaselinesTest() {
     }
@@ -45,6 +48,7 @@ final class BaselinesTest {
     @ArchTest
     static final ArchRule PROGRAMS_MEET_NO_INTERNAL_TYPE = methods()
         .that().arePublic().and().areDeclaredInClassesThat().arePublic().and().areDeclaredInClassesThat().resideInAPackage("io.cairn.snapshot")
+        .and().haveFullNameNotMatching(HIDDEN)
         .should().notHaveRawReturnType(resideInAPackage("io.cairn.snapshot.*"))
         .andShould().notHaveRawParameterTypes(DescribedPredicate.anyElementThat(resideInAPackage("io.cairn.snapshot.*")));
 

@@ -1,6 +1,10 @@
 package io.cairn.snapshot;
 
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.snapshot.directory.DirectoryTree;
+import io.cairn.snapshot.store.SnapshotStore;
+import io.cairn.snapshot.store.StoreFixture;
+import io.cairn.snapshot.store.TestState;
 import io.cairn.wal.io.SimulatedCrash;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.AfterEach;
@@ -11,10 +15,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.SplittableRandom;
 
-import static io.cairn.snapshot.StoreFixture.DIR;
-import static io.cairn.snapshot.StoreFixture.context;
-import static io.cairn.snapshot.StoreFixture.restore;
-import static io.cairn.snapshot.StoreFixture.take;
+import static io.cairn.snapshot.store.StoreFixture.DIR;
+import static io.cairn.snapshot.store.StoreFixture.context;
+import static io.cairn.snapshot.store.StoreFixture.restore;
+import static io.cairn.snapshot.store.StoreFixture.take;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;

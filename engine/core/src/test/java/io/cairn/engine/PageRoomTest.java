@@ -8,7 +8,7 @@ import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
-import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.store.PageCache;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.concurrent.UnsafeBuffer;

@@ -2,7 +2,7 @@ package io.cairn.streams;
 
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageDescriptor;
-import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.store.PageCache;
 import io.cairn.wal.io.system.Fallbacks;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.slf4j.LoggerFactory;

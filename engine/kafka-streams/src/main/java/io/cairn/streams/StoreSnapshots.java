@@ -1,14 +1,14 @@
 package io.cairn.streams;
 
 import io.cairn.fsm.page.Tables;
-import io.cairn.snapshot.LoadedSnapshot;
-import io.cairn.snapshot.RestoreReport;
-import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotException;
-import io.cairn.snapshot.SnapshotFinding;
-import io.cairn.snapshot.SnapshotRequest;
-import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.catalog.SnapshotContext;
+import io.cairn.snapshot.catalog.SnapshotFinding;
+import io.cairn.snapshot.store.LoadedSnapshot;
+import io.cairn.snapshot.store.RestoreReport;
+import io.cairn.snapshot.store.SnapshotStore;
+import io.cairn.snapshot.write.SnapshotRequest;
+import io.cairn.snapshot.write.SnapshotWriter;
 import io.cairn.threads.Threads;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.slf4j.Logger;

@@ -1,10 +1,10 @@
 package io.cairn.snapshot.crash;
 
-import io.cairn.snapshot.RestoreReport;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.RestoreReport;
+import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;

@@ -4,7 +4,7 @@ import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
-import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.store.PageCache;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteOrder;

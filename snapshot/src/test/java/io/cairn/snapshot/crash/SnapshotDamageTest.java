@@ -1,13 +1,13 @@
 package io.cairn.snapshot.crash;
 
-import io.cairn.snapshot.LoadedSnapshot;
-import io.cairn.snapshot.RestoreReport;
 import io.cairn.snapshot.SnapshotException;
-import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotFinding;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.snapshot.parity.ParityLayout;
+import io.cairn.snapshot.store.LoadedSnapshot;
+import io.cairn.snapshot.store.RestoreReport;
+import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.Tag;

@@ -1,17 +1,17 @@
 package io.cairn.snapshot.crash;
 
 import io.cairn.fsm.page.Pin;
-import io.cairn.snapshot.ArenaFactory;
-import io.cairn.snapshot.LoadedSnapshot;
-import io.cairn.snapshot.RestoreReport;
-import io.cairn.snapshot.SnapshotContext;
-import io.cairn.snapshot.SnapshotLease;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotRequest;
-import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.SnapshotVerifier;
-import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.catalog.SnapshotContext;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.snapshot.parity.ParityLayout;
+import io.cairn.snapshot.store.ArenaFactory;
+import io.cairn.snapshot.store.LoadedSnapshot;
+import io.cairn.snapshot.store.RestoreReport;
+import io.cairn.snapshot.store.SnapshotLease;
+import io.cairn.snapshot.store.SnapshotStore;
+import io.cairn.snapshot.write.SnapshotRequest;
+import io.cairn.snapshot.write.SnapshotWriter;
 import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.OperationObserver;
 import io.cairn.wal.io.SimulatedStorageIo;

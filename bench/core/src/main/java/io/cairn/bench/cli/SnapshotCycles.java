@@ -7,7 +7,7 @@ import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.engine.EngineAccess;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotStore;
 
 import java.util.concurrent.TimeUnit;
 

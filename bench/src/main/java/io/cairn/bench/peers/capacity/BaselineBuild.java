@@ -18,7 +18,7 @@ import java.util.zip.ZipFile;
 public final class BaselineBuild {
     /** One class from each Cairn module that a store needs, used to check a class path for completeness. */
     private static final List<String> CLASSES = List.of(
-        "io/cairn/engine/StorageEngine.class", "io/cairn/snapshot/SnapshotVerifier.class", "io/cairn/fsm/StateMachine.class",
+        "io/cairn/engine/StorageEngine.class", "io/cairn/snapshot/SnapshotManifest.class", "io/cairn/fsm/StateMachine.class",
         "io/cairn/wal/WriteAheadLog.class");
 
     private BaselineBuild() {

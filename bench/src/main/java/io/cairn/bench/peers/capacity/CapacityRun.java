@@ -462,7 +462,10 @@ public final class CapacityRun {
         }
         try (StoreProcess store = start()) {
             recordMetric("large, launch to first get, ms", sendRequest(store, "open") / NS_PER_MS);
-            recordMetric("large, verify files and rows, s", sendRequest(store, "verify") / NS_PER_S);
+            // The verifier is internal, so another build may have it in another package.
+            if (!BASELINE.equals(product)) {
+                recordMetric("large, verify files and rows, s", sendRequest(store, "verify") / NS_PER_S);
+            }
             recordMetric("large, backup, s", sendRequest(store, "backup") / NS_PER_S);
             recordMetric("large, backup, MiB", Footprint.diskBytes(workDirectory.resolve("backup")) / MIB);
         }

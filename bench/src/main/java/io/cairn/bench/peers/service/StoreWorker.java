@@ -11,8 +11,8 @@ import io.cairn.bench.workload.WorkloadFile;
 import io.cairn.bench.workload.WorkloadOutcome;
 import io.cairn.bench.workload.WorkloadRunner;
 import io.cairn.engine.client.KeyValueTable.Row;
-import io.cairn.snapshot.SnapshotFinding;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotFinding;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
 import org.rocksdb.CompressionType;
 

@@ -1,7 +1,7 @@
 package io.cairn.engine.node;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.catalog.SnapshotContext;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -7,8 +7,8 @@ import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineCounters;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.plan.Reason;
+import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.WriteAheadLog;
 
 /** Samples the counters for bytes written, disk usage, free space and write stalls. Owned by the monitor thread. */

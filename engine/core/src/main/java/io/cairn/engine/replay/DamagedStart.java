@@ -2,8 +2,8 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.fsm.salvage.StoredTrees;
-import io.cairn.snapshot.SnapshotArchive;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.store.SnapshotArchive;
 
 import java.util.ArrayList;
 import java.util.List;

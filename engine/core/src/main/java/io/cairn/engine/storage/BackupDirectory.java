@@ -1,7 +1,7 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;

@@ -2,7 +2,7 @@ package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.fsm.rules.FeatureLevel;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.LogFormat;
 import io.cairn.wal.WalException;
 import io.cairn.wal.WriteAheadLog;

@@ -7,9 +7,9 @@ import io.cairn.fsm.SnapshotSource;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.salvage.PartialState;
-import io.cairn.snapshot.LoadedSnapshot;
-import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.store.LoadedSnapshot;
+import io.cairn.snapshot.store.PageCache;
 import org.agrona.CloseHelper;
 
 /**

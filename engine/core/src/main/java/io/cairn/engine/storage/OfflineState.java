@@ -1,9 +1,9 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.PageCache;
+import io.cairn.snapshot.store.SnapshotStore;
 import org.agrona.CloseHelper;
 
 /** The snapshots of a directory that a restore is filling, and the state of the newest, without a log or a fallback. Not thread-safe. */

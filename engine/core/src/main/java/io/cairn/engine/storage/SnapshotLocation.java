@@ -1,7 +1,7 @@
 package io.cairn.engine.storage;
 
-import io.cairn.snapshot.SnapshotArchive;
-import io.cairn.snapshot.SnapshotContext;
+import io.cairn.snapshot.catalog.SnapshotContext;
+import io.cairn.snapshot.store.SnapshotArchive;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 

@@ -13,9 +13,9 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageFormat;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.rules.FeatureLevel;
-import io.cairn.snapshot.LoadedSnapshot;
-import io.cairn.snapshot.PageCache;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.store.LoadedSnapshot;
+import io.cairn.snapshot.store.PageCache;
 import org.agrona.CloseHelper;
 
 import java.util.Map;

@@ -2,10 +2,10 @@ package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.snapshot.SnapshotArchive;
-import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotContext;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
+import io.cairn.snapshot.store.SnapshotArchive;
 import io.cairn.wal.LogFormat;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.WalException;

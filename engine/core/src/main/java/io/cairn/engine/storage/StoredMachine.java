@@ -7,7 +7,7 @@ import io.cairn.fsm.SnapshotSource;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StateMachineContext;
 import io.cairn.snapshot.SnapshotException;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
 

@@ -2,13 +2,13 @@ package io.cairn.engine.damage;
 
 import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.fsm.salvage.StoredTrees;
-import io.cairn.snapshot.SnapshotArchive;
-import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.catalog.SnapshotContext;
 import io.cairn.snapshot.format.PageBitmap;
 import io.cairn.snapshot.format.PageDecoder;
 import io.cairn.snapshot.format.PageHeader;
 import io.cairn.snapshot.format.PageRecord;
+import io.cairn.snapshot.store.SnapshotArchive;
 import io.cairn.wal.io.MappedStorageIo;
 import org.agrona.concurrent.UnsafeBuffer;
 

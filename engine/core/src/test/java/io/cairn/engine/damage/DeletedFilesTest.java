@@ -8,7 +8,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.fixture.MemoryDirectory;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.CloseHelper;

@@ -6,7 +6,7 @@ import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.Parity;
 import io.cairn.engine.fixture.ReleaseFixture;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

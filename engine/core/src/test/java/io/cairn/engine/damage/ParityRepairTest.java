@@ -14,7 +14,7 @@ import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.CountersView;
 import io.cairn.engine.status.EngineCounter;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
 import org.junit.jupiter.api.Tag;

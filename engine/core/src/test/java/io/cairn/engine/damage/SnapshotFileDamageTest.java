@@ -6,7 +6,7 @@ import io.cairn.engine.fixture.MemoryDirectory;
 import io.cairn.engine.fixture.Parity;
 import io.cairn.engine.fixture.WordCountMachine;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.WalVerifier;
 import io.cairn.wal.io.MappedStorageIo;
 import org.agrona.IoUtil;

@@ -7,7 +7,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
-import io.cairn.snapshot.SnapshotDamage.Recheck;
+import io.cairn.snapshot.store.SnapshotDamage.Recheck;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package io.cairn.engine.divergence;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
-import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.store.PageCache;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 

@@ -7,7 +7,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.WordCountMachine;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

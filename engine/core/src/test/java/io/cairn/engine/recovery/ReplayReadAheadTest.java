@@ -5,7 +5,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.WriteBatch;
-import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.store.PageCache;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;

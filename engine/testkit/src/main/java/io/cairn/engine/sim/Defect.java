@@ -213,7 +213,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("commit-a-transaction-over-a-phantom", "engine/core:io/cairn/engine/transaction/ReadSet.java",
                 "scans.forEach(scan -> batch.ifCount(", "scans.forEach(scan -> new WriteBatch().ifCount(", 60, mix -> mix.variant().isSingleNode())
                 .startingAt(2),
-            new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "SnapshotCatalogReader.java",
+            new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "catalog/SnapshotCatalogReader.java",
                 "        final Findings found = new Findings(name, repairs);",
                 "final Findings found = new Findings(name); final Path own = dir.resolve(name); " +
                     "try { SnapshotVerifier.readManifest(io, own, new Findings(name)); } catch (final io.cairn.wal.io.StorageException e) { " +
@@ -257,13 +257,13 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             mix -> mix.crashMeanNs() + mix.diskFaultMeanNs() + mix.moments().blackoutMeanNs() + mix.variant().passingErrorMeanNs() == 0);
         final Predicate<FaultMix> restarts = mix -> mix.crashMeanNs() > 0 && mix.crashMeanNs() < 500 * Timeline.MS;
         return Stream.of(
-            new Defect("drop-the-oldest-file-while-it-has-live-pages", SNAPSHOT + "Cleaning.java", "filter(depth -> keptBytes[depth] > 0)",
+            new Defect("drop-the-oldest-file-while-it-has-live-pages", SNAPSHOT + "write/Cleaning.java", "filter(depth -> keptBytes[depth] > 0)",
                 "filter(depth -> keptBytes[depth] > 0 && (depth < keptBytes.length - 1 || copiedBytes == 0))", 60, hasVolume.and(restarts))
                 .startingAt(65),
             new Defect("copy-a-page-without-its-encoding", SNAPSHOT + "chain/ChainPages.java", "isRecord ? PageRecord.entry(location)",
                 "isRecord ? PageRecord.entry(PageRecord.RAW, length)", 60, hasLongChains).startingAt(10),
-            new Defect("share-a-file-with-the-fallback", SNAPSHOT + "SnapshotCatalog.java", "!Collections.disjoint(chain, other)", "false", 60,
-                hasLongChains.and(restarts)).startingAt(75),
+            new Defect("share-a-file-with-the-fallback", SNAPSHOT + "catalog/SnapshotCatalog.java", "!Collections.disjoint(chain, other)", "false",
+                60, hasLongChains.and(restarts)).startingAt(75),
             new Defect("give-up-a-fallback-that-was-asked-for", PIPELINE + "snapshotter/SnapshotSchedule.java",
                 "LogRetention.fallbackMode(configuration)",
                 "io.cairn.snapshot.plan.FallbackMode.valueOf(LogRetention.fallbackMode(configuration).isRenewed() ? \"OPTIONAL\" : \"NONE\")",

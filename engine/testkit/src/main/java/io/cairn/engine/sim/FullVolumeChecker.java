@@ -2,7 +2,7 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotStore;
 
 import java.util.HashMap;
 import java.util.List;

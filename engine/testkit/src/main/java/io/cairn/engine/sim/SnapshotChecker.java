@@ -2,8 +2,8 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.sim.StoredSnapshots.Element;
 import io.cairn.engine.sim.StoredSnapshots.StoredPage;
-import io.cairn.snapshot.SnapshotFinding;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotFinding;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.snapshot.format.PageRecord;
 import io.cairn.wal.io.SimulatedStorageIo;
 

@@ -3,9 +3,9 @@ package io.cairn.engine.sim;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.sim.StoredSnapshots.Element;
-import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.plan.DiskUse;
+import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;

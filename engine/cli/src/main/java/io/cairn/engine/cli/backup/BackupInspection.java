@@ -6,7 +6,7 @@ import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Json;
 import io.cairn.engine.node.backup.BackupCatalog;
 import io.cairn.engine.storage.History;
-import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.wal.io.MappedStorageIo;
 
 import java.nio.file.Path;

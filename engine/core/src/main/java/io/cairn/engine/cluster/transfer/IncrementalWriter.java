@@ -7,7 +7,7 @@ import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.ReadTables;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.page.ValueView;
-import io.cairn.snapshot.RateLimit;
+import io.cairn.snapshot.pace.RateLimit;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.BufferUtil;

@@ -2,7 +2,7 @@ package io.cairn.engine.cluster.transfer;
 
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.layout.Crc32c;

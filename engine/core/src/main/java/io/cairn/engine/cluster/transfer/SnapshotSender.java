@@ -1,6 +1,6 @@
 package io.cairn.engine.cluster.transfer;
 
-import io.cairn.snapshot.RateLimit;
+import io.cairn.snapshot.pace.RateLimit;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.BufferUtil;

@@ -2,8 +2,8 @@ package io.cairn.engine.cluster.transfer;
 
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFile;
-import io.cairn.snapshot.SnapshotInstaller;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.store.SnapshotInstaller;
 import org.agrona.DirectBuffer;
 
 /** Splits a received byte stream into the files of a snapshot, in manifest order. Owned by the Snapshotter's thread. */

@@ -1,8 +1,8 @@
 package io.cairn.engine.cluster.transfer;
 
 import io.cairn.snapshot.SnapshotFile;
-import io.cairn.snapshot.SnapshotLease;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.store.SnapshotLease;
 
 import java.nio.file.Path;
 import java.util.List;

@@ -3,14 +3,14 @@ package io.cairn.engine.node.backup;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.History;
-import io.cairn.snapshot.ReadPace;
-import io.cairn.snapshot.SnapshotArchive;
-import io.cairn.snapshot.SnapshotContext;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.ReadPace;
+import io.cairn.snapshot.catalog.SnapshotContext;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
+import io.cairn.snapshot.store.SnapshotArchive;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;

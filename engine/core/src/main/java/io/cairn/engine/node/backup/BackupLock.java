@@ -3,7 +3,7 @@ package io.cairn.engine.node.backup;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.ForeignFiles;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;

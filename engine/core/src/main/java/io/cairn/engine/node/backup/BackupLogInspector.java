@@ -1,6 +1,6 @@
 package io.cairn.engine.node.backup;
 
-import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.wal.RecordSummary;
 import io.cairn.wal.SegmentSummary;
 import io.cairn.wal.io.StorageException;

@@ -1,8 +1,8 @@
 package io.cairn.engine.node.backup;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.snapshot.ReadPace;
 import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.wal.io.IoBudget;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;

@@ -1,6 +1,6 @@
 package io.cairn.engine.node.backup;
 
-import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;

@@ -1,7 +1,7 @@
 package io.cairn.engine.node.events;
 
-import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.catalog.SnapshotFinding;
 import io.cairn.snapshot.plan.Reason;
 import org.slf4j.event.Level;
 

@@ -13,7 +13,7 @@ import io.cairn.engine.raft.Membership;
 import io.cairn.engine.raft.Proposal;
 import io.cairn.engine.raft.RaftCore;
 import io.cairn.engine.raft.Role;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.FaultyRange;
 import io.cairn.wal.LogRepair;
 import io.cairn.wal.WriteAheadLog;

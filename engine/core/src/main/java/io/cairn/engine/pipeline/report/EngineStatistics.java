@@ -1,8 +1,8 @@
 package io.cairn.engine.pipeline.report;
 
 import io.cairn.engine.status.AgentKind;
-import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.catalog.SnapshotFinding;
 import io.cairn.snapshot.plan.Reason;
 
 /**

@@ -4,8 +4,8 @@ import io.cairn.engine.client.CompactionStatus;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotException;
-import io.cairn.snapshot.SnapshotStore;
 import io.cairn.snapshot.plan.SnapshotHistory;
+import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.WriteAheadLog;
 
 import java.util.concurrent.TimeUnit;

@@ -2,8 +2,8 @@ package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.pipeline.report.EngineStatistics;
-import io.cairn.snapshot.SnapshotDamage.Recheck;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotDamage.Recheck;
+import io.cairn.snapshot.store.SnapshotStore;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.NanoClock;
 

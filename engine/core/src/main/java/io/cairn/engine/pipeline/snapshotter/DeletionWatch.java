@@ -3,7 +3,7 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.SnapshotLocation;
-import io.cairn.snapshot.SnapshotDamage;
+import io.cairn.snapshot.store.SnapshotDamage;
 import io.cairn.wal.io.StorageException;
 
 import java.util.concurrent.TimeUnit;

@@ -8,13 +8,13 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.SnapshotUpkeep;
-import io.cairn.snapshot.SnapshotWriter;
 import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.PlanLimits;
 import io.cairn.snapshot.plan.Planner;
+import io.cairn.snapshot.store.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotUpkeep;
+import io.cairn.snapshot.write.SnapshotWriter;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageException;
 

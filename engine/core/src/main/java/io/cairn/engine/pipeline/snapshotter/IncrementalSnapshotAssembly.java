@@ -12,13 +12,13 @@ import io.cairn.fsm.page.PageFormat;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.rules.FeatureLevel;
-import io.cairn.snapshot.PageCache;
-import io.cairn.snapshot.RateLimit;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotRequest;
-import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.pace.RateLimit;
+import io.cairn.snapshot.store.PageCache;
+import io.cairn.snapshot.store.SnapshotStore;
+import io.cairn.snapshot.write.SnapshotRequest;
+import io.cairn.snapshot.write.SnapshotWriter;
 import io.cairn.wal.io.StorageFile;
 import org.agrona.concurrent.EpochClock;
 

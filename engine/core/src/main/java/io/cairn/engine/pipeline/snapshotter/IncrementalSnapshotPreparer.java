@@ -14,7 +14,7 @@ import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotStore;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -6,7 +6,7 @@ import io.cairn.engine.pipeline.report.Invariants;
 import io.cairn.engine.storage.LogRetention;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.WriteAheadLog;
 
 import java.util.function.LongUnaryOperator;

@@ -3,7 +3,7 @@ package io.cairn.engine.pipeline.snapshotter;
 import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.RootPages;
-import io.cairn.snapshot.PageCache;
+import io.cairn.snapshot.store.PageCache;
 import org.agrona.BitUtil;
 
 /**

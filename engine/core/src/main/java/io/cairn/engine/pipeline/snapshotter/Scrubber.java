@@ -2,9 +2,9 @@ package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.snapshot.SnapshotException;
-import io.cairn.snapshot.SnapshotFinding;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.catalog.SnapshotFinding;
+import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.FaultyRange;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.WalException;

@@ -5,8 +5,8 @@ import io.cairn.engine.pipeline.report.EngineStatistics;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.SuspectMarkers;
-import io.cairn.snapshot.SnapshotDamage;
 import io.cairn.snapshot.plan.SnapshotHistory;
+import io.cairn.snapshot.store.SnapshotDamage;
 import io.cairn.wal.io.StorageException;
 
 import java.util.concurrent.TimeUnit;

@@ -21,9 +21,9 @@ import io.cairn.engine.raft.RunningTime;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotException;
-import io.cairn.snapshot.SnapshotLease;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotLease;
+import io.cairn.snapshot.store.SnapshotStore;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -10,7 +10,7 @@ import io.cairn.engine.fixture.MemoryNetwork;
 import io.cairn.engine.pipeline.report.TransferCounts;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.StateDigest;
-import io.cairn.snapshot.SnapshotUpkeep;
+import io.cairn.snapshot.store.SnapshotUpkeep;
 import io.cairn.wal.io.SimulatedCrash;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.agrona.DirectBuffer;

@@ -3,7 +3,7 @@ package io.cairn.engine.node.backup;
 import io.cairn.engine.Backup;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.node.backup.BackupRig.Source;
-import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OperationObserver;

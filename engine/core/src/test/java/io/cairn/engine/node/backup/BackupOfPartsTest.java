@@ -2,7 +2,7 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;

@@ -17,7 +17,7 @@ import io.cairn.engine.node.backup.write.LogFollower;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.snapshot.SnapshotCopy;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;

@@ -5,7 +5,7 @@ import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.replay.LogReplay;
-import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;

@@ -23,11 +23,11 @@ import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotRequest;
-import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.SnapshotUpkeep;
-import io.cairn.snapshot.SnapshotWriter;
 import io.cairn.snapshot.plan.DiskBudget;
+import io.cairn.snapshot.store.SnapshotStore;
+import io.cairn.snapshot.store.SnapshotUpkeep;
+import io.cairn.snapshot.write.SnapshotRequest;
+import io.cairn.snapshot.write.SnapshotWriter;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 

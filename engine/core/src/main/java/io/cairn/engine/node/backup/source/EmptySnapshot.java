@@ -4,11 +4,11 @@ import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Tables;
-import io.cairn.snapshot.PageCache;
-import io.cairn.snapshot.SnapshotContext;
-import io.cairn.snapshot.SnapshotRequest;
-import io.cairn.snapshot.SnapshotStore;
-import io.cairn.snapshot.SnapshotWriter;
+import io.cairn.snapshot.catalog.SnapshotContext;
+import io.cairn.snapshot.store.PageCache;
+import io.cairn.snapshot.store.SnapshotStore;
+import io.cairn.snapshot.write.SnapshotRequest;
+import io.cairn.snapshot.write.SnapshotWriter;
 
 /**
  * The snapshot at index 0, which stands for the start of the log in the backup of a store that has no snapshot yet. It gives that backup what every

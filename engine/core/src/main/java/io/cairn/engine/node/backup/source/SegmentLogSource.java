@@ -3,7 +3,7 @@ package io.cairn.engine.node.backup.source;
 import io.cairn.engine.node.backup.EntryCursor;
 import io.cairn.engine.node.backup.LogPoint;
 import io.cairn.engine.node.backup.LogSource;
-import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.WalException;
 import io.cairn.wal.io.StorageException;

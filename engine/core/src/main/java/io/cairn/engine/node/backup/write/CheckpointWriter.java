@@ -18,7 +18,7 @@ import io.cairn.engine.storage.SuspectMarkers;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;

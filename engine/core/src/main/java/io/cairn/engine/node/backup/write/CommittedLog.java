@@ -11,7 +11,7 @@ import io.cairn.engine.node.backup.source.UnreadableTailException;
 import io.cairn.engine.storage.BootstrapFile;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.versions.Version;
-import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;

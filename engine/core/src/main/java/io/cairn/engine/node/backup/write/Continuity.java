@@ -12,7 +12,7 @@ import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.node.backup.SourceId;
 import io.cairn.engine.storage.History;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.SnapshotVerifier;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;

@@ -14,7 +14,7 @@ import io.cairn.engine.node.backup.LogPoint;
 import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.node.backup.Retention;
 import io.cairn.engine.storage.History;
-import io.cairn.snapshot.ReadPace;
+import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.EpochClock;
