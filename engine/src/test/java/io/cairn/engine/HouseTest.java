@@ -10,6 +10,15 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Bytes;
+import io.cairn.fsm.ChangeDetails;
+import io.cairn.fsm.KeyValueBatch;
+import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.Limits;
+import io.cairn.fsm.LogEntry;
+import io.cairn.fsm.Reply;
+import io.cairn.fsm.ScanRange;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;
@@ -100,7 +109,10 @@ final class HouseTest {
         .ignoreDependency(resideInAnyPackage("io.cairn.wal.io.system", "io.cairn.wal.io.disk"), belongToAnyOf(
             Advice.class, DirectoryLock.class, MappedRegion.class, OpenMode.class, StorageException.class, StorageFile.class, StorageIo.class))
         .ignoreDependency(resideInAnyPackage("io.cairn.snapshot.catalog", "io.cairn.snapshot.write", "io.cairn.snapshot.store"), belongToAnyOf(
-            SnapshotException.class, SnapshotFile.class, SnapshotManifest.class));
+            SnapshotException.class, SnapshotFile.class, SnapshotManifest.class))
+        .ignoreDependency(resideInAnyPackage("io.cairn.fsm.command", "io.cairn.fsm.kv", "io.cairn.fsm.session", "io.cairn.fsm.state"), belongToAnyOf(
+            ApplyStatus.class, Bytes.class, ChangeDetails.class, KeyValueBatch.class, KeyValueCommands.class, Limits.class, LogEntry.class,
+            Reply.class, ScanRange.class));
 
     /** Each package counts together with its subpackages. */
     @ArchTest

@@ -10,7 +10,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
  * Records the effects of an applied entry that cannot be derived from its command, such as expired keys. The key-value machine writes them for the
- * change stream, and {@link CommandChanges} reads them. Every replica produces the same bytes. The encoding is a sequence of little-endian items:
+ * change stream, and {@link io.cairn.fsm.command.CommandChanges} reads them. Every replica produces the same bytes. The encoding is a sequence of
+ * little-endian items:
  *
  * <pre>
  *   u8 kind | i32 tableId | u16 keyLength | key
@@ -24,18 +25,18 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  */
 public final class ChangeDetails {
     /** Item kind: the key had expired and was removed before the command took effect. */
-    static final byte EXPIRED = 0;
+    public static final byte EXPIRED = 0;
     /** Item kind: the exclusive key at which a range delete with a key limit stopped. An empty key means the end of the table. */
-    static final byte RANGE_END = 1;
+    public static final byte RANGE_END = 1;
     /** Item kind: the id of a table that was created or dropped. The item has no key. */
-    static final byte TABLE = 2;
+    public static final byte TABLE = 2;
     /** Item kind: an event. The item's key holds the event's key and then its value, and the table id holds the length of the former. */
     static final byte EVENT = 3;
     /** Item kind: the entry's events have exceeded their limit, and are incomplete. The item has no key. */
     static final byte EVENTS_LOST = 4;
 
-    static final int TABLE_OFFSET = 1;
-    static final int KEY_OFFSET = 7;
+    public static final int TABLE_OFFSET = 1;
+    public static final int KEY_OFFSET = 7;
     private static final int KEY_LENGTH_OFFSET = 5;
 
     private final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer();
@@ -141,7 +142,7 @@ public final class ChangeDetails {
         return true;
     }
 
-    void add(final byte kind, final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
+    public void add(final byte kind, final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
         buffer.putByte(length, kind);
         buffer.putInt(length + TABLE_OFFSET, tableId, LITTLE_ENDIAN);
         buffer.putShort(length + KEY_LENGTH_OFFSET, (short)keyLength, LITTLE_ENDIAN);
@@ -154,7 +155,7 @@ public final class ChangeDetails {
     }
 
     /** Returns the offset of the first item of the given kind at or after {@code from}, or -1 if there is none. */
-    static int find(final Bytes details, final int from, final byte kind) {
+    public static int find(final Bytes details, final int from, final byte kind) {
         for (int item = from; item < details.offset() + details.length(); item = next(details.buffer(), item)) {
             if (details.buffer().getByte(item) == kind) {
                 return item;
@@ -163,11 +164,11 @@ public final class ChangeDetails {
         return -1;
     }
 
-    static int next(final DirectBuffer items, final int item) {
+    public static int next(final DirectBuffer items, final int item) {
         return item + KEY_OFFSET + keyLength(items, item);
     }
 
-    static int keyLength(final DirectBuffer items, final int item) {
+    public static int keyLength(final DirectBuffer items, final int item) {
         return items.getShort(item + KEY_LENGTH_OFFSET, LITTLE_ENDIAN) & 0xFFFF;
     }
 }

@@ -5,6 +5,7 @@ import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.codec.GroupSizeEncodingEncoder;
 import io.cairn.fsm.codec.MessageHeaderEncoder;
 import io.cairn.fsm.codec.OperationType;
+import io.cairn.fsm.command.BatchReader;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 

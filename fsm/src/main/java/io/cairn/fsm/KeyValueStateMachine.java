@@ -15,6 +15,18 @@ import io.cairn.fsm.codec.PutDecoder;
 import io.cairn.fsm.codec.PutIfAbsentDecoder;
 import io.cairn.fsm.codec.RenewLeaseDecoder;
 import io.cairn.fsm.codec.RevokeLeaseDecoder;
+import io.cairn.fsm.command.BatchReader;
+import io.cairn.fsm.command.CommandReader;
+import io.cairn.fsm.kv.BatchLocator;
+import io.cairn.fsm.kv.BatchOperations;
+import io.cairn.fsm.kv.Conditions;
+import io.cairn.fsm.kv.ExpiryIndex;
+import io.cairn.fsm.kv.IndexNotes;
+import io.cairn.fsm.kv.KeyValueAdmission;
+import io.cairn.fsm.kv.KeyValueOperations;
+import io.cairn.fsm.kv.LeaseTable;
+import io.cairn.fsm.kv.UserTables;
+import io.cairn.fsm.kv.WriteBuffer;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.LookupBatch;
 import org.agrona.DirectBuffer;
@@ -29,9 +41,9 @@ import org.agrona.DirectBuffer;
  */
 public final class KeyValueStateMachine implements StateMachine {
     /** The name of the default table, which always exists. */
-    public static final String DEFAULT_TABLE_NAME = "default";
+    public static final String DEFAULT_TABLE_NAME = UserTables.DEFAULT_TABLE_NAME;
     /** The name of the reserved table that indexes keys by expiry time. */
-    public static final String EXPIRIES_TABLE_NAME = "$expiries";
+    public static final String EXPIRIES_TABLE_NAME = UserTables.EXPIRIES_TABLE_NAME;
 
     /** A state up to this size fits in a core's CPU caches, so prefetching would cost more than it saves. */
     private static final long CPU_CACHE_BYTES = 2 << 20;

@@ -12,7 +12,10 @@ public final class Limits {
     public static final int BASE_KEY_BYTES_MAX = 1_024;
     /** The default maximum value length in bytes. */
     public static final int VALUE_BYTES_DEFAULT = 1 << 20;
-    /** The highest configurable value length limit. The high byte of a value's 32-bit length must be zero (see {@link StoredValue}). */
+    /**
+     * The highest configurable value length limit. The high byte of a value's 32-bit length must be zero (see
+     * {@link io.cairn.fsm.command.StoredValue}).
+     */
     public static final int VALUE_BYTES_CAP = 8 << 20;
     /** The maximum length of a table name in bytes. */
     public static final int TABLE_NAME_BYTES_MAX = 64;

@@ -58,7 +58,10 @@ public final class LogEntry {
         return this;
     }
 
-    boolean startsHistory() {
+    /**
+     * @hidden
+     */
+    public boolean startsHistory() {
         return startsHistory;
     }
 
@@ -72,7 +75,10 @@ public final class LogEntry {
         return this;
     }
 
-    long postponedMs() {
+    /**
+     * @hidden
+     */
+    public long postponedMs() {
         return postponedMs;
     }
 
@@ -118,8 +124,10 @@ public final class LogEntry {
     /**
      * Returns the feature level under which this entry is applied, which is the same on every member and in every replay. Levels below 2 are reported
      * as 0.
+     *
+     * @hidden
      */
-    int featureLevel() {
+    public int featureLevel() {
         return featureLevel;
     }
 

@@ -1,5 +1,8 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.command.KeyListReader;
+import io.cairn.fsm.command.StoredValue;
+import io.cairn.fsm.kv.ReadTable;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.ValueView;
 import org.agrona.MutableDirectBuffer;

@@ -7,6 +7,7 @@ import io.cairn.fsm.salvage.KeySpan;
 import io.cairn.fsm.salvage.Losses;
 import io.cairn.fsm.salvage.PartialState;
 import io.cairn.fsm.salvage.StoredTrees;
+import io.cairn.fsm.session.SessionTable;
 import org.agrona.DirectBuffer;
 
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.command.StoredValue;
+import io.cairn.fsm.kv.ReadTableSource;
 import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;

@@ -1,6 +1,9 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.command.StoredValue;
 import io.cairn.fsm.jit.StackProbe;
+import io.cairn.fsm.kv.PinnedTables;
+import io.cairn.fsm.kv.ReadTable;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.fsm.page.Pin;

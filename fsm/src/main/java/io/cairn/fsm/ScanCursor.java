@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.command.StoredValue;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.ValueView;
 import org.agrona.DirectBuffer;

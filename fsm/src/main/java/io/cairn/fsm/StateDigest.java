@@ -1,8 +1,13 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.command.StoredValue;
+import io.cairn.fsm.kv.UserTables;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.ReadTables;
 import io.cairn.fsm.page.ValueView;
+import io.cairn.fsm.session.SessionRows;
+import io.cairn.fsm.session.SessionTable;
+import io.cairn.fsm.state.ContentHash;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.IntArrayList;
 import org.agrona.concurrent.UnsafeBuffer;

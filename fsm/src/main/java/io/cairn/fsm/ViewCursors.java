@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.kv.ReadTable;
 import io.cairn.fsm.page.BTreeCursor;
 
 /**

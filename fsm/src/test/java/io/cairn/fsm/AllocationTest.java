@@ -1,7 +1,9 @@
 package io.cairn.fsm;
 
 import com.sun.management.ThreadMXBean;
+import io.cairn.fsm.command.KeyValueLookup;
 import io.cairn.fsm.page.BTree;
+import io.cairn.fsm.session.SessionTable;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 

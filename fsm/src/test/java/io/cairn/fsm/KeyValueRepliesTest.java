@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.command.StoredValue;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 

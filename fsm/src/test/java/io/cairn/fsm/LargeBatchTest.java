@@ -1,5 +1,7 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.command.CommandChanges;
+import io.cairn.fsm.command.CommandReader;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.space.DirtyPageBound;
 import org.agrona.ExpandableArrayBuffer;

@@ -5,6 +5,7 @@ import io.cairn.fsm.page.FrozenRoot;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.session.SessionTable;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 

@@ -15,6 +15,7 @@ import io.cairn.fsm.codec.PutIfAbsentDecoder;
 import io.cairn.fsm.codec.ScanDecoder;
 import io.cairn.fsm.codec.ScanDirection;
 import io.cairn.fsm.codec.TableByNameDecoder;
+import io.cairn.fsm.command.StoredValue;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 

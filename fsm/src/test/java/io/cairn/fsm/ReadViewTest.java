@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.session.SessionTable;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.state.ContentHash;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 

@@ -3,7 +3,7 @@ package io.cairn.engine;
 import io.cairn.engine.client.KeyValueChange;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.command.CommandChanges;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 

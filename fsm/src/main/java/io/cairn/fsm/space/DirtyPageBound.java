@@ -1,10 +1,8 @@
 package io.cairn.fsm.space;
 
-import io.cairn.fsm.CommandReader;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.StateMachine;
-import io.cairn.fsm.StoredValue;
 import io.cairn.fsm.census.BatchCensus;
 import io.cairn.fsm.census.BatchFootprint;
 import io.cairn.fsm.census.TreeCensus;
@@ -14,6 +12,8 @@ import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.DropTableDecoder;
 import io.cairn.fsm.codec.MessageHeaderDecoder;
 import io.cairn.fsm.codec.RevokeLeaseDecoder;
+import io.cairn.fsm.command.CommandReader;
+import io.cairn.fsm.command.StoredValue;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.page.PageDescriptor;

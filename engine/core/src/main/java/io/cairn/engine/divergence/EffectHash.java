@@ -1,9 +1,9 @@
 package io.cairn.engine.divergence;
 
 import io.cairn.fsm.ChangeDetails;
-import io.cairn.fsm.ContentHash;
 import io.cairn.fsm.Reply;
-import io.cairn.fsm.SessionTable;
+import io.cairn.fsm.session.SessionTable;
+import io.cairn.fsm.state.ContentHash;
 import io.cairn.fsm.trace.WriteListener;
 import org.agrona.DirectBuffer;
 

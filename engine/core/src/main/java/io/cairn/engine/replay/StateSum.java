@@ -1,6 +1,5 @@
 package io.cairn.engine.replay;
 
-import io.cairn.fsm.ContentHash;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.ReadView;
@@ -8,6 +7,7 @@ import io.cairn.fsm.ReadViews;
 import io.cairn.fsm.SnapshotSink;
 import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.StateMachine;
+import io.cairn.fsm.state.ContentHash;
 import io.cairn.wal.io.disk.FileTrees;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;

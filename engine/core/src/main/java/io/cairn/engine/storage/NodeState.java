@@ -2,11 +2,11 @@ package io.cairn.engine.storage;
 
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.ReadViews;
-import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.salvage.PartialState;
+import io.cairn.fsm.session.SessionTable;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.store.LoadedSnapshot;
 import io.cairn.snapshot.store.PageCache;

@@ -1,11 +1,11 @@
 package io.cairn.engine.storage;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.fsm.ContentHash;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.rules.ReplayRules;
+import io.cairn.fsm.state.ContentHash;
 import io.cairn.fsm.trace.ChangeGate;
 import org.agrona.ExpandableArrayBuffer;
 

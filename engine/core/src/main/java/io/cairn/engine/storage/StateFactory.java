@@ -5,7 +5,6 @@ import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.fsm.Limits;
-import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StateMachineContext;
 import io.cairn.fsm.page.DamagedPageException;
@@ -13,6 +12,7 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageFormat;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.rules.FeatureLevel;
+import io.cairn.fsm.session.SessionTable;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.store.LoadedSnapshot;
 import io.cairn.snapshot.store.PageCache;
@@ -31,7 +31,7 @@ public final class StateFactory {
     private static final int COMMAND_OVERHEAD = Limits.BASE_KEY_BYTES_MAX + 256;
     /**
      * An arena may grow to this multiple of the admission limit, and by at least ARENA_EXTRA_BYTES_MIN bytes. Logged entries must always be applied,
-     * or the node could not restart. {@link io.cairn.fsm.StateAdmission} explains how the log can exceed the limit.
+     * or the node could not restart. {@link io.cairn.fsm.state.StateAdmission} explains how the log can exceed the limit.
      */
     private static final int ARENA_LIMIT_FACTOR = 8;
     private static final long ARENA_EXTRA_BYTES_MIN = 1L << 30;

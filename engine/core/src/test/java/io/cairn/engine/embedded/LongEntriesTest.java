@@ -18,7 +18,7 @@ import io.cairn.engine.embedded.call.StoreCalls;
 import io.cairn.engine.embedded.live.LiveReader;
 import io.cairn.engine.embedded.live.LiveValues;
 import io.cairn.engine.storage.NodeState;
-import io.cairn.fsm.LiveState;
+import io.cairn.fsm.kv.LiveState;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.trace.WriteListener;
 import org.agrona.CloseHelper;

@@ -1,6 +1,6 @@
 package io.cairn.engine.embedded.call;
 
-import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.command.CommandChanges;
 import org.agrona.BufferUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;

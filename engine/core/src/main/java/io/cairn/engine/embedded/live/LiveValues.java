@@ -1,7 +1,7 @@
 package io.cairn.engine.embedded.live;
 
-import io.cairn.fsm.LiveState;
-import io.cairn.fsm.StoredValue;
+import io.cairn.fsm.command.StoredValue;
+import io.cairn.fsm.kv.LiveState;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageMemory;

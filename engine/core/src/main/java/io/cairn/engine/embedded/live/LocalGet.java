@@ -2,8 +2,8 @@ package io.cairn.engine.embedded.live;
 
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.fsm.ApplyStatus;
-import io.cairn.fsm.LiveState;
-import io.cairn.fsm.StoredValue;
+import io.cairn.fsm.command.StoredValue;
+import io.cairn.fsm.kv.LiveState;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticTree;
 import org.agrona.DirectBuffer;

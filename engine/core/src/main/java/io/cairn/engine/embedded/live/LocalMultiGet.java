@@ -1,7 +1,7 @@
 package io.cairn.engine.embedded.live;
 
 import io.cairn.engine.client.KeyValueTable.Row;
-import io.cairn.fsm.LiveState;
+import io.cairn.fsm.kv.LiveState;
 import io.cairn.fsm.page.OptimisticTree;
 import org.agrona.collections.IntArrayList;
 

@@ -3,7 +3,7 @@ package io.cairn.engine.embedded.live;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.transaction.KeyBounds;
-import io.cairn.fsm.LiveState;
+import io.cairn.fsm.kv.LiveState;
 import io.cairn.fsm.page.OptimisticCursor;
 import io.cairn.fsm.page.OptimisticTree;
 import org.agrona.collections.Long2ObjectHashMap;

@@ -1,6 +1,6 @@
 package io.cairn.engine.embedded.live;
 
-import io.cairn.fsm.LiveState;
+import io.cairn.fsm.kv.LiveState;
 import io.cairn.fsm.page.OptimisticTree;
 
 import java.util.NavigableMap;

@@ -7,7 +7,7 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.outcome.OutcomeCursor;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.CommandRewriter;
+import io.cairn.fsm.command.CommandRewriter;
 import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
 

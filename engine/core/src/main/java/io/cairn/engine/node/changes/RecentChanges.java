@@ -4,7 +4,7 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.outcome.Outcomes;
 import io.cairn.engine.pipeline.outcome.RecentEntries;
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.CommandRewriter;
+import io.cairn.fsm.command.CommandRewriter;
 
 /** Delivers what {@link LogChanges#pollEffects} would, but from {@link RecentEntries}, so it never waits. Not thread-safe. */
 public final class RecentChanges implements ChangeCursor {

@@ -3,10 +3,10 @@ package io.cairn.engine.pipeline.applier;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.ReadViews;
-import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.session.SessionTable;
 
 /** The state that entries are applied to, and its position in the log. Owner: the Applier. */
 final class AppliedState {

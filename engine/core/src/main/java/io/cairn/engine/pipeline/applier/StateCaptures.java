@@ -15,9 +15,9 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.fsm.EpochHistory;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.page.Pin;
+import io.cairn.fsm.state.EpochHistory;
 import org.agrona.concurrent.NanoClock;
 
 /**

@@ -2,7 +2,7 @@ package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.pipeline.local.LocalWrites;
-import io.cairn.fsm.StateAdmission;
+import io.cairn.fsm.state.StateAdmission;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
 import org.agrona.concurrent.ringbuffer.RingBuffer;
 

@@ -2,7 +2,7 @@ package io.cairn.engine.pipeline.replication;
 
 import io.cairn.engine.pipeline.mailbox.SyncerRequests;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
-import io.cairn.fsm.SessionTable;
+import io.cairn.fsm.session.SessionTable;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;

@@ -4,9 +4,9 @@ import io.cairn.engine.pipeline.space.EntryCost;
 import io.cairn.engine.pipeline.space.FootprintRequest;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueStateMachine;
-import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.census.BatchSummary;
+import io.cairn.fsm.state.StateAdmission;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 

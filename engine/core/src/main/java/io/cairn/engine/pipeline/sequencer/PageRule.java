@@ -4,7 +4,7 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.signal.Position;
 import io.cairn.engine.pipeline.space.SpaceDemands;
 import io.cairn.fsm.ApplyStatus;
-import io.cairn.fsm.StateAdmission;
+import io.cairn.fsm.state.StateAdmission;
 
 /**
  * Keeps the state within its limit, because applying a logged entry must never run out of pages.

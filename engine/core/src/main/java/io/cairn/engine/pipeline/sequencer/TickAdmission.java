@@ -6,8 +6,8 @@ import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.pipeline.space.EntryCost;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.raft.RaftCore;
-import io.cairn.fsm.StateAdmission;
 import io.cairn.fsm.rules.FeatureLevel;
+import io.cairn.fsm.state.StateAdmission;
 import io.cairn.wal.layout.RecordDescriptor;
 
 /**

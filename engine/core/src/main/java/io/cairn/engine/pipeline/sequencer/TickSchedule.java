@@ -3,7 +3,7 @@ package io.cairn.engine.pipeline.sequencer;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.signal.Position;
-import io.cairn.fsm.StateAdmission;
+import io.cairn.fsm.state.StateAdmission;
 
 /**
  * Decides when a leader logs ticks. Each entry expires a fixed number of keys, which is the same in every release, so expiry can keep up only through

@@ -1,9 +1,9 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.CommandChanges;
 import io.cairn.fsm.KeyValueCommands;
-import io.cairn.fsm.LiveState;
+import io.cairn.fsm.command.CommandChanges;
+import io.cairn.fsm.kv.LiveState;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageMemory;

@@ -8,7 +8,7 @@ import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.fsm.LiveState;
+import io.cairn.fsm.kv.LiveState;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;

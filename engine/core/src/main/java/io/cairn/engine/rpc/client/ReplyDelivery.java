@@ -4,7 +4,7 @@ import io.cairn.engine.node.changes.LogTerms;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.command.CommandChanges;
 
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,6 @@
 package io.cairn.engine.rpc.client;
 
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.CommandReader;
 import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.codec.BatchDecoder;
@@ -15,6 +14,7 @@ import io.cairn.fsm.codec.MessageHeaderDecoder;
 import io.cairn.fsm.codec.RenewLeaseDecoder;
 import io.cairn.fsm.codec.RevokeLeaseDecoder;
 import io.cairn.fsm.codec.TableByNameDecoder;
+import io.cairn.fsm.command.CommandReader;
 import org.agrona.DirectBuffer;
 
 import java.util.Map;

@@ -5,7 +5,7 @@ import io.cairn.engine.codec.admin.ChangesRequestEncoder;
 import io.cairn.engine.codec.admin.MessageHeaderDecoder;
 import io.cairn.engine.codec.admin.MessageHeaderEncoder;
 import io.cairn.engine.gateway.AdminHandler;
-import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.command.CommandChanges;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;

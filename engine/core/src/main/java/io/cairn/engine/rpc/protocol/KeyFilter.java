@@ -2,7 +2,7 @@ package io.cairn.engine.rpc.protocol;
 
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.ChangeDetails;
-import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.command.CommandChanges;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;

@@ -1,11 +1,11 @@
 package io.cairn.engine.cluster.transfer;
 
-import io.cairn.fsm.EpochHistory;
 import io.cairn.fsm.StateDigest;
 import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.Tables;
+import io.cairn.fsm.state.EpochHistory;
 import io.cairn.memory.AnonymousExtentSource;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.wal.io.OpenMode;

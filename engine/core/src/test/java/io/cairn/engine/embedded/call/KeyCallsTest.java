@@ -2,7 +2,7 @@ package io.cairn.engine.embedded.call;
 
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.KeyValueReplies;
-import io.cairn.fsm.StoredValue;
+import io.cairn.fsm.command.StoredValue;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;

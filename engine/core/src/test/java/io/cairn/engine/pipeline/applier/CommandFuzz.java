@@ -10,8 +10,8 @@ import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.MachineFixture;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.ScanRange;
-import io.cairn.fsm.SessionTable;
 import io.cairn.fsm.rules.FeatureLevel;
+import io.cairn.fsm.session.SessionTable;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.ByteArrayOutputStream;

@@ -15,7 +15,7 @@ import io.cairn.engine.rpc.protocol.Compatibility;
 import io.cairn.engine.rpc.protocol.KeyFilter;
 import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.CommandChanges;
+import io.cairn.fsm.command.CommandChanges;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;

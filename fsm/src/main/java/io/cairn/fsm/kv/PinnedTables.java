@@ -1,0 +1,78 @@
+package io.cairn.fsm.kv;
+
+import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.page.BTreeCursor;
+import io.cairn.fsm.page.ReadTables;
+import io.cairn.fsm.page.ReadTree;
+import io.cairn.fsm.page.TableConsumer;
+import org.agrona.collections.Int2ObjectHashMap;
+
+/** Provides read access to the user tables of a pinned state. Only one thread may use it at a time. */
+public final class PinnedTables implements ReadTableSource {
+    private final ReadTables tables;
+    private final int defaultTableId;
+    private final Int2ObjectHashMap<ReadTable> opened = new Int2ObjectHashMap<>();
+
+    public PinnedTables(final ReadTables tables) {
+        this.tables = tables;
+        defaultTableId = tables.tableId(UserTables.DEFAULT_TABLE_NAME);
+    }
+
+    public ReadTables tables() {
+        return tables;
+    }
+
+    @Override
+    public ReadTable readTable(final int tableId) {
+        final ReadTable table = opened.get(tableId);
+        return table == null ? openTable(tableId) : table;
+    }
+
+    @Override
+    public long keyCount(final int tableId, final long logTimeMs, final long dueMax) {
+        final int treeId = tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTableId : tableId;
+        final ReadTree expiries = tables.table(UserTables.EXPIRIES_TABLE_NAME);
+        final long expired = expiries == null ? 0 : ExpiryIndex.countExpired(expiries.cursor(), treeId, readTable(tableId), logTimeMs, dueMax);
+        return expired < 0 ? -1 : tables.table(treeId).size() - expired;
+    }
+
+    @Override
+    public BTreeCursor reservedCursor(final String name) {
+        final ReadTree tree = tables.table(name);
+        return tree == null ? null : tree.cursor();
+    }
+
+    @Override
+    public int tableIdOfTree(final int treeId) {
+        return treeId == defaultTableId ? KeyValueCommands.DEFAULT_TABLE : treeId;
+    }
+
+    @Override
+    public int userTableId(final String name) {
+        if (UserTables.DEFAULT_TABLE_NAME.equals(name)) {
+            return KeyValueCommands.DEFAULT_TABLE;
+        }
+        return UserTables.isReserved(name) ? -1 : tables.tableId(name);
+    }
+
+    @Override
+    public void forEachNamed(final TableConsumer consumer) {
+        tables.forEach((tableId, name, size) -> {
+            if (!UserTables.isReserved(name) && tableId != defaultTableId) {
+                consumer.onTable(tableId, name, size);
+            }
+        });
+    }
+
+    private ReadTable openTable(final int tableId) {
+        final boolean[] isUser = {tableId == KeyValueCommands.DEFAULT_TABLE};
+        forEachNamed((id, name, size) -> isUser[0] |= id == tableId);
+        final ReadTree tree = isUser[0] ? tables.table(tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTableId : tableId) : null;
+        if (tree == null) {
+            return null;
+        }
+        final ReadTable table = new ReadTable(tree);
+        opened.put(tableId, table);
+        return table;
+    }
+}

@@ -1,0 +1,25 @@
+package io.cairn.fsm.kv;
+
+import io.cairn.fsm.page.BTreeCursor;
+import io.cairn.fsm.page.TableConsumer;
+
+/** Looks up the user tables of a live or pinned state by the ids that commands use, in which 0 is the default table. Not thread-safe. */
+public interface ReadTableSource {
+    /** Returns the table with this id, or null if it does not exist or is reserved. The result is valid until the next call. */
+    ReadTable readTable(int tableId);
+
+    /** Returns the number of unexpired keys in a table, which must exist, or -1 if more than {@code dueMax} keys await eviction. */
+    long keyCount(int tableId, long logTimeMs, long dueMax);
+
+    /** Returns a new cursor over a reserved table, or null if it does not exist. */
+    BTreeCursor reservedCursor(String name);
+
+    /** Returns the id that commands use for a tree id of the expiry index. They differ only for the default table. */
+    int tableIdOfTree(int treeId);
+
+    /** Returns the id of the named user table, or -1 if it does not exist. */
+    int userTableId(String name);
+
+    /** Visits all user tables except the default table, in id order. */
+    void forEachNamed(TableConsumer consumer);
+}
