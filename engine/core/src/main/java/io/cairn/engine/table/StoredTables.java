@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
 
 /** The entry to this package, which every table of the engine supplies. It has no state: all that it knows of a table is in the store. */
-public enum StoredTables implements TypedTables {
-    INSTANCE;
+public final class StoredTables implements TypedTables {
+    public static final StoredTables INSTANCE = new StoredTables();
 
     @Override
     public <K, V> Opened<K, V> open(

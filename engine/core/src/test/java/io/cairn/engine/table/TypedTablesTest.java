@@ -124,14 +124,15 @@ final class TypedTablesTest {
     }
 
     @Test
-    void shouldNameTheRemedyWhenNoWrapperLeadsToATableOfCairn() {
+    void shouldWorkWhenNoWrapperLeadsToATableOfCairn() {
         final KeyValueTable table = wrap(KeyValueTable.class, cairn);
         final KeyValueStore store = (KeyValueStore)Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {KeyValueStore.class},
             (proxy, method, arguments) -> "table".equals(method.getName()) && arguments.length == 1 ? table :
                 method.isDefault() ? InvocationHandler.invokeDefault(proxy, method, arguments) : method.invoke(cairn, arguments));
 
-        final String message = assertThrows(IllegalArgumentException.class, () -> open(store)).getMessage();
-        assertTrue(message.contains("forward its method call"), message);
+        store.table(KeyValueStore.DEFAULT_TABLE, KeyCodec.LONG, Codec.STRING).put(1L, "ada");
+        assertTrue(called.contains("putAsync"), called::toString);
+        assertEquals("ada", new TypedTable<>(table, KeyCodec.LONG, Codec.STRING).asMap().get(1L));
     }
 
     @Test

@@ -7,12 +7,12 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.TypedTable;
 
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.ServiceLoader;
 import java.util.concurrent.ConcurrentNavigableMap;
 
 /**
- * The parts of typed tables that {@code io.cairn.engine.table} implements. Every table of Cairn supplies them, so no class is loaded by name or
- * registered. The methods are those of {@link TypedTable}, unless they say otherwise. Thread-safe.
+ * The parts of typed tables that {@code io.cairn.engine.table} implements. Every table of Cairn supplies them. The methods are those of
+ * {@link TypedTable}, unless they say otherwise. Thread-safe.
  */
 public interface TypedTables {
     /** A table that Cairn implements. */
@@ -24,19 +24,18 @@ public interface TypedTables {
     record Opened<K, V>(TypedRows<K, V> rows, TableIndexes<K, V> indexes) {
     }
 
-    /** A wrapper leads to a table of Cairn through {@link KeyValueTable#call}, or else through the tables that its store opens. */
+    /** An application's wrapper may hide Cairn's table completely, so it gets the implementation as a service. */
     static TypedTables of(final KeyValueTable table) {
-        if (unwrap(table) instanceof Source source) {
-            return source.typedTables();
-        }
-        if (unwrap(table.store().table(KeyValueStore.DEFAULT_TABLE)) instanceof Source source) {
-            return source.typedTables();
-        }
-        throw new IllegalArgumentException("table '" + table.name() + "' is a wrapper that hides Cairn's table; forward its method call");
+        return table instanceof Source source ? source.typedTables() : Service.INSTANCE;
     }
 
-    private static KeyValueTable unwrap(final KeyValueTable table) {
-        return table instanceof Source ? table : table.call(CompletableFuture::completedFuture);
+    /** Loads the service when the first wrapper needs it. */
+    final class Service {
+        private static final TypedTables INSTANCE = ServiceLoader.load(TypedTables.class, TypedTables.class.getClassLoader()).findFirst().orElseThrow(
+            () -> new IllegalStateException("Cairn's files in META-INF/services are missing; merge them when you shade its jars"));
+
+        private Service() {
+        }
     }
 
     /** Implements {@link KeyValueStore#table(String, KeyCodec, Codec, List)}. */
