@@ -77,7 +77,7 @@ final class PeersCommand extends DirectoryCommand {
         description = "Time of each recorded phase (default: 1s; 300ms with --quick).")
     private Long durationNs;
 
-    @Option(names = "--jvm-warm-up", paramLabel = "TIME", converter = Converters.DurationNs.class,
+    @Option(names = {"--jvm-warm-up", "--jvm-warmup"}, paramLabel = "TIME", converter = Converters.DurationNs.class,
         description = "cluster: time of unrecorded load on a new JVM, while it compiles; deployed: time of the cold phase "
             + "(default: 30s; 3s with --quick).")
     private Long compileNs;
