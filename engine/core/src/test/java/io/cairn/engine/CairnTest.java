@@ -74,8 +74,8 @@ final class CairnTest {
     /** The interface's own version of these throws, or loses a guarantee. */
     @Test
     void shouldPassOnEverythingThatTheStoreImplementsItself() throws NoSuchMethodException {
-        // The defaults of these are constants, or reach the store's table through call().
-        final Set<String> sufficientDefaults = Set.of("name", "id", "store", "estimateSize", "pageKeys");
+        // The defaults of these are constants, or return the store itself.
+        final Set<String> sufficientDefaults = Set.of("name", "id", "store");
         for (final Method method : KeyValueStore.class.getMethods()) {
             final Class<?> ofStore = EmbeddedKeyValueStore.class.getMethod(method.getName(), method.getParameterTypes()).getDeclaringClass();
             final Class<?> ofCairn = Cairn.class.getMethod(method.getName(), method.getParameterTypes()).getDeclaringClass();

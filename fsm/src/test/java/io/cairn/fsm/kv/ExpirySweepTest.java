@@ -90,6 +90,17 @@ final class ExpirySweepTest {
         assertEquals(10 + 1, indexRows());
     }
 
+    /** Replicas of every release must agree on this number. */
+    @Test
+    void shouldSearchExactlyTheFirst4096KeysOfARangeForTheirRows() {
+        level(fixture, 2);
+        put(fixture, 0, 0, 4_090, 0);
+        put(fixture, 0, 4_090, 4_110, DAY_MS);
+        put(fixture, 0, 5_000, 6_000, DAY_MS);
+        deleteRange(fixture, 0, 5_000);
+        assertEquals(1_000 + 14 + 1, indexRows());
+    }
+
     @Test
     @Tag("full")
     void shouldReachTheSameBytesWhenOneReplicaRestartsAtAnyEntry() {
