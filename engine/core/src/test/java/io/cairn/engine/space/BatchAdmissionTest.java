@@ -18,6 +18,7 @@ import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.ThreadedDisk;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -123,11 +124,11 @@ final class BatchAdmissionTest {
     @Tag("full")
     void shouldRefuseACommitOnlyIfItsBoundFitsNeitherTheMemoryNorTheDisk() {
         final Memory memory = new Memory();
-        final SimulatedStorageIo disk = new SimulatedStorageIo(1).countsOpenFiles(true);
-        try (Cairn store = Cairn.open(context(VolumeRig.DATA, memory).storageIo(disk).set("wal.segment.size", "4m"))) {
+        final ThreadedDisk disk = new ThreadedDisk(new SimulatedStorageIo(1).countsOpenFiles(true));
+        try (Cairn store = Cairn.open(context(VolumeRig.DATA, memory).storageIo(disk.io()).set("wal.segment.size", "4m"))) {
             load(store);
             store.engine().compact().join();
-            leaveFree(disk, 50 * MIB);
+            disk.leaveFree(VolumeRig.DATA, 50 * MIB);
             final SpaceLedger ledger = EngineInternals.positions(store.engine()).space;
             // An idle node does not measure its volume.
             Members.await(() -> store.put(VolumeRig.key(1), VALUE) > 0 && ledger.grants.growthLimit < ledger.charges.totalBytes.get() + 50 * MIB);
@@ -142,16 +143,11 @@ final class BatchAdmissionTest {
             store.write(puts(ROWS, 1, 1_000));
 
             // The bound of about 64 MiB now fits once, though not twice.
-            leaveFree(disk, 105 * MIB);
+            disk.leaveFree(VolumeRig.DATA, 105 * MIB);
             store.write(puts(0, 7, 1_000));
             assertTrue(memory.hasSpilled);
             store.engine().takeSnapshot().join();
         }
-    }
-
-    private static void leaveFree(final SimulatedStorageIo disk, final long freeBytes) {
-        disk.capacityBytes(Long.MAX_VALUE / 4);
-        disk.capacityBytes(Long.MAX_VALUE / 4 - disk.usableSpaceBytes(VolumeRig.DATA) + freeBytes);
     }
 
     @Test

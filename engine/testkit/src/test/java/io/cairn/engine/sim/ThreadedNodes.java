@@ -7,6 +7,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.ThreadedDisk;
 import org.agrona.CloseHelper;
 
 import java.io.IOException;

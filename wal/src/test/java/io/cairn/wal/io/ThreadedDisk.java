@@ -1,32 +1,26 @@
-package io.cairn.engine.sim;
-
-import io.cairn.wal.io.DirectoryLock;
-import io.cairn.wal.io.MappedRegion;
-import io.cairn.wal.io.SimulatedStorageIo;
-import io.cairn.wal.io.StorageException;
-import io.cairn.wal.io.StorageFile;
-import io.cairn.wal.io.StorageIo;
+package io.cairn.wal.io;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** A simulated disk for an engine with real threads. Its operations take turns, and an fsync takes long enough for commits to overlap. */
-final class ThreadedDisk implements AutoCloseable {
+public final class ThreadedDisk implements AutoCloseable {
     private static final long FSYNC_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long CAPACITY_BYTES = 1L << 40;
     private static final Set<Class<?>> HANDLES = Set.of(StorageFile.class, MappedRegion.class, DirectoryLock.class);
 
     private final SimulatedStorageIo disk;
 
-    ThreadedDisk(final SimulatedStorageIo disk) {
+    public ThreadedDisk(final SimulatedStorageIo disk) {
         this.disk = disk;
     }
 
-    StorageIo io() {
+    public StorageIo io() {
         return guard(StorageIo.class, disk);
     }
 
@@ -46,12 +40,18 @@ final class ThreadedDisk implements AutoCloseable {
         }));
     }
 
-    synchronized void setFull(final boolean isFull) {
+    public synchronized void setFull(final boolean isFull) {
         disk.capacityBytes(isFull ? 0 : CAPACITY_BYTES);
     }
 
+    /** Shrinks or grows the volume, so that this much is free. */
+    public synchronized void leaveFree(final Path dir, final long freeBytes) {
+        disk.capacityBytes(CAPACITY_BYTES);
+        disk.capacityBytes(CAPACITY_BYTES - disk.usableSpaceBytes(dir) + freeBytes);
+    }
+
     /** Returns what a power loss or a killed process leaves now. Every later change to this disk fails, which stops its engine. */
-    synchronized ThreadedDisk crash(final SplittableRandom random) {
+    public synchronized ThreadedDisk crash(final SplittableRandom random) {
         final SimulatedStorageIo image = random.nextInt(3) == 0 ? disk.afterProcessCrash() : disk.afterPowerLoss(random.nextLong());
         disk.faults((number, operation, path) -> operation.isChanging() ? StorageException.Kind.IO : null);
         return new ThreadedDisk(image);
