@@ -28,10 +28,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -142,7 +144,8 @@ final class RollingUpgradeTest {
 
         assertTrue(restartBehindTheLog(2, current, 0).snapshotsInstalled() > 0, "files from the old program to the new one");
         assertTrue(restartBehindTheLog(1, released, 2).snapshotsInstalled() > 0, "files from the new program to the old one");
-        assertTrue(restartBehindTheLog(0, current, SENDER_OF_INCREMENTS).incrementsInstalled() > 0, "an increment from the old program");
+        assertTrue(restartBehindTheLog(0, current, SENDER_OF_INCREMENTS).incrementsInstalled() > 0,
+            () -> "an increment from the old program" + logs());
         for (int id = 0; id < MEMBERS; id++) {
             snapshot(id);
             assertTrue(status(id).configuration().featureLevel() <= FeatureLevel.ADMITTED_TIMERS, "a level that member 1 does not know");
@@ -219,8 +222,11 @@ final class RollingUpgradeTest {
         return bytes("order/" + (1_000_000 + i));
     }
 
+    /** The first values are the longest, and none compress, so that the state stays larger than an increment however long a step takes. */
     private static byte[] value(final int i) {
-        return bytes(("{\"order\":" + i + ",\"state\":\"open\"}").repeat(12));
+        final byte[] noise = new byte[i < FIRST_WRITES ? 300 : 12];
+        new SplittableRandom(i).nextBytes(noise);
+        return Base64.getEncoder().encode(noise);
     }
 
     /** The counter shows a write that was applied twice. */
