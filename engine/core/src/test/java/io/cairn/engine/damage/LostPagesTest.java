@@ -15,6 +15,7 @@ import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.lease.Lease;
 import io.cairn.engine.lease.Leases;
 import io.cairn.fsm.ApplyStatus;
@@ -285,7 +286,12 @@ final class LostPagesTest {
             IntStream.range(0, 2 * ROWS).forEach(i -> store.get(key(i / 2)));
             damage.hitRoot(dir, "$sessions");
             assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> nextSerial(store, "billing")).status());
-            assertFalse(isAnswered(() -> nextSerial(store, "billing")));
+            // The outcome stays unknown until the Sequencer has learnt of the loss, and refuses the opening before it is logged.
+            Members.await(() -> {
+                final int status = assertThrows(KeyValueException.class, () -> nextSerial(store, "billing")).status();
+                assertTrue(status == ReplyStatus.UNKNOWN || status == ReplyStatus.DAMAGED, ReplyStatus.name(status));
+                return status == ReplyStatus.DAMAGED;
+            });
         }
     }
 
