@@ -53,9 +53,17 @@ public final class WorkloadFile {
         }
     }
 
-    /** Returns the built-in workload with the given name from {@link #BUILT_IN}. */
+    /**
+     * Returns the built-in workload with the given name from {@link #BUILT_IN}. It does without the engine's reader of files, which is internal,
+     * because a worker may run on another build of the engine.
+     */
     public static Workload builtIn(final String name) {
-        return parse(name, builtInText(name));
+        Workload workload = new Workload(name);
+        for (final String line : builtInText(name).replaceAll(" *#.*", "").lines().filter(each -> !each.isBlank()).toList()) {
+            final String[] setting = line.split(" = ", 2);
+            workload = workload.withSetting(setting[0], setting[1]);
+        }
+        return workload;
     }
 
     /** Returns the description of a built-in workload, which is the comment on its first line. */
@@ -63,7 +71,7 @@ public final class WorkloadFile {
         return builtInText(name).lines().findFirst().orElseThrow().substring(1).strip();
     }
 
-    private static String builtInText(final String name) {
+    static String builtInText(final String name) {
         try (InputStream text = WorkloadFile.class.getResourceAsStream(name + ".workload")) {
             return new String(text.readAllBytes(), StandardCharsets.UTF_8);
         } catch (final IOException ex) {

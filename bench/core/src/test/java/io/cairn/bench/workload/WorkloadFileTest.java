@@ -179,6 +179,7 @@ final class WorkloadFileTest {
         for (final String name : WorkloadFile.BUILT_IN) {
             final Workload workload = WorkloadFile.read(name);
             assertTrue(!WorkloadFile.SERVICE.contains(name) || workload.valueSizes() == ValueSizes.SERVICE, name);
+            assertEquals(text(workload), text(WorkloadFile.parse(name, WorkloadFile.builtInText(name))));
             assertEquals(text(workload), text(WorkloadFile.parse(name, text(workload))));
         }
     }
