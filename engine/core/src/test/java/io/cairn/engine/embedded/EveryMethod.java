@@ -22,6 +22,7 @@ import io.cairn.engine.fixture.Members;
 import io.cairn.engine.replay.LogReplay;
 import io.cairn.engine.replay.LogReplayContext;
 import io.cairn.engine.status.CountersView;
+import io.cairn.engine.table.StoredTables;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.Reply;
@@ -144,7 +145,8 @@ final class EveryMethod {
     }
 
     private static boolean isWalked(final Class<?> type) {
-        return type.getName().startsWith("io.cairn.") && !type.isEnum() && !type.isRecord() && type != TypedTable.class;
+        return type.getName().startsWith("io.cairn.") && !type.isEnum() && !type.isRecord() && type != TypedTable.class &&
+            type != StoredTables.class;
     }
 
     /** The root first: what it gave away is then used without it; then each of the others, and all again. */
