@@ -3,6 +3,7 @@ package io.cairn.fsm;
 import io.cairn.fsm.census.RangeSize;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.CountDecoder;
+import io.cairn.fsm.codec.CountRangeDecoder;
 import io.cairn.fsm.codec.EstimateSizeDecoder;
 import io.cairn.fsm.codec.GetDecoder;
 import io.cairn.fsm.codec.GetManyDecoder;
@@ -16,6 +17,7 @@ import io.cairn.fsm.command.BatchReader;
 import io.cairn.fsm.command.CommandReader;
 import io.cairn.fsm.command.StoredValue;
 import io.cairn.fsm.kv.Conditions;
+import io.cairn.fsm.kv.KeyCounter;
 import io.cairn.fsm.kv.LeaseQueries;
 import io.cairn.fsm.kv.ReadTable;
 import io.cairn.fsm.kv.ReadTableSource;
@@ -46,8 +48,8 @@ final class KeyValueQueries {
     void query(final DirectBuffer request, final int offset, final int length, final long logTimeMs, final Reply reply) {
         final int templateId = reader.read(request, offset, length, Limits.VALUE_BYTES_CAP);
         switch (templateId) {
-            case GetDecoder.TEMPLATE_ID, GetManyDecoder.TEMPLATE_ID, CountDecoder.TEMPLATE_ID, EstimateSizeDecoder.TEMPLATE_ID,
-                ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID -> queryTable(templateId, logTimeMs, reply);
+            case GetDecoder.TEMPLATE_ID, GetManyDecoder.TEMPLATE_ID, CountDecoder.TEMPLATE_ID, CountRangeDecoder.TEMPLATE_ID,
+                EstimateSizeDecoder.TEMPLATE_ID, ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID -> queryTable(templateId, logTimeMs, reply);
             case BatchDecoder.TEMPLATE_ID -> checkConditions(reader.batch(), logTimeMs, reply);
             case ListLeasesDecoder.TEMPLATE_ID -> LeaseQueries.list(tables, reader.lease().leaseId(), reader.lease().number(), reply);
             case LeaseKeysDecoder.TEMPLATE_ID -> LeaseQueries.keys(tables, reader.lease().leaseId(), reader.lease().number(), reply);
@@ -92,7 +94,7 @@ final class KeyValueQueries {
         switch (templateId) {
             case GetDecoder.TEMPLATE_ID -> get(table, logTimeMs, reply);
             case GetManyDecoder.TEMPLATE_ID -> getMany(table, logTimeMs, reply);
-            case CountDecoder.TEMPLATE_ID -> count(logTimeMs, reply);
+            case CountDecoder.TEMPLATE_ID, CountRangeDecoder.TEMPLATE_ID -> count(logTimeMs, reply);
             case EstimateSizeDecoder.TEMPLATE_ID -> estimateSize(table, reply);
             default -> scan(table, logTimeMs, templateId == ScanDecoder.TEMPLATE_ID, reply);
         }
@@ -121,7 +123,7 @@ final class KeyValueQueries {
     }
 
     private void count(final long logTimeMs, final Reply reply) {
-        final long count = tables.keyCount(reader.tableId(), logTimeMs, reader.number());
+        final long count = KeyCounter.count(tables, reader.tableId(), reader.key(), reader.second(), logTimeMs, reader.number());
         if (count < 0) {
             reply.only(ApplyStatus.NOT_MATCHED);
         } else if (!reply.appendLong(count)) {

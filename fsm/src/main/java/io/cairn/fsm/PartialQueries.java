@@ -2,6 +2,7 @@ package io.cairn.fsm;
 
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.CountDecoder;
+import io.cairn.fsm.codec.CountRangeDecoder;
 import io.cairn.fsm.codec.EstimateSizeDecoder;
 import io.cairn.fsm.codec.GetDecoder;
 import io.cairn.fsm.codec.GetManyDecoder;
@@ -41,8 +42,8 @@ final class PartialQueries {
     void query(final DirectBuffer request, final int offset, final int length, final long timeMs, final Reply reply) {
         final int templateId = reader.read(request, offset, length, Limits.VALUE_BYTES_CAP);
         switch (templateId) {
-            case GetDecoder.TEMPLATE_ID, GetManyDecoder.TEMPLATE_ID, CountDecoder.TEMPLATE_ID, EstimateSizeDecoder.TEMPLATE_ID,
-                ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID -> queryTable(templateId, timeMs, reply);
+            case GetDecoder.TEMPLATE_ID, GetManyDecoder.TEMPLATE_ID, CountDecoder.TEMPLATE_ID, CountRangeDecoder.TEMPLATE_ID,
+                EstimateSizeDecoder.TEMPLATE_ID, ScanDecoder.TEMPLATE_ID, ScanKeysDecoder.TEMPLATE_ID -> queryTable(templateId, timeMs, reply);
             case ListLeasesDecoder.TEMPLATE_ID, LeaseKeysDecoder.TEMPLATE_ID -> throw unavailable("leases");
             case BatchDecoder.TEMPLATE_ID -> throw unavailable("the rows of conditions");
             default -> overlayQueries.query(request, offset, length, timeMs, reply);
@@ -73,17 +74,17 @@ final class PartialQueries {
                 }
             }
             case GetManyDecoder.TEMPLATE_ID -> getMany(timeMs, reply);
-            case CountDecoder.TEMPLATE_ID -> {
-                final long recorded = rows.recordedCount(reader.tableId());
+            case CountDecoder.TEMPLATE_ID, CountRangeDecoder.TEMPLATE_ID -> {
+                final long recorded = reader.key().isEmpty() && reader.second().isEmpty() ? rows.recordedCount(reader.tableId()) : -1;
                 final boolean isLimited = reader.number() != Long.MAX_VALUE;
                 if (recorded < 0 && isLimited) {
                     reply.only(ApplyStatus.NOT_MATCHED);
                 } else {
-                    reply.appendLong(recorded >= 0 ? recorded : measure(KeySpan.ALL, timeMs).count);
+                    reply.appendLong(recorded >= 0 ? recorded : measure(timeMs).count);
                 }
             }
             case EstimateSizeDecoder.TEMPLATE_ID -> {
-                final Size size = measure(KeySpan.between(reader.key().toArray(), reader.second().toArray()), timeMs);
+                final Size size = measure(timeMs);
                 reply.appendLong(size.count);
                 reply.appendLong(size.bytes);
             }
@@ -119,9 +120,9 @@ final class PartialQueries {
         page.finish();
     }
 
-    private Size measure(final KeySpan range, final long timeMs) {
+    private Size measure(final long timeMs) {
         final Size size = new Size();
-        rows.visit(reader.tableId(), range, false, timeMs, size);
+        rows.visit(reader.tableId(), KeySpan.between(reader.key().toArray(), reader.second().toArray()), false, timeMs, size);
         return size;
     }
 

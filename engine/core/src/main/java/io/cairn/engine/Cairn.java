@@ -377,7 +377,17 @@ public final class Cairn implements KeyValueStore {
 
     @Override
     public CompletableFuture<Long> countAsync() {
-        return store.countAsync();
+        return countAsync(KeyRange.all());
+    }
+
+    @Override
+    public CompletableFuture<Long> countAsync(final KeyRange range) {
+        return store.countAsync(range);
+    }
+
+    @Override
+    public boolean containsKey(final byte[] key) {
+        return store.containsKey(key);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.cairn.fsm.census.BatchCensus;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.CompareAndSetDecoder;
 import io.cairn.fsm.codec.CountDecoder;
+import io.cairn.fsm.codec.CountRangeDecoder;
 import io.cairn.fsm.codec.CreateTableDecoder;
 import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
@@ -212,6 +213,7 @@ public final class CommandReader {
             case ListTablesDecoder.TEMPLATE_ID -> blockLength < ListTablesDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : listTables(buffer, block);
             case GetManyDecoder.TEMPLATE_ID -> blockLength < GetManyDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : getMany(buffer, block);
             case CountDecoder.TEMPLATE_ID -> blockLength < CountDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : count(buffer, block);
+            case CountRangeDecoder.TEMPLATE_ID -> blockLength < CountRangeDecoder.BLOCK_LENGTH ? ApplyStatus.MALFORMED : countRange(buffer, block);
             default -> lease.read(templateId, buffer, block, blockLength);
         };
     }
@@ -250,10 +252,7 @@ public final class CommandReader {
     private int deleteRange(final DirectBuffer buffer, final int block) {
         tableId = buffer.getInt(block + DeleteRangeDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
         number = buffer.getInt(block + DeleteRangeDecoder.keysMaxEncodingOffset(), LITTLE_ENDIAN);
-        if (number < 0 || !reader.next(key) || !reader.next(second)) {
-            return ApplyStatus.MALFORMED;
-        }
-        return Math.min(checkBound(key), checkBound(second));
+        return number < 0 ? ApplyStatus.MALFORMED : bounds();
     }
 
     private int batch(final DirectBuffer buffer, final int valueBytesMax) {
@@ -297,11 +296,23 @@ public final class CommandReader {
         tableId = buffer.getInt(block + CountDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
         final int limit = reader.block(Integer.BYTES);
         number = limit < 0 ? Long.MAX_VALUE : Integer.toUnsignedLong(buffer.getInt(limit, LITTLE_ENDIAN));
+        key.wrap(buffer, block, 0);
+        second.wrap(buffer, block, 0);
         return ApplyStatus.OK;
+    }
+
+    private int countRange(final DirectBuffer buffer, final int block) {
+        tableId = buffer.getInt(block + CountRangeDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
+        number = buffer.getLong(block + CountRangeDecoder.workMaxEncodingOffset(), LITTLE_ENDIAN);
+        return number < 0 ? ApplyStatus.MALFORMED : bounds();
     }
 
     private int estimateSize(final DirectBuffer buffer, final int block) {
         tableId = buffer.getInt(block + EstimateSizeDecoder.tableIdEncodingOffset(), LITTLE_ENDIAN);
+        return bounds();
+    }
+
+    private int bounds() {
         return reader.next(key) && reader.next(second) ? Math.min(checkBound(key), checkBound(second)) : ApplyStatus.MALFORMED;
     }
 

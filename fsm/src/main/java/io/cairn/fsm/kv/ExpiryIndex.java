@@ -11,7 +11,6 @@ import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.page.ValueView;
 import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.DirectBuffer;
-import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
@@ -40,10 +39,10 @@ public final class ExpiryIndex {
     private final BTree rows;
     private final BTreeCursor cursor;
     private final ExpirySweep sweep;
+    private final ExpiredKeys expired;
     private final ValueView view = new ValueView();
     private final UnsafeBuffer rowKey = new UnsafeBuffer(new byte[ROW_KEY_LENGTH]);
     private final UnsafeBuffer row = new UnsafeBuffer(new byte[Integer.BYTES + Limits.KEY_BYTES_MAX]);
-    private final Bytes rowValue = new Bytes();
     /** A lower bound on the earliest expiry time in the index. */
     private long nextMs;
     /** The key of the row that was added last. No row with that time has a higher id. Only saves a lookup. */
@@ -55,6 +54,7 @@ public final class ExpiryIndex {
         rows = existing == null ? tables.create(UserTables.EXPIRIES_TABLE_NAME) : existing;
         cursor = rows.cursor();
         sweep = new ExpirySweep(rows);
+        expired = new ExpiredKeys(cursor);
         nextMs = firstMs();
     }
 
@@ -96,23 +96,7 @@ public final class ExpiryIndex {
      * @return the count, or -1 if more than {@code dueMax} rows of all tables are due.
      */
     static long countExpired(final BTreeCursor index, final int treeId, final ReadTable table, final long timestampMs, final long dueMax) {
-        final ExpandableArrayBuffer row = new ExpandableArrayBuffer();
-        final ValueView value = new ValueView();
-        long count = 0;
-        long visited = 0;
-        for (boolean isOn = index.seekFirst(); isOn && index.key().getLong(0, BIG_ENDIAN) <= timestampMs; isOn = index.next()) {
-            if (++visited > dueMax) {
-                return -1;
-            }
-            final long expiryId = index.key().getLong(Long.BYTES, BIG_ENDIAN);
-            row.checkLimit(index.valueLength());
-            final int keyLength = index.copyValue(row, 0, row.capacity()) - Integer.BYTES;
-            if (row.getInt(0, LITTLE_ENDIAN) == treeId && table.find(row, Integer.BYTES, keyLength, value) &&
-                StoredValue.isExpired(value.head(), 0, timestampMs) && StoredValue.expiryId(value.head(), 0) == expiryId) {
-                count++;
-            }
-        }
-        return count;
+        return new ExpiredKeys(index).count(treeId, table, new Bytes(), new Bytes(), timestampMs, dueMax);
     }
 
     /**
@@ -122,28 +106,7 @@ public final class ExpiryIndex {
      * @return the count, or -1 if so many rows are due that scanning the range itself may be cheaper.
      */
     long countExpired(final BTree tree, final Bytes from, final Bytes to, final long timestampMs) {
-        long count = 0;
-        int visited = 0;
-        boolean isOn = isDue(timestampMs) && cursor.seekFirst();
-        for (; isOn && cursor.key().getLong(0, BIG_ENDIAN) <= timestampMs; isOn = cursor.next()) {
-            if (++visited > DUE_ROWS_PER_COUNT_MAX) {
-                return -1;
-            }
-            final long expiryId = cursor.key().getLong(Long.BYTES, BIG_ENDIAN);
-            rowValue.wrap(row, Integer.BYTES, cursor.copyValue(row, 0, row.capacity()) - Integer.BYTES);
-            final boolean isInside = row.getInt(0, LITTLE_ENDIAN) == tree.tableId() && isInRange(rowValue, from, to);
-            if (!isInside || !tree.find(row, Integer.BYTES, rowValue.length(), view)) {
-                continue;
-            }
-            if (StoredValue.isExpired(view.head(), 0, timestampMs) && StoredValue.expiryId(view.head(), 0) == expiryId) {
-                count++;
-            }
-        }
-        return count;
-    }
-
-    private static boolean isInRange(final Bytes key, final Bytes from, final Bytes to) {
-        return key.compareTo(from) >= 0 && (to.isEmpty() || key.compareTo(to) < 0);
+        return isDue(timestampMs) ? expired.count(tree.tableId(), new ReadTable(tree), from, to, timestampMs, DUE_ROWS_PER_COUNT_MAX) : 0;
     }
 
     /**

@@ -48,6 +48,11 @@ public final class PinnedTables implements ReadTableSource {
     }
 
     @Override
+    public int treeIdOfTable(final int tableId) {
+        return tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTableId : tableId;
+    }
+
+    @Override
     public int userTableId(final String name) {
         if (UserTables.DEFAULT_TABLE_NAME.equals(name)) {
             return KeyValueCommands.DEFAULT_TABLE;

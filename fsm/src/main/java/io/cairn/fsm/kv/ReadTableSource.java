@@ -17,6 +17,9 @@ public interface ReadTableSource {
     /** Returns the id that commands use for a tree id of the expiry index. They differ only for the default table. */
     int tableIdOfTree(int treeId);
 
+    /** The inverse of {@link #tableIdOfTree}. */
+    int treeIdOfTable(int tableId);
+
     /** Returns the id of the named user table, or -1 if it does not exist. */
     int userTableId(String name);
 

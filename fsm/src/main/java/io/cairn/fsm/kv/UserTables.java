@@ -82,6 +82,11 @@ public final class UserTables implements ReadTableSource {
     }
 
     @Override
+    public int treeIdOfTable(final int tableId) {
+        return tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTable.live.tableId() : tableId;
+    }
+
+    @Override
     public int userTableId(final String name) {
         if (DEFAULT_TABLE_NAME.equals(name)) {
             return KeyValueCommands.DEFAULT_TABLE;

@@ -62,6 +62,17 @@ public final class BTreeCursor {
         return new SizeEstimator(arena, from, to, headerLength).estimate(root.pageId);
     }
 
+    /**
+     * Counts the entries from an inclusive to an exclusive bound. The cursor does not move. An empty bound leaves that end open.
+     *
+     * @return -1 if more than {@code extraPagesMax} pages would be read below branches that have no entry count, as in page format 1.
+     * @hidden
+     */
+    public long count(final DirectBuffer from, final DirectBuffer to, final long extraPagesMax) {
+        root.checkReadable();
+        return new RangeCounter(arena, extraPagesMax).count(root.pageId, KeyBuffer.ofBound(arena, from), KeyBuffer.ofBound(arena, to));
+    }
+
     /** Moves to the first entry. Returns false if the tree is empty. */
     public boolean seekFirst() {
         return seekEdge(false);

@@ -40,6 +40,16 @@ final class KeyBuffer {
         }
     }
 
+    /** Returns a copy of a range's bound, or null if it is empty. */
+    static KeyBuffer ofBound(final PageArena arena, final DirectBuffer key) {
+        if (key.capacity() == 0) {
+            return null;
+        }
+        final KeyBuffer bound = new KeyBuffer(arena);
+        bound.load(key, 0, key.capacity());
+        return bound;
+    }
+
     void load(final DirectBuffer source, final int offset, final int keyLength) {
         if (keyLength < 0 || keyLength > shortLengthMax) {
             reserve(keyLength);

@@ -52,18 +52,9 @@ final class SizeEstimator {
 
     SizeEstimator(final PageArena arena, final DirectBuffer from, final DirectBuffer to, final ToIntFunction<DirectBuffer> headerLength) {
         this.arena = arena;
-        this.from = bound(arena, from);
-        this.to = bound(arena, to);
+        this.from = KeyBuffer.ofBound(arena, from);
+        this.to = KeyBuffer.ofBound(arena, to);
         this.headerLength = headerLength;
-    }
-
-    private static KeyBuffer bound(final PageArena arena, final DirectBuffer key) {
-        if (key.capacity() == 0) {
-            return null;
-        }
-        final KeyBuffer bound = new KeyBuffer(arena);
-        bound.load(key, 0, key.capacity());
-        return bound;
     }
 
     RangeSize estimate(final int rootPageId) {

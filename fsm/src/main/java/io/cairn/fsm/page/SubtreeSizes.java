@@ -1,8 +1,8 @@
 package io.cairn.fsm.page;
 
 /**
- * Maintains the number of entries in each branch's subtree, which lets a range be deleted without reading its leaves. The count is stored in the
- * branch's header. A count of 0 means unknown, as in every non-root branch of format version 1.
+ * Maintains the number of entries in each branch's subtree, which lets a range be counted or deleted without reading its leaves. The count is
+ * stored in the branch's header. A count of 0 means unknown, as in every non-root branch of format version 1.
  */
 final class SubtreeSizes {
     private SubtreeSizes() {

@@ -151,6 +151,12 @@
   <sbe:message name="Count" id="37" description="Number of keys of a table that have not expired">
     <field name="tableId" id="1" type="int32"/>
   </sbe:message>
+  <sbe:message name="CountRange" id="42" description="Number of keys of a range that have not expired; an empty bound admits all">
+    <field name="tableId" id="1" type="int32"/>
+    <field name="workMax" id="2" type="int64" description="Most keys to check for expiry, and most pages to read for want of entry counts"/>
+    <data name="fromKey" id="3" type="varDataEncoding"/>
+    <data name="toKey" id="4" type="varDataEncoding"/>
+  </sbe:message>
   <sbe:message name="EstimateSize" id="38" description="Rows and bytes of a range, from a sample of its pages; an empty bound admits all">
     <field name="tableId" id="1" type="int32"/>
     <data name="fromKey" id="2" type="varDataEncoding"/>

@@ -86,12 +86,17 @@ public interface KeyValueTable {
      */
     int id();
 
-    /**
-     * Returns the exact number of keys in one state, excluding expired ones. If many expired keys are not evicted yet, they are looked up on a
-     * pinned version.
-     */
+    /** Counts the keys of the whole table, like {@link #count(KeyRange)}. */
     default long count() {
         return call(KeyValueTable::countAsync);
+    }
+
+    /**
+     * Returns the number of rows that a {@linkplain #scan(KeyRange) scan} of a range would return, from one state. It reads only the pages along the
+     * two ends of the range, and looks up the expired keys that are not evicted yet. The range's limit caps the result.
+     */
+    default long count(final KeyRange range) {
+        return call(table -> table.countAsync(range));
     }
 
     /** Estimates the size of the whole table, like {@link #estimateSize(KeyRange)}. */
@@ -108,8 +113,13 @@ public interface KeyValueTable {
     /** Returns the store through which this table was opened. */
     KeyValueStore store();
 
-    /** Asynchronous form of {@link #count}. */
+    /** Asynchronous form of {@link #count()}. */
     CompletableFuture<Long> countAsync();
+
+    /** Asynchronous form of {@link #count(KeyRange)}. */
+    default CompletableFuture<Long> countAsync(final KeyRange range) {
+        return range == KeyRange.all() ? countAsync() : scanAsync(range).thenApply(rows -> (long)rows.size());
+    }
 
     /**
      * Sets the value of a key, and returns once the write is committed with the configured durability.
@@ -184,6 +194,11 @@ public interface KeyValueTable {
     /** Returns the value of a key, or null if the key is absent. */
     default byte[] get(final byte[] key) {
         return call(table -> table.getAsync(key));
+    }
+
+    /** Returns true if the key exists. Its value is neither copied nor sent. */
+    default boolean containsKey(final byte[] key) {
+        return get(key) != null;
     }
 
     /**

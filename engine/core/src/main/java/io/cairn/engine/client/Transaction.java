@@ -55,6 +55,12 @@ public interface Transaction {
     List<Entry> scan(KeyRange range);
 
     /**
+     * Returns the number of rows that {@link #scan} would return, like {@link KeyValueTable#count(KeyRange)}. The transaction conflicts if the number
+     * of stored keys in the range changes, even beyond its limit. The keys in the range that the transaction has written so far count as read.
+     */
+    long count(KeyRange range);
+
+    /**
      * Returns an iterator that reads a range on demand. It sees the transaction's writes ahead of its position, also those made while it is open.
      * The transaction conflicts with a change to the rows that {@code hasNext} or {@code next} has reached, including their expiry, and with an
      * insertion among them. Once the iterator has reached its end, that includes the rest of the range. A later row causes no conflict, even if it

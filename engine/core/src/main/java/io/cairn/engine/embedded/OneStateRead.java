@@ -40,13 +40,17 @@ final class OneStateRead {
         this.query = query;
     }
 
-    /** Like a single query, the future fails with the cause itself. */
     static CompletableFuture<List<Row>> read(final EmbeddedTable table, final RowsQuery query) {
         final OneStateRead read = new OneStateRead(table, query);
-        final CompletableFuture<List<Row>> result = new CompletableFuture<>();
-        query.firstPart(table, read.span).thenCompose(read::continueAfter).whenComplete((rows, failure) -> {
+        return unwrapped(query.firstPart(table, read.span).thenCompose(read::continueAfter));
+    }
+
+    /** Returns a future that fails with the cause itself, like that of a single query. */
+    static <T> CompletableFuture<T> unwrapped(final CompletableFuture<T> composed) {
+        final CompletableFuture<T> result = new CompletableFuture<>();
+        composed.whenComplete((value, failure) -> {
             if (failure == null) {
-                result.complete(rows);
+                result.complete(value);
             } else {
                 result.completeExceptionally(failure instanceof CompletionException ? failure.getCause() : failure);
             }

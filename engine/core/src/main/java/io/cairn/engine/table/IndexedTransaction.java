@@ -66,6 +66,11 @@ final class IndexedTransaction<V> implements Transaction {
     }
 
     @Override
+    public long count(final KeyRange range) {
+        return visible.count(range);
+    }
+
+    @Override
     public RowIterator iterate(final KeyRange range) {
         return visible.iterate(range);
     }

@@ -9,6 +9,7 @@ import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.attempt.AttemptTable;
 import io.cairn.engine.client.typed.PagedIterator;
+import io.cairn.engine.client.typed.QueryRefusals;
 import io.cairn.engine.client.typed.RowWrites;
 import io.cairn.engine.client.typed.TypedRows;
 import io.cairn.fsm.ApplyStatus;
@@ -157,7 +158,8 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
 
     @Override
     public boolean containsKey(final Object key) {
-        return read(encodeKey(key)) != null;
+        final byte[] bytes = encodeKey(key);
+        return canHold(bytes) && table.raw().containsKey(bytes);
     }
 
     boolean contains(final Object key, final Object value) {
@@ -181,8 +183,19 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
 
     @Override
     public int size() {
-        final long count = low == null && high == null ? table.raw().count() : PagedIterator.ofRows(range(), table.raw()::pageKeys).stream().count();
-        return (int)Math.min(count, Integer.MAX_VALUE);
+        return (int)Math.min(count(), Integer.MAX_VALUE);
+    }
+
+    /** A custom machine that serves scans, such as that on RocksDB, may refuse a count. */
+    private long count() {
+        try {
+            return table.raw().count(range());
+        } catch (final KeyValueException ex) {
+            if (!QueryRefusals.isUnsupported(ex)) {
+                throw ex;
+            }
+            return PagedIterator.ofRows(range(), table.raw()::pageKeys).stream().count();
+        }
     }
 
     @Override

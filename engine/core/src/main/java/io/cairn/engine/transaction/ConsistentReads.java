@@ -84,6 +84,11 @@ final class ConsistentReads implements ReadSource {
     }
 
     @Override
+    public long count(final Table table, final KeyRange range) {
+        return read(state -> state.count(table, range), count -> ReadSet.of(table, KeyBounds.of(range), count));
+    }
+
+    @Override
     public Page page(final Table table, final KeyRange range) {
         return read(state -> state.page(table, range), page -> ReadSet.of(table, range, page));
     }

@@ -30,6 +30,11 @@ record LiveReads(ReadSpan span) implements ReadSource {
     }
 
     @Override
+    public long count(final Table table, final KeyRange range) {
+        return table.count(range, span);
+    }
+
+    @Override
     public Page page(final Table table, final KeyRange range) {
         return table.page(range, span);
     }

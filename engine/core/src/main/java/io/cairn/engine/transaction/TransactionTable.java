@@ -98,13 +98,17 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     @Override
     public List<byte[]> multiGet(final List<byte[]> keys) {
-        final List<byte[]> unread =
-            keys.stream().map(key -> copy(key, "key")).filter(key -> !reads.contains(key) && !writes.contains(key)).toList();
+        readTogether(keys.stream().map(key -> copy(key, "key")).filter(key -> !writes.contains(key)).toList());
+        return Transaction.super.multiGet(keys);
+    }
+
+    /** Reads the stored rows that are not known yet with few queries. A single one is left to the read that follows. */
+    private void readTogether(final List<byte[]> keys) {
+        final List<byte[]> unread = keys.stream().filter(key -> !reads.contains(key)).toList();
         final List<Row> rows = unread.size() > 1 ? transaction.source().rows(table, unread) : List.of();
         for (int i = 0; i < rows.size(); i++) {
             reads.add(unread.get(i), rows.get(i), false);
         }
-        return Transaction.super.multiGet(keys);
     }
 
     @Override
@@ -130,6 +134,28 @@ final class TransactionTable implements Transaction, AttemptTable {
     @Override
     public List<Entry> scan(final KeyRange range) {
         return iterate(range).toEntries();
+    }
+
+    @Override
+    public long count(final KeyRange range) {
+        transaction.checkActive();
+        final KeyBounds bounds = KeyBounds.of(Objects.requireNonNull(range, "range"));
+        if (bounds.isEmpty()) {
+            return 0;
+        }
+        final List<byte[]> written = writes.keysIn(bounds);
+        readTogether(written);
+        final long stored = transaction.source().count(table, bounds.toRange(false));
+        reads.addCount(bounds, stored);
+        return withWrites(stored, written.stream().map(key -> reads.read(key, false)).toList(), written, range);
+    }
+
+    /** Corrects the number of a range's stored keys for those that the transaction has written, given the stored row or null for each. */
+    long withWrites(final long stored, final List<Row> replaced, final List<byte[]> written, final KeyRange range) {
+        final long puts = written.stream().filter(key -> writes.get(key).value() != null).count();
+        // Reads of different states may give less than zero. Their result is then discarded, but the body sees it first.
+        final long count = Math.max(0, stored - replaced.stream().filter(Objects::nonNull).count()) + puts;
+        return range.limit() == KeyRange.UNLIMITED ? count : Math.min(count, range.limit());
     }
 
     @Override

@@ -39,6 +39,11 @@ interface TransactionView extends Transaction {
     }
 
     @Override
+    default long count(final KeyRange range) {
+        return checked().count(range);
+    }
+
+    @Override
     default RowIterator iterate(final KeyRange range) {
         return checked().iterate(range);
     }

@@ -76,6 +76,18 @@ final class UncheckedTable implements TransactionView, UncheckedView<Transaction
         return readOneState(state -> iterate(range).from(state).toEntries(), own -> own.scan(range));
     }
 
+    @Override
+    public long count(final KeyRange range) {
+        return readOneState(state -> count(state, range), own -> own.count(range));
+    }
+
+    private long count(final Reads state, final KeyRange range) {
+        final KeyBounds bounds = KeyBounds.of(range);
+        final List<byte[]> written = checked.writes().keysIn(bounds);
+        final List<Row> replaced = written.isEmpty() ? List.of() : state.rows(table, written);
+        return checked.withWrites(state.count(table, bounds.toRange(false)), replaced, written, range);
+    }
+
     /** If a write comes between the parts of a read, it is repeated in a transaction of its own. */
     private <T> T readOneState(final Function<Reads, T> read, final Function<Transaction, T> readAgain) {
         transaction.checkActive();

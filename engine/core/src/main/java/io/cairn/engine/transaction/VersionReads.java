@@ -33,6 +33,11 @@ record VersionReads(Pin pinned, ReadSpan span) implements ReadSource {
     }
 
     @Override
+    public long count(final Table table, final KeyRange range) {
+        return pinned.count(table, range);
+    }
+
+    @Override
     public Page page(final Table table, final KeyRange range) {
         return pinned.page(table, range);
     }

@@ -5,6 +5,7 @@ import io.cairn.engine.client.Transaction;
 
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -70,6 +71,10 @@ final class WriteSet {
     boolean hasKeyIn(final KeyBounds bounds) {
         final byte[] first = slots.ceilingKey(bounds.low());
         return first != null && bounds.isBelowHigh(first);
+    }
+
+    List<byte[]> keysIn(final KeyBounds bounds) {
+        return slots.tailMap(bounds.low(), true).keySet().stream().takeWhile(bounds::isBelowHigh).toList();
     }
 
     /** Returns the first put within the bounds in a direction, or null. Its arrays are not copies. */

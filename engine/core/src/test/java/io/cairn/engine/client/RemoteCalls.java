@@ -51,7 +51,8 @@ final class RemoteCalls implements AutoCloseable {
             put putAsync putAll putIfAbsent putIfAbsentAsync compareAndSet compareAndSetAsync increment incrementAsync delete deleteAsync
             deleteRange deleteRangeAsync write writeAsync get getAsync getRow getRowAsync multiGet multiGetAsync scan scanAsync page pageAsync
             pageKeys scanKeys iterate count countAsync estimateSize table tableAsync createTable createTableAsync dropTable dropTableAsync tableNames
-            tableNamesAsync transaction speculativeTransaction runTransaction pin sync exportTo importFrom call getInto deleteKey""",
+            tableNamesAsync transaction speculativeTransaction runTransaction pin sync exportTo importFrom call getInto deleteKey
+            containsKey""",
             "name id store await begin bulkLoader withTimeout"),
         new Api(MachineClient.class, "command commandAsync query queryAsync", "await"),
         new Api(TypedTable.class, """

@@ -245,7 +245,8 @@ final class StoreModel {
         final List<byte[]> keys = List.of(key(), key, key(), key);
         assertEquals(keys.stream().map(this::valueOf).toList(),
             call(store, () -> store.multiGet(keys), () -> store.multiGetAsync(keys)).stream().map(StoreModel::text).toList());
-        assertEquals(rows.size(), call(store, store::count, store::countAsync));
+        assertEquals(rows.size(), call(store, () -> store.count(), () -> store.countAsync()));
+        assertEquals(rows.containsKey(text(key)), store.containsKey(key));
         assertEquals(rows.size(), store.estimateSize().rows());
         checkGetIntoBuffer(store, key);
         checkScans(store, key);
@@ -256,6 +257,7 @@ final class StoreModel {
     private void checkScans(final KeyValueTable table, final byte[] key) {
         final KeyRange range = KeyRange.all().from(key);
         final NavigableMap<String, Value> selected = rows.tailMap(text(key), true);
+        assertEquals(selected.size(), call(table, () -> table.count(range), () -> table.countAsync(range)));
         assertEquals(selected.size(), table.estimateSize(range).rows());
         assertRows(selected, call(table, () -> table.scan(range), () -> table.scanAsync(range)));
         assertRows(selected.descendingMap(), call(table, () -> table.page(range.reversed()), () -> table.pageAsync(range.reversed())).rows());

@@ -77,6 +77,11 @@ final class OvertakenReadTest {
         }
 
         @Override
+        public long count(final KeyRange range, final ReadSpan span) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public Page page(final KeyRange range, final ReadSpan span) {
             throw new UnsupportedOperationException();
         }

@@ -95,12 +95,21 @@ final class StoredRows {
                 final List<byte[]> values = store.multiGet(Arrays.stream(rows).mapToObj(StoredRows::key).toList());
                 IntStream.range(0, rows.length).forEach(i -> check(rows[i], values.get(i)));
             }
-            case 2 -> checkRange(first, end, store.scan(range).iterator());
+            case 2 -> {
+                checkRange(first, end, store.scan(range).iterator());
+                checkCount(loadedCount - first, store.count(KeyRange.between(key(first), key(loadedCount))));
+            }
             default -> {
                 try (RowIterator rows = store.iterate(range)) {
                     checkRange(first, end, rows);
                 }
             }
+        }
+    }
+
+    private static void checkCount(final long expected, final long counted) {
+        if (counted != expected) {
+            throw new AssertionError("a range of " + expected + " rows is counted as " + counted);
         }
     }
 

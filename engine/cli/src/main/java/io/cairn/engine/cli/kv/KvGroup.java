@@ -34,7 +34,7 @@ import java.util.List;
     synopsisSubcommandLabel = "COMMAND",
     footer = {
         "",
-        "Write commands create the directory. get, scan and tables only read it, also while a program has it open.",
+        "Write commands create the directory. get, scan, count and tables only read it, also while a program has it open.",
         "Keys and values are bytes; arguments are used exactly as typed. If one begins with a dash, put -- before the arguments."
     })
 public final class KvGroup extends Subcommand {
@@ -69,7 +69,13 @@ public final class KvGroup extends Subcommand {
             return KeyValueCommands.DEFAULT_TABLE;
         }
         try (KeyValueStore tables = node.keyValueStore()) {
-            return (creates ? tables.createTable(table) : tables.table(table)).id();
+            return table(tables, creates).id();
+        }
+    }
+
+    private KeyValueTable table(final KeyValueStore tables, final boolean creates) {
+        try {
+            return table == null ? tables : creates ? tables.createTable(table) : tables.table(table);
         } catch (final KeyValueException ex) {
             throw ex.status() == ApplyStatus.UNKNOWN_TABLE ? new CliFailure("no such table: " + table + "; 'cairn kv tables' lists them") : ex;
         }
@@ -152,13 +158,30 @@ public final class KvGroup extends Subcommand {
         @Option(names = "--keys-only", description = "Print the keys without their values.") final boolean isKeysOnly,
         @Option(names = "--limit", paramLabel = "N", description = "At most N rows.") final Long limit,
         @Option(names = "--reverse", description = "From the last key to the first.") final boolean reverse) {
+        final long rowsMax = rowsMax(limit);
+        final KeyRange range = keys.range(command(), format());
+        try (KvSource node = store.openSource(command(), root.console())) {
+            commands(node, false).scan(reverse ? range.reversed() : range, rowsMax, isKeysOnly);
+        }
+    }
+
+    @Command(name = "count", description = "Prints the exact number of keys, without reading them. Expired keys do not count.")
+    void count(
+        @Mixin final RangeOptions keys,
+        @Option(names = "--limit", paramLabel = "N", description = "Print at most N.") final Long limit) {
+        final long countMax = rowsMax(limit);
+        final KeyRange range = keys.range(command(), format());
+        try (KvSource node = store.openSource(command(), root.console()); KeyValueStore tables = node.keyValueStore()) {
+            final long count = Math.min(countMax, table(tables, false).count(range));
+            root.console().printLine(root.isJson() ? new Json().object().put("count", count).endObject().toString() : Long.toString(count));
+        }
+    }
+
+    private long rowsMax(final Long limit) {
         if (limit != null && limit < 1) {
             throw usageError("--limit=" + limit + " is out of bounds; it takes rows from 1");
         }
-        final KeyRange range = keys.range(command(), format());
-        try (KvSource node = store.openSource(command(), root.console())) {
-            commands(node, false).scan(reverse ? range.reversed() : range, limit == null ? Long.MAX_VALUE : limit, isKeysOnly);
-        }
+        return limit == null ? Long.MAX_VALUE : limit;
     }
 
     @Command(name = "incr", description = "Adds to a key's value, a decimal 64-bit integer (0 if the key is missing), and prints the result.")

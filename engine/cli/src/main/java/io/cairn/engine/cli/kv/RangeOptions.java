@@ -7,7 +7,7 @@ import picocli.CommandLine.ParameterException;
 
 import java.util.Arrays;
 
-/** The options that select a range of keys for {@code kv scan} and {@code kv delete}. A key must satisfy all of them. */
+/** The options that select a range of keys for {@code kv scan}, {@code kv count} and {@code kv delete}. A key must satisfy all of them. */
 final class RangeOptions {
     @Option(names = "--prefix", paramLabel = "PREFIX", description = "Only keys with this prefix.")
     private String prefix;

@@ -97,10 +97,12 @@ public final class StoreOptions {
      */
     public KvTarget open(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
         if (until != null || asOf != null) {
-            throw new ParameterException(command, pointOption() + " is for export, kv get, kv scan and kv tables with a backup as the --data-dir");
+            throw new ParameterException(
+                command, pointOption() + " is for export, kv get, kv scan, kv count and kv tables with a backup as the --data-dir");
         }
         if (salvage) {
-            throw new ParameterException(command, "--salvage is for export, kv get, kv scan and kv tables with the --data-dir of a stopped node");
+            throw new ParameterException(
+                command, "--salvage is for export, kv get, kv scan, kv count and kv tables with the --data-dir of a stopped node");
         }
         if (cluster != null) {
             return openCluster(command, console, purpose, isNamed);

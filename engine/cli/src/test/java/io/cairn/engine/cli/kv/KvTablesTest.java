@@ -24,6 +24,18 @@ final class KvTablesTest {
     }
 
     @Test
+    void shouldCountTheKeysOfARange() {
+        assertEquals(0, CliRun.withInput("a\t1\nb1\t2\nb2\t3\nc\t4\n", kv("--table rows load -")).code);
+
+        assertEquals("0\n", CliRun.success(kv("count")).out);
+        assertEquals("4\n", CliRun.success(kv("count --table rows")).out);
+        assertEquals("1\n", CliRun.success(kv("count --table rows --prefix b --from b2")).out);
+        assertEquals("{\"count\":2}", CliRun.success(kv("count --table rows --to c --limit 2 --json")).out.replaceAll("\\s", ""));
+        assertEquals("cairn: no such table: row; 'cairn kv tables' lists them", CliRun.refusal(1, kv("count --table row")));
+        assertTrue(CliRun.refusal(2, kv("count --from b --to a")).contains("give the lower key as --from"));
+    }
+
+    @Test
     void shouldUseANamedTableAndATimeToLive() {
         CliRun.success(kv("put a 1 --table logins --ttl 30m"));
         assertEquals(0, CliRun.withInput("b\t2\n", kv("--table logins load - --ttl 2h")).code);

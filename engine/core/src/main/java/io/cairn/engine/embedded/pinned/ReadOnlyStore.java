@@ -202,6 +202,11 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
         }
 
         @Override
+        public long count(final KeyRange range) {
+            return reads.count(tableId, range);
+        }
+
+        @Override
         public RowIterator iterate(final KeyRange range) {
             return new VersionRows(reads, tableId, range);
         }

@@ -104,7 +104,17 @@ public class ReadOnlyTable implements KeyValueTable, TypedTables.Source {
 
     @Override
     public final CompletableFuture<Long> countAsync() {
-        return read(reads -> reads.count(id));
+        return countAsync(KeyRange.all());
+    }
+
+    @Override
+    public final CompletableFuture<Long> countAsync(final KeyRange range) {
+        return read(reads -> reads.count(id, range));
+    }
+
+    @Override
+    public final boolean containsKey(final byte[] key) {
+        return await(read(reads -> reads.containsKey(id, key)));
     }
 
     @Override

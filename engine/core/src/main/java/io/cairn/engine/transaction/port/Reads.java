@@ -18,4 +18,7 @@ public interface Reads {
     List<Row> leadingRows(Table table, List<byte[]> keys);
 
     Page page(Table table, KeyRange range);
+
+    /** Returns the number of keys in a range that has no limit. */
+    long count(Table table, KeyRange range);
 }

@@ -24,4 +24,7 @@ public interface Table {
     List<Row> leadingRows(List<byte[]> keys, ReadSpan span);
 
     Page page(KeyRange range, ReadSpan span);
+
+    /** See {@link Reads#count}. */
+    long count(KeyRange range, ReadSpan span);
 }

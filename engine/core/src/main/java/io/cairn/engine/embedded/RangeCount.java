@@ -1,0 +1,84 @@
+package io.cairn.engine.embedded;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.typed.QueryRefusals;
+import io.cairn.engine.embedded.call.Call;
+import io.cairn.engine.embedded.call.StoreCalls.FirstReply;
+import io.cairn.engine.embedded.live.LiveReader;
+import io.cairn.engine.embedded.pinned.PinnedReads;
+import io.cairn.engine.embedded.pinned.RangeQueries;
+import io.cairn.engine.transaction.port.ReadSpan;
+import io.cairn.fsm.ApplyStatus;
+import org.agrona.ExpandableArrayBuffer;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Counts the keys of a range in one state, which it records in the span. It takes the first of these ways that works:
+ * <ol>
+ * <li>A remote table sends a query with a limit on its work, which the member answers like a get. The member declines if writes would be
+ * delayed, as when many expired keys await eviction.</li>
+ * <li>It runs the query without a limit on a pinned version.</li>
+ * <li>If there is none, as in invoker mode, it sends that query to the Applier.</li>
+ * <li>If the member or the machine does not know the query, it scans the keys.</li>
+ * </ol>
+ */
+record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
+    /** Fewer lookups than one query of a multi-get may take. */
+    private static final int REMOTE_WORK_MAX = 256;
+    private static final long NO_READ_INDEX = -1;
+
+    /** Counts for a caller that need not know the version. The size of a whole table is then usually at hand in the live state. */
+    static CompletableFuture<Long> of(final EmbeddedTable table, final KeyRange range) {
+        final LiveReader reads = RangeQueries.isUnbounded(range) && !table.isPending() ? table.calls.localReads() : null;
+        final Long live = reads == null || reads.needsReadIndex() ? null : reads.count(table.id());
+        return live != null ? table.calls.result(table.isBlocking, RangeQueries.limited(live, range)) :
+            new RangeCount(table, range, new ReadSpan()).start();
+    }
+
+    CompletableFuture<Long> start() {
+        if (!table.calls.canReadBeside(table.isBlocking)) {
+            return askApplier();
+        }
+        final CompletableFuture<FirstReply<Long>> first = table.group().isRemote() ? askMember() : table.readIndex();
+        return table.calls.readBeside(table.isBlocking, first, new RangeCount(table.blockingView, range, span)::finish, this::askApplier);
+    }
+
+    private CompletableFuture<FirstReply<Long>> askMember() {
+        return orIfUnknown(table.query(table.isPending(), request(REMOTE_WORK_MAX), (status, index, answer) ->
+            new FirstReply<>(index, status == ApplyStatus.OK ? counted(answer.number(), index) : null)),
+            () -> CompletableFuture.completedFuture(new FirstReply<>(NO_READ_INDEX, null)));
+    }
+
+    private long finish(final long readIndex) {
+        final LongSupplier leastIndex = readIndex == NO_READ_INDEX ? table::indexToPin : () -> readIndex;
+        final Long count = table.group().counting.tryReadPinned(table, leastIndex, this::readPinned);
+        return count != null ? count : table.await(askApplier());
+    }
+
+    private Long readPinned(final PinnedReads pinned) {
+        return counted(pinned.count(table.id(), range), pinned.version().index());
+    }
+
+    private CompletableFuture<Long> askApplier() {
+        return orIfUnknown(table.query(table.isPending(), request(Long.MAX_VALUE), (status, index, answer) -> counted(answer.number(), index)),
+            () -> OneStateRead.read(table, new RangeScan(range, false)).thenApply(rows -> counted(rows.size(), ReadSpan.UNKNOWN)));
+    }
+
+    private Call.Request request(final long workMax) {
+        final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
+        final int length = RangeQueries.encodeCount(query, table.id(), range, workMax);
+        return out -> out.requests().query(query, 0, length);
+    }
+
+    private Long counted(final long count, final long index) {
+        span.add(index);
+        return RangeQueries.limited(count, range);
+    }
+
+    private static <T> CompletableFuture<T> orIfUnknown(final CompletableFuture<T> reply, final Supplier<CompletableFuture<T>> otherwise) {
+        return OneStateRead.unwrapped(reply.exceptionallyCompose(failure -> QueryRefusals.isUnknown(failure) ? otherwise.get() : reply));
+    }
+}
