@@ -2,7 +2,7 @@ package io.cairn.snapshot;
 
 import io.cairn.snapshot.catalog.ManifestText;
 import io.cairn.snapshot.directory.DirectoryTree;
-import io.cairn.snapshot.directory.Publication;
+import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.format.MachineFiles;
 import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.OpenMode;
@@ -11,11 +11,13 @@ import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Hard-links the files of a chain into an empty directory, without reading them. That is safe because no published file is ever written again:
- * {@code GradualRemoval} truncates only files without a name. After a crash the caller must start over.
+ * {@code GradualRemoval} truncates only files without a name. The snapshots are not published one by one, because every fsync counts
+ * for each snapshot of a long chain. So the caller must keep readers out until the result is returned, and start over after a crash.
  */
 final class SnapshotLinks {
     private SnapshotLinks() {
@@ -23,43 +25,45 @@ final class SnapshotLinks {
 
     /**
      * @param chain oldest first, which is the order in which a running node deletes them.
+     * @param areManifestsIntact false if a manifest was read with the help of parity, so that they are all written anew.
      * @return false, with the target left empty, if the file system refuses a link, for example because the target is on another one,
      *     or if a file has the wrong length, which only a copy can repair.
      * @throws SnapshotException if a file is missing.
      */
-    static boolean link(final StorageIo io, final Path source, final List<SnapshotManifest> chain, final Path target) {
+    static boolean link(
+        final StorageIo io, final Path source, final List<SnapshotManifest> chain, final boolean areManifestsIntact, final Path target) {
+        final List<Path> directories = new ArrayList<>();
         for (final SnapshotManifest manifest : chain) {
-            final Publication publication = new Publication(io, target, manifest.name());
-            final Path machine = publication.directory().resolve(MachineFiles.DIRECTORY);
-            final boolean hasMachineFiles = !MachineFiles.of(manifest.layout()).isEmpty();
-            publication.open();
-            if (hasMachineFiles) {
-                io.createDirectories(machine);
-            }
+            final Path from = source.resolve(manifest.name());
+            final Path to = target.resolve(manifest.name());
+            final List<Path> own = MachineFiles.of(manifest.layout()).isEmpty() ? List.of(to) : List.of(to, to.resolve(MachineFiles.DIRECTORY));
+            own.forEach(io::createDirectories);
+            directories.addAll(own);
             for (final SnapshotFile file : manifest.files()) {
-                if (!link(io, source.resolve(manifest.name()).resolve(file.name()), publication.directory().resolve(file.name()), file)) {
-                    publication.discard();
+                if (!link(io, from.resolve(file.name()), to.resolve(file.name()), file)) {
                     chain.forEach(element -> DirectoryTree.delete(io, target.resolve(element.name())));
                     return false;
                 }
             }
-            linkParity(io, source.resolve(manifest.name()), publication.directory());
-            if (hasMachineFiles) {
-                io.forceDirectory(machine);
+            // A snapshot of an older release has no parity.
+            linkIfPresent(io, from, to, ParityLayout.FILE_NAME);
+            if (!areManifestsIntact || !linkIfPresent(io, from, to, SnapshotManifest.FILE_NAME)) {
+                FileBytes.writeAll(io, to.resolve(SnapshotManifest.FILE_NAME), ManifestText.renderBounded(manifest));
             }
-            publication.publish(ManifestText.renderBounded(manifest));
         }
+        directories.forEach(io::forceDirectory);
         return true;
     }
 
-    private static void linkParity(final StorageIo io, final Path from, final Path to) {
+    private static boolean linkIfPresent(final StorageIo io, final Path from, final Path to, final String name) {
         try {
-            io.link(from.resolve(ParityLayout.FILE_NAME), to.resolve(ParityLayout.FILE_NAME));
+            io.link(from.resolve(name), to.resolve(name));
+            return true;
         } catch (final StorageException e) {
-            // A snapshot of an older release has none.
             if (e.kind() != StorageException.Kind.NOT_FOUND) {
                 throw e;
             }
+            return false;
         }
     }
 

@@ -45,6 +45,8 @@ public final class SnapshotVerifier {
     private final ReadPace pace;
     /** The damage beyond the parity in snapshots that {@link #verify} has last found damaged. */
     private final Map<Path, List<SnapshotFinding>> lossesByPath = new HashMap<>();
+    /** Null unless {@link #assumeUnchanging} was called. */
+    private Map<Path, SnapshotCatalog> catalogsByPath;
 
     /** Creates a verifier that reads files through {@code io}. */
     public SnapshotVerifier(final StorageIo io) {
@@ -55,6 +57,12 @@ public final class SnapshotVerifier {
     public SnapshotVerifier(final StorageIo io, final ReadPace pace) {
         this.io = io;
         this.pace = pace;
+    }
+
+    /** Declares that nobody changes the directories, so that their manifests are read once, and not again for each snapshot of a chain. */
+    public SnapshotVerifier assumeUnchanging() {
+        catalogsByPath = new HashMap<>();
+        return this;
     }
 
     /** Returns the names of the published snapshots in a directory, oldest first, whether or not they are readable. */
@@ -334,7 +342,7 @@ public final class SnapshotVerifier {
         if (!manifest.isIncremental()) {
             return;
         }
-        SnapshotCatalog catalog = readCatalog(dir, true);
+        SnapshotCatalog catalog = catalogsByPath == null ? readCatalog(dir, true) : catalogsByPath.computeIfAbsent(dir, at -> readCatalog(at, true));
         // A running node may have published a snapshot and removed this one's oldest file while the directory was read.
         for (int i = 0; i < CATALOG_ATTEMPTS && !mayBePart && catalog.chain(manifest) == null && !catalog.isPart(manifest); i++) {
             catalog = readCatalog(dir, true);
