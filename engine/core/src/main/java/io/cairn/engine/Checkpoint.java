@@ -7,6 +7,7 @@ import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.node.backup.Retention;
 import io.cairn.engine.node.backup.source.BackupSource;
 import io.cairn.engine.node.backup.source.DirectorySource;
+import io.cairn.engine.node.backup.source.LogGrowth;
 import io.cairn.engine.node.backup.source.NodeSource;
 import io.cairn.engine.node.backup.write.CheckpointWriter;
 import io.cairn.engine.storage.BackupDirectory;
@@ -14,20 +15,23 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.CopyThrottle;
 import io.cairn.snapshot.SnapshotCopy;
+import io.cairn.snapshot.pace.ClientActivity;
 import io.cairn.wal.io.IoBudget;
 
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * Makes an independent store from a running or stopped one, for a test, a report or a rollback. {@link Cairn#open} opens the result as a single
  * node in a new history. Use {@link StorageEngine#checkpoint} for a node in this process.
  *
  * <p>On the source's file system the snapshot files are hard-linked, so a checkpoint is no protection against a bad disk, and those files free no
- * space until both stores have deleted them. On another file system they are copied. Either way they are verified, at the source's
- * {@code snapshot.rate}. If a checkpoint is interrupted, no node opens the directory until it has been repeated. Not thread-safe.
+ * space until both stores have deleted them. On another file system they are copied. Either way they are verified: at the source's
+ * {@code snapshot.rate} while it has writers, and otherwise at full speed. If a checkpoint is interrupted, no node opens the directory until it has
+ * been repeated. Not thread-safe.
  */
 public final class Checkpoint {
     private final Path directory;
@@ -55,7 +59,7 @@ public final class Checkpoint {
         return this;
     }
 
-    /** Sets whether linked files are read and verified. The default is true. Without that, a checkpoint is quick at any size, but may be damaged. */
+    /** Sets whether linked files are read and verified. The default is true. Without that, their size costs nothing, but they may be damaged. */
     public Checkpoint verify(final boolean value) {
         verifiesLinks = value;
         return this;
@@ -81,17 +85,19 @@ public final class Checkpoint {
             throw new EngineException(dir + ": there is no store here; name a data directory (to make one from a backup, restore it)");
         }
         try (DirectorySource files = new DirectorySource(settings.storageIo(), dir, settings.configuration().directory(ConfigKeys.WAL_DIR, null))) {
-            return write(settings, files.open(NodeStorage.snapshotDirectory(settings), isStaleAllowed, settings.epochClock().time()), null);
+            final BackupSource opened = files.open(NodeStorage.snapshotDirectory(settings), isStaleAllowed, settings.epochClock().time());
+            return write(settings, opened, null, new LogGrowth(files.log()));
         }
     }
 
     /** Makes a checkpoint of a node in this process, on the caller's thread. {@code budget} is the I/O budget of its log, or null. */
     Report takeFromNode(final NodeSource node, final IoBudget budget, final Runnable pause) {
-        return write(node.settings(), node.capture(isStaleAllowed, node.settings().epochClock(), LogSource.NONE, pause), budget);
+        return write(node.settings(), node.capture(isStaleAllowed, node.settings().epochClock(), LogSource.NONE, pause), budget, node.clientWork());
     }
 
-    private Report write(final NodeSettings settings, final BackupSource source, final IoBudget budget) {
-        final CopyThrottle throttle = new CopyThrottle(settings.configuration().sizeBytes(ConfigKeys.SNAPSHOT_RATE), budget, directory);
+    private Report write(final NodeSettings settings, final BackupSource source, final IoBudget budget, final LongSupplier clientWork) {
+        final long bytesPerSecond = settings.configuration().sizeBytes(ConfigKeys.SNAPSHOT_RATE);
+        final CopyThrottle throttle = new CopyThrottle(bytesPerSecond, budget, new ClientActivity(clientWork), directory);
         final List<String> warnings = new ArrayList<>();
         final BackupOptions options = new BackupOptions(
             settings.storageIo(), directory, throttle, Retention.ALL, false, isStaleAllowed, progress, settings.epochClock(), warnings::add);

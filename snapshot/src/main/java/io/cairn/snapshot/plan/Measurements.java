@@ -44,6 +44,8 @@ public final class Measurements {
 
     /** True if something waits for the snapshot in progress to end, or for deleted files to be freed. */
     public boolean isAwaited;
+    /** True if something waits for the snapshot in progress, and its rate limit protects no client. */
+    public boolean isRateNeedless;
     /** True if a snapshot may exceed its rate limit to free old page versions. */
     public boolean exceedsRateForMemory;
     /** The fraction of the cache that cannot be evicted. */

@@ -7,7 +7,8 @@ package io.cairn.snapshot.plan;
  * <p>A snapshot has one of three speeds:
  *
  * <ul>
- * <li><b>Full speed,</b> beyond {@code snapshot.rate}, while writers or a close wait for it, and while it is late in an urgent room.
+ * <li><b>Full speed,</b> beyond {@code snapshot.rate}, while writers or a close wait for it, while it is late in an urgent room, and while
+ * the rate is {@linkplain Measurements#isRateNeedless needless}.
  * <li><b>{@code snapshot.rate}</b> while anything else {@linkplain Measurements#isAwaited waits for it}, the node is idle, or the volume or the state
  * is nearly full. If it then uses a room of memory, it goes on at full speed.
  * <li>Otherwise it is <b>paced:</b> its progress follows the {@linkplain SnapshotRooms room} that is used most, and it ends when 80 % of that one is
@@ -59,7 +60,7 @@ final class SnapshotPace {
             timeRoomNs = rooms.timeRoomNs();
             measureLag(mayPace);
             final boolean delaysWriters = slowsWriters || input.lacksPages;
-            plan.isUnthrottled |= delaysWriters || isLate || lacksMemory;
+            plan.isUnthrottled |= delaysWriters || isLate || lacksMemory || input.isRateNeedless;
         }
         final boolean isPaced = mayPace && !plan.isUnthrottled;
         plan.freeWithinNs = isPaced ? (long)(COMPLETION_TARGET * timeRoomNs) : 0;

@@ -21,9 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -105,6 +107,23 @@ final class PacedSnapshotTest {
         rig.driveFor(2 * PACED_MS);
 
         assertTrue(timeMs(() -> rig.await(rig.members[0].takeSnapshot())) < UNPACED_MS_MAX);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"auto,false,true", "auto,true,false", "128m,false,false"})
+    void shouldLiftTheDefaultRateOfARequestedSnapshotWithoutWriters(final String rate, final boolean writes, final boolean ends) {
+        rig = new VolumeRig(1, 1L << 40).set("snapshot.trigger.ratio", "0").set("snapshot.trigger.bytes", "0");
+        rig.set("snapshot.rate", rate).launch().load(5 * KEYS);
+        final CompletableFuture<?> taken = rig.members[0].takeSnapshot();
+        awaitWriting(0);
+        if (writes) {
+            rig.overwrite(1, KEYS);
+        }
+        // The time stands still, so a snapshot with a rate never ends.
+        IntStream.range(0, 500).forEach(cycle -> rig.members[0].doWork());
+
+        assertEquals(ends, taken.isDone());
+        rig.await(taken);
     }
 
     @Test

@@ -5,15 +5,20 @@ import io.cairn.engine.Checkpoint;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.EngineException;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.machine.RocksDbStateMachine;
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.RestoreMarker;
+import io.cairn.snapshot.SnapshotException;
+import io.cairn.wal.WalException;
+import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OperationObserver;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.StorageException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,6 +29,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 import static io.cairn.engine.node.backup.BackupRig.BACKUP;
@@ -83,6 +91,82 @@ final class CheckpointTest {
                 rig.snapshot();
             }
             rig.digests.put(last, expected);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldFindDamageInLinkedFilesUnlessVerificationIsOff(final boolean isOff) {
+        fill();
+        rig.snapshot();
+        final Path oldest = rig.files(DATA, "pages.dat").get(0);
+        rig.flipBeyondRepair(oldest, rig.io.sizeOf(oldest) - 3);
+        if (isOff) {
+            assertTrue(EngineAccess.takeCheckpoint(rig.engine, new Checkpoint(TARGET).verify(false), rig::step).isCurrent());
+        } else {
+            assertRefused("a snapshot is damaged", () -> EngineAccess.takeCheckpoint(rig.engine, new Checkpoint(TARGET), rig::step));
+        }
+    }
+
+    @Test
+    void shouldNotLinkADamagedManifest() {
+        final long last = fill();
+        rig.stop();
+        rig.files(DATA, "MANIFEST").forEach(manifest -> rig.flip(manifest, 20));
+        assertFalse(new Checkpoint(TARGET).verify(false).take(rig.context(rig.io, DATA)).warnings().isEmpty());
+        rig.files(TARGET, "MANIFEST").forEach(manifest -> assertTrue(rig.io.isUnshared(manifest), manifest.toString()));
+        assertEquals(rig.digests.get(last), rig.digestOf(rig.io, TARGET));
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldBeCompleteOrRefusedIfTheDiskFillsOrTheSourceClosesAtAnyOperation(final boolean isClosing) {
+        final long digest = rig.digests.get(fill());
+        final AtomicInteger left = new AtomicInteger();
+        for (int first = 0; left.get() <= 0; first++) {
+            final Path target = Path.of("/checkpoint-" + first);
+            left.set(first + 1);
+            rig.io.faults((number, operation, path) -> {
+                final boolean isDue = path.startsWith(target) && operation.isChanging() && left.decrementAndGet() <= 0;
+                if (isDue && isClosing) {
+                    rig.stop();
+                }
+                return isDue && !isClosing && operation != SimulatedOperation.DELETE ? StorageException.Kind.NO_SPACE : null;
+            });
+            final Runnable take = () -> EngineAccess.takeCheckpoint(rig.engine, new Checkpoint(target).verify(false), rig::step);
+            try {
+                take.run();
+            } catch (final StorageException | WalException | EngineException | SnapshotException full) {
+                assertFalse(isClosing, full::toString);
+                rig.io.faults(FaultPlan.NONE);
+                if (RestoreMarker.exists(rig.io, target) || !rig.io.exists(target.resolve("wal"))) {
+                    take.run();
+                }
+            }
+            rig.io.faults(FaultPlan.NONE);
+            assertEquals(digest, rig.digestOf(rig.io, target));
+            if (isClosing) {
+                rig.launch(DATA);
+            }
+        }
+    }
+
+    @Tag("full")
+    @Test
+    void shouldEndACheckpointWhoseEngineIsClosed(@TempDir final Path dir) {
+        final byte[] key = {1};
+        final CompletableFuture<Checkpoint.Report> taken;
+        try (Cairn source = Cairn.open(new EngineContext().dataDirectory(dir.resolve("source")).profile("small"))) {
+            source.put(key, key);
+            assertTrue(source.engine().checkpoint(new Checkpoint(dir.resolve("first")).verify(false)).join().isCurrent());
+            source.put(key, new byte[] {2});
+            taken = source.engine().checkpoint(new Checkpoint(dir.resolve("second")));
+        }
+        final Throwable failure = taken.handle((report, cause) -> cause).orTimeout(30, TimeUnit.SECONDS).join();
+        assertTrue(failure == null || failure.getMessage().contains("clos"), String.valueOf(failure));
+        try (Cairn copy = Cairn.open(new EngineContext().dataDirectory(dir.resolve(failure == null ? "second" : "first")).profile("small"))) {
+            assertEquals(failure == null ? 2 : 1, copy.get(key)[0]);
         }
     }
 
@@ -193,11 +277,13 @@ final class CheckpointTest {
             digest = cluster.member(follower).digest(false).value();
             clusterId = cluster.member(follower).historyId();
             assertTrue(EngineAccess.takeCheckpoint(cluster.member(follower), dir.resolve("live"), cluster::cycle).isCurrent());
+            final Checkpoint stale = new Checkpoint(dir.resolve("stale")).allowStale(true).verify(false);
+            assertFalse(EngineAccess.takeCheckpoint(cluster.member(follower), stale, cluster::cycle).isCurrent());
             assertRefused("--allow-stale", () -> new Checkpoint(dir.resolve("files")).take(cluster.directory(follower)));
             assertFalse(new Checkpoint(dir.resolve("files")).allowStale(true).take(cluster.directory(follower)).isCurrent());
         }
         new Checkpoint(dir.resolve("second")).take(dir.resolve("live"));
-        for (final String name : List.of("live", "files", "second")) {
+        for (final String name : List.of("live", "stale", "files", "second")) {
             for (int start = 0; start < 2; start++) {
                 try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir.resolve(name)).profile("small"))) {
                     final StorageEngine engine = cairn.engine();

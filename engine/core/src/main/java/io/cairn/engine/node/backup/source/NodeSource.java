@@ -22,14 +22,16 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * A running node as the source of backups. Thread-safe, but the methods that wait must not run on an agent's thread. They call {@code pause} between
  * polls, which parks the thread in production and steps the cluster in a simulation.
  *
  * @param onSuspect has the node check the named snapshot.
+ * @param clientWork counts the work of the node's clients, for a {@code ClientActivity}.
  */
-public record NodeSource(NodeSettings settings, Pipeline pipeline, Consumer<String> onSuspect) {
+public record NodeSource(NodeSettings settings, Pipeline pipeline, Consumer<String> onSuspect, LongSupplier clientWork) {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long CONFIRM_NS = TimeUnit.SECONDS.toNanos(30);
 
@@ -78,6 +80,8 @@ public record NodeSource(NodeSettings settings, Pipeline pipeline, Consumer<Stri
         final long askedMs = wallClock.time();
         final long offsetMs = BackupSource.offsetMs(logTimeMs(!isStaleAllowed), askedMs, wallClock.time());
         final CompletableFuture<SnapshotManifest> taken = takeSnapshot();
+        final Thread waiter = Thread.currentThread();
+        taken.whenComplete((manifest, failure) -> LockSupport.unpark(waiter));
         while (!taken.isDone()) {
             pause.run();
         }
