@@ -95,7 +95,10 @@ final class OutageTest {
     @Test
     void shouldLimitTheWaitForAVersionOfASoundMember() {
         try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store()) {
-            store.put(RemoteCalls.KEY, RemoteCalls.KEY);
+            // An iterator holds a version only if its range exceeds the first page.
+            for (int i = 0; i < 20; i++) {
+                store.put(keyOf(i), RemoteCalls.KEY);
+            }
             final KeyValueStore timed = store.withTimeout(TIMEOUT.dividedBy(4));
             final List<Callable<AutoCloseable>> ways = List.of(timed::pin, () -> timed.iterate(KeyRange.all()));
             for (final Callable<AutoCloseable> pinning : ways) {
