@@ -6,7 +6,9 @@ import io.cairn.engine.ChangeStream;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.net.tls.TestCa;
@@ -171,6 +173,10 @@ final class RollingUpgradeTest {
             assertArrayEquals(value(1), store.multiGet(List.of(key(0), key(1))).get(1));
             assertArrayEquals(value(1), store.transaction(tx -> tx.multiGet(List.of(key(0), key(1)))).get(1));
             assertTrue(store.sync() > FIRST_WRITES);
+            try (RowIterator rows = store.iterate(KeyRange.all().from(key(0))); KeyValueStore pinned = store.pin()) {
+                IntStream.range(0, FIRST_WRITES).forEach(i -> assertArrayEquals(value(i), rows.next().value()));
+                IntStream.range(0, FIRST_WRITES).parallel().forEach(i -> assertArrayEquals(value(i), pinned.get(key(i))));
+            }
         }
     }
 

@@ -17,6 +17,14 @@ public interface Version extends AutoCloseable {
     record Answer(int status, DirectBuffer body) {
     }
 
+    /**
+     * The reply to the scan that has opened a version.
+     *
+     * @param version the caller must close it. It answers further queries only if the reply says that rows remain.
+     */
+    record FirstPage(Version version, Answer answer) {
+    }
+
     /** Pins versions. Thread-safe. */
     @FunctionalInterface
     interface Source {
@@ -29,6 +37,15 @@ public interface Version extends AutoCloseable {
          */
         default Version openBriefly(final long leastIndex) {
             return open(leastIndex);
+        }
+
+        /**
+         * Opens a remote version that is as recent as a get, and runs a scan on it, in one round trip. Returns null if that is not possible now.
+         *
+         * @param whileWaiting runs every few milliseconds until the reply arrives.
+         */
+        default FirstPage tryScan(final byte[] scan, final Runnable whileWaiting) {
+            return null;
         }
 
         /** Returns the position of a state that was read in this process without a pin, or null if it is unknown. */

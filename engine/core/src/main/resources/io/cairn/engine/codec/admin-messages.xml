@@ -89,7 +89,7 @@
   <sbe:message name="VersionRequest" id="5" description="engine.rpc.protocol.VersionRequest">
     <field name="versionId" id="1" type="int64" description="0: a new one"/>
     <field name="leastIndex" id="2" type="int64" description="What a new one must include"/>
-    <field name="isLast" id="3" type="uint8" description="1: the version is not needed any more"/>
+    <field name="flags" id="3" type="uint8" description="Bit 0: release it; bit 1: get a read index first; bit 2: keep it only if rows remain"/>
     <field name="kind" id="5" type="uint8" description="Of a new one: 0 the state, 1 the snapshots"/>
     <data name="query" id="4" type="bytesEncoding" description="Of the state machine, or of SnapshotFiles; empty to keep the version"/>
   </sbe:message>

@@ -1,6 +1,5 @@
 package io.cairn.engine.embedded.pinned;
 
-import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.call.CallDeadline;
@@ -11,14 +10,16 @@ import org.agrona.CloseHelper;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * Lets many threads query one {@link Version}. Each query locks one reader: the version itself, or a copy that is made when all others are busy. A
- * remote version has no copies, so its queries take turns, each within the client's timeout. Closing takes the same locks, so no page is released
- * during a query. Thread-safe.
+ * Lets many threads query one {@link Version}. In this process, each query locks one reader: the version itself, or a copy that is made when all
+ * others are busy. Closing takes the same locks, so no page is released during a query. A remote version is thread-safe, and its member orders the
+ * queries and the release, so they take no lock. Thread-safe.
  */
 final class VersionReaders implements AutoCloseable {
     /** More than the cores, because a reader may be waiting for the disk. */
@@ -28,14 +29,17 @@ final class VersionReaders implements AutoCloseable {
     /** Each is guarded by the lock at its position, and is null before its first use and after the close. */
     private final Version[] readers;
     private final ReentrantLock[] locks;
-    private final boolean isRemote;
+    /** Null unless the version is remote. */
+    private final Version remote;
+    /** The threads that wait for the remote version. In invoker mode they run callbacks meanwhile, whose queries nobody would send. */
+    private final Set<Thread> waitingThreads = ConcurrentHashMap.newKeySet();
     private final long timeoutNs;
     private volatile boolean isClosed;
 
     /** Takes ownership of a version. */
     VersionReaders(final Version version, final long timeoutNs) {
         this.timeoutNs = timeoutNs;
-        isRemote = version.isRemote();
+        remote = version.isRemote() ? version : null;
         copies = version.copies();
         readers = new Version[copies == null ? 1 : READERS_MAX];
         readers[0] = version;
@@ -45,19 +49,29 @@ final class VersionReaders implements AutoCloseable {
 
     /** Returns an answer whose body belongs to the caller. */
     Version.Answer query(final byte[] query) {
-        if (!isRemote) {
-            return queryInTurn(query);
+        return remote == null ? queryInTurn(query) : queryRemote(query);
+    }
+
+    private Version.Answer queryRemote(final byte[] query) {
+        checkOpen();
+        if (!waitingThreads.add(Thread.currentThread())) {
+            throw new IllegalStateException("a callback read a pinned store that its thread is waiting for; give the callback its own pin()");
         }
-        return CallDeadline.within(timeoutNs, () -> WaitLimit.within(this::untilClosed, () -> queryInTurn(query)));
+        try {
+            return CallDeadline.within(timeoutNs, () -> WaitLimit.within(this::untilClosed, () -> remote.query(query)));
+        } catch (final KeyValueException ex) {
+            // A version that was released meanwhile is not lost.
+            checkOpen();
+            throw ex;
+        } finally {
+            waitingThreads.remove(Thread.currentThread());
+        }
     }
 
     private Version.Answer queryInTurn(final byte[] query) {
         final int slot = lockAny();
         try {
             checkOpen();
-            if (locks[slot].getHoldCount() > 1) {
-                throw new IllegalStateException("a callback read a pinned store that its thread is waiting for; give the callback its own pin()");
-            }
             if (readers[slot] == null) {
                 readers[slot] = copies.get();
             }
@@ -84,22 +98,8 @@ final class VersionReaders implements AutoCloseable {
             }
         }
         final int slot = ThreadLocalRandom.current().nextInt(locks.length);
-        if (isRemote) {
-            lockInterruptibly(locks[slot]);
-        } else {
-            locks[slot].lock();
-        }
+        locks[slot].lock();
         return slot;
-    }
-
-    /** It needs no timeout: the lock is fair, and the queries ahead have earlier deadlines. */
-    private static void lockInterruptibly(final ReentrantLock lock) {
-        try {
-            lock.lockInterruptibly();
-        } catch (final InterruptedException ex) {
-            Thread.currentThread().interrupt();
-            throw new EngineException("the thread was interrupted while it waited for a member");
-        }
     }
 
     void checkOpen() {

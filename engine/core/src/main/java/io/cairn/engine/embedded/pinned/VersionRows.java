@@ -1,6 +1,7 @@
 package io.cairn.engine.embedded.pinned;
 
 import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
@@ -10,8 +11,10 @@ import io.cairn.engine.transaction.KeyBounds;
 import io.cairn.engine.versions.ReadPositions;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.ScanRange;
 import io.cairn.fsm.key.RangeBounds;
 import org.agrona.ExpandableArrayBuffer;
@@ -34,6 +37,10 @@ public final class VersionRows implements RowIterator {
 
     /** The size of the first page after a seek, which is often followed by few reads. Each later page is four times as large. */
     private static final int SEEK_ROWS = 8;
+    /** The size of the first page of a range without an end, whose reader usually stops early. */
+    private static final int OPEN_RANGE_ROWS = 16;
+    /** The size of the first page of any other range, which is usually read to its end. */
+    private static final int BOUNDED_RANGE_ROWS = 128;
 
     private final long index;
     /** Null if it is unknown. */
@@ -70,11 +77,18 @@ public final class VersionRows implements RowIterator {
         }
     }
 
+    /** Creates an iterator that owns the version. */
     public VersionRows(final Version version, final int tableId, final KeyRange range) {
+        this(version, tableId, range, null);
+    }
+
+    /** @param first the reply to the {@link #firstScan}, or null if it has yet to be run. */
+    private VersionRows(final Version version, final int tableId, final KeyRange range, final KeyValueTable.Page first) {
         this.range = range;
+        pageRows = firstPageRows(range);
         index = version.index();
         position = version.position();
-        pages = part -> query(version, tableId, part);
+        pages = part -> RowReplies.page(VersionScan.query(version, scan(tableId, part)));
         final Release action = new Release(version);
         final Cleaner.Cleanable cleanable = LeakCleaner.SHARED.register(this, action);
         release = () -> {
@@ -82,10 +96,40 @@ public final class VersionRows implements RowIterator {
             cleanable.clean();
         };
         try {
-            begin();
+            begin(first);
         } catch (final RuntimeException ex) {
             close();
             throw ex;
+        }
+    }
+
+    /** Returns the query for the first page of an iterator that owns its version. */
+    public static byte[] firstScan(final int tableId, final KeyRange range) {
+        return scan(tableId, range.atMost(firstPageRows(range)));
+    }
+
+    private static int firstPageRows(final KeyRange range) {
+        if (range.limit() != KeyRange.UNLIMITED) {
+            return Math.min(range.limit(), BOUNDED_RANGE_ROWS);
+        }
+        final boolean hasEnd = range.prefix().length > 0 || (range.isReversed() ? range.from() : range.to()).length > 0;
+        return hasEnd ? BOUNDED_RANGE_ROWS : OPEN_RANGE_ROWS;
+    }
+
+    /** Returns an iterator that begins with the answer to the {@link #firstScan}. It closes the version at once if that has the whole range. */
+    public static VersionRows after(final Version version, final int tableId, final KeyRange range, final Version.Answer first) {
+        KeyValueTable.Page page = null;
+        try {
+            if (first.status() != ApplyStatus.OK) {
+                throw new KeyValueException(first.status());
+            }
+            page = RowReplies.page(new KeyValueReplies().wrap(first.body(), 0, first.body().capacity()));
+            return page.hasMore() ? new VersionRows(version, tableId, range, page) :
+                new VersionRows(version.index(), version.position(), page.rows(), range);
+        } finally {
+            if (page == null || !page.hasMore()) {
+                version.close();
+            }
         }
     }
 
@@ -107,7 +151,7 @@ public final class VersionRows implements RowIterator {
         release = () -> { };
         hasSought = true;
         pageRows = SEEK_ROWS;
-        begin();
+        begin(null);
     }
 
     /** Creates an iterator over a small range that has already been read, so no version is pinned. */
@@ -121,12 +165,16 @@ public final class VersionRows implements RowIterator {
                 .map(row -> new Row(row.key().clone(), row.value().clone(), row.expiryMs())).toList(), false);
         };
         release = () -> { };
-        begin();
+        begin(null);
     }
 
-    private void begin() {
+    private void begin(final KeyValueTable.Page first) {
         rowsLeft = range.limit() == KeyRange.UNLIMITED ? Long.MAX_VALUE : range.limit();
-        fetch(range);
+        if (first == null) {
+            fetch(range);
+        } else {
+            onPage(range, first);
+        }
         if (!page.hasNext()) {
             rowsLeft = 0;
             release.run();
@@ -134,7 +182,10 @@ public final class VersionRows implements RowIterator {
     }
 
     private void fetch(final KeyRange part) {
-        final KeyValueTable.Page fetched = pages.apply(part.atMost((int)Math.min(rowsLeft, pageRows)));
+        onPage(part, pages.apply(part.atMost((int)Math.min(rowsLeft, pageRows))));
+    }
+
+    private void onPage(final KeyRange part, final KeyValueTable.Page fetched) {
         pageRows = (int)Math.min(4L * pageRows, Integer.MAX_VALUE);
         page = fetched.rows().iterator();
         remainingRange = fetched.hasMore() ? part.after(fetched.rows().get(fetched.rows().size() - 1).key()) : null;
@@ -156,10 +207,10 @@ public final class VersionRows implements RowIterator {
         return new KeyValueCommands().encodeScan(query, 0, tableId, scan);
     }
 
-    private static KeyValueTable.Page query(final Version version, final int tableId, final KeyRange part) {
+    private static byte[] scan(final int tableId, final KeyRange part) {
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
         final int length = encodeScan(query, tableId, part);
-        return RowReplies.page(VersionScan.query(version, Arrays.copyOf(query.byteArray(), length)));
+        return Arrays.copyOf(query.byteArray(), length);
     }
 
     private static void wrap(final Bytes bound, final byte[] value) {

@@ -65,7 +65,7 @@ final class AdminCall implements ClientTask {
                 answer.completeExceptionally(new EngineException("member " + target + " does not belong to this client's cluster"));
             }
         } else if (channel.canSend()) {
-            channel.send(request);
+            channel.send(request, 0);
             work++;
         } else if (channel.isClosed()) {
             onLost(channel.isRejected());

@@ -25,12 +25,15 @@ final class AdminChannel implements MemberConnection.Listener {
     private final boolean isShared;
     /** Tells the replies after which the same request gets another. */
     private final Predicate<DirectBuffer> isInterim;
-    private final Queue<UnsafeBuffer> replies = new ArrayDeque<>();
+    private final Queue<Reply> replies = new ArrayDeque<>();
     private Subchannel connection;
     private long disconnectedNs;
     private boolean isPaused;
     /** The requests whose last reply has not arrived. */
     private int openCount;
+
+    private record Reply(int tag, UnsafeBuffer body) {
+    }
 
     /**
      * @param context selects the member's handler: the engine's or the application's.
@@ -67,16 +70,25 @@ final class AdminChannel implements MemberConnection.Listener {
         return work;
     }
 
-    /** Tries to send a request. Returns false if it must be sent again later. */
-    boolean send(final byte[] request) {
-        final boolean isSent = connection.send(ClientMessage.ADMIN, context, new UnsafeBuffer(request), 0, request.length);
+    /**
+     * Tries to send a request. Returns false if it must be sent again later.
+     *
+     * @param tag what the reply repeats; 0 unless the member {@linkplain Subchannel#supportsTags supports tags}.
+     */
+    boolean send(final byte[] request, final int tag) {
+        final boolean isSent = connection.send(ClientMessage.ADMIN, ClientMessage.tagged(context, tag), new UnsafeBuffer(request), 0, request.length);
         openCount += isSent ? 1 : 0;
         return isSent;
     }
 
     /** Removes and returns the oldest reply, which wraps an array of its own, or null if none has arrived. */
     UnsafeBuffer takeReply() {
-        return replies.poll();
+        return hasReply() ? replies.remove().body : null;
+    }
+
+    /** Returns the tag of the oldest reply, which must exist. */
+    int replyTag() {
+        return replies.element().tag;
     }
 
     boolean hasReply() {
@@ -138,7 +150,7 @@ final class AdminChannel implements MemberConnection.Listener {
     @Override
     public void onAdminReply(final long ofContext, final UnsafeBuffer body) {
         if (openCount > 0) {
-            replies.add(new UnsafeBuffer(AdminFrames.copy(body, body.capacity())));
+            replies.add(new Reply(ClientMessage.tagOf(ofContext), new UnsafeBuffer(AdminFrames.copy(body, body.capacity()))));
             openCount -= isInterim(body) ? 0 : 1;
         }
     }

@@ -1,7 +1,11 @@
 package io.cairn.engine.rpc.client;
 
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.rpc.protocol.VersionReply;
+import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
@@ -27,14 +31,45 @@ final class RemoteVersion implements Version {
     /** The requests that were sent ahead, by their queries. */
     private Map<ByteBuffer, MemberVersion.Request> ahead = Map.of();
 
-    RemoteVersion(final MemberVersion memberVersion, final KnownTables tables, final long leastIndex, final Runnable driver) {
+    private RemoteVersion(final MemberVersion memberVersion, final KnownTables tables, final VersionReply opened, final Runnable driver) {
         this.memberVersion = memberVersion;
         this.tables = tables;
         this.driver = driver;
+        index = opened.index();
+        position = opened.position();
+    }
+
+    static Version open(final MemberVersion memberVersion, final KnownTables tables, final long leastIndex, final Runnable driver) {
+        return new RemoteVersion(memberVersion, tables, awaitOpen(memberVersion, memberVersion.send(leastIndex, NO_QUERY), driver), driver);
+    }
+
+    /**
+     * Opens a version and runs its first scan with one request. Returns null if that fails for any reason but the caller's own deadline.
+     *
+     * @param scan its table must be confirmed in the version's history, because the member may keep no version for a lookup.
+     */
+    static FirstPage tryScan(
+        final MemberVersion memberVersion, final KnownTables tables, final int flags, final byte[] scan, final Runnable driver,
+        final Runnable whileWaiting) {
         try {
-            final VersionReply opened = memberVersion.await(memberVersion.send(leastIndex, NO_QUERY), driver);
-            index = opened.index();
-            position = opened.position();
+            final VersionReply reply = awaitOpen(memberVersion, memberVersion.send(0, flags | VersionRequest.LAST_IF_COMPLETE, scan), () -> {
+                driver.run();
+                whileWaiting.run();
+            });
+            return new FirstPage(new RemoteVersion(memberVersion, tables, reply, driver), new Answer(reply.status(), reply.body()));
+        } catch (final KeyValueException ex) {
+            if (ex.status() == ReplyStatus.UNKNOWN) {
+                throw ex;
+            }
+            return null;
+        } catch (final EngineException ex) {
+            return null;
+        }
+    }
+
+    private static VersionReply awaitOpen(final MemberVersion memberVersion, final MemberVersion.Request request, final Runnable driver) {
+        try {
+            return memberVersion.await(request, driver);
         } catch (final RuntimeException ex) {
             memberVersion.end();
             throw ex;

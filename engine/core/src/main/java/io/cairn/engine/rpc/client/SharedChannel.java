@@ -11,15 +11,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A subchannel to one member that several callers share in turn. It needs no correlation ids in replies.
+ * A subchannel to one member that several callers share.
  * It connects when there is a caller, and disconnects after being idle for a while. Owned by the client's network thread.
  *
- * <p>On the shared connection, one request is in flight. While full replies come slowly, the channel moves to a bulk connection of its own, if the
- * member has room for one. That has a longer window, and the client's other replies do not queue behind it.
+ * <p>On the shared connection, one full reply may be in flight. Requests for versions carry tags if the member supports them, so up to
+ * {@value #TAGGED_MAX} with short replies overlap and are answered in any order. Other requests are answered in order.
+ *
+ * <p>While full replies come slowly, the channel moves to a bulk connection of its own, if the member has room for one. That has a longer window, and
+ * the client's other replies do not queue behind it.
  */
 final class SharedChannel {
     /** How long an unused connection stays open. This is longer than the keep-alive interval of an open iterator. */
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(15);
+    /** Half of the administrative requests that a member accepts on one connection. */
+    private static final int TAGGED_MAX = 16;
 
     /** Each purpose has its own subchannel, so that a long poll does not delay other requests. */
     enum Purpose {
@@ -51,6 +56,11 @@ final class SharedChannel {
             return this;
         }
 
+        /** Returns the probable length of the reply. It counts against the window only if the request has a tag. */
+        default int expectedReplyBytes() {
+            return BulkPace.UNIT_BYTES;
+        }
+
         /** Returns false while the next reply must wait. */
         default boolean isReady() {
             return true;
@@ -72,7 +82,7 @@ final class SharedChannel {
         }
     }
 
-    private record Turn(Caller caller, long startNs) {
+    private record Turn(Caller caller, long startNs, int tag, int replyBytes) {
     }
 
     private final ClusterSurvey survey;
@@ -87,6 +97,7 @@ final class SharedChannel {
     /** One of {@link #shared} and {@link #bulk}. It changes only while nothing is in flight. */
     private AdminChannel channel;
     private long partCount;
+    private int lastTag;
     /** The latest caller's request, until the connection has accepted it. */
     private byte[] unsent;
     private boolean wasOpen;
@@ -127,8 +138,9 @@ final class SharedChannel {
     private int exchange(final long nowNs) {
         int work = channel.doWork(nowNs);
         wasOpen |= channel.isOpen();
-        while (channel.hasReply() && inFlight.element().caller.isReady()) {
-            onReply(channel.takeReply(), nowNs);
+        while (channel.hasReply() && turnOf(channel.replyTag()).caller.isReady()) {
+            onReply(turnOf(channel.replyTag()), channel.takeReply(), nowNs);
+            work++;
         }
         if (channel.isClosed()) {
             onClosed(nowNs);
@@ -138,19 +150,27 @@ final class SharedChannel {
             onConnectionLost("member " + target + " is too slow", false, nowNs);
             return work + 1;
         }
-        work += chooseConnection(nowNs);
-        if (channel.isOpen() && !waiting.isEmpty() && maySend(waiting.element())) {
+        work += chooseConnection(nowNs) + flush();
+        for (int i = waiting.size(); i > 0 && channel.isOpen() && maySend(waiting.element()); i--) {
             beginTurn(waiting.remove(), nowNs);
-            work++;
+            work += 1 + flush();
         }
-        return work + flush();
+        return work;
     }
 
-    private void onReply(final DirectBuffer reply, final long nowNs) {
-        final Turn turn = inFlight.element();
+    private Turn turnOf(final int tag) {
+        for (final Turn turn : inFlight) {
+            if (turn.tag == tag) {
+                return turn;
+            }
+        }
+        throw new IllegalStateException("it has answered a request that was not sent");
+    }
+
+    private void onReply(final Turn turn, final DirectBuffer reply, final long nowNs) {
         lastUsedNs = nowNs;
         if (!channel.isInterim(reply)) {
-            inFlight.remove();
+            inFlight.remove(turn);
         }
         if (turn.caller.gainsFromBulk()) {
             pace.onReply(reply.capacity(), nowNs - turn.startNs, nowNs);
@@ -160,9 +180,10 @@ final class SharedChannel {
 
     private void onClosed(final long nowNs) {
         final String reason = channel.connection().explanation();
-        if (!inFlight.isEmpty() && channel.isDenied()) {
+        while (!inFlight.isEmpty() && channel.isDenied()) {
             finishRequest(nowNs).onDenied(reason, nowNs);
-        } else if (!inFlight.isEmpty() && channel.connection().closeReason() == CloseReason.STOPPING) {
+        }
+        while (!inFlight.isEmpty() && channel.connection().closeReason() == CloseReason.STOPPING) {
             finishRequest(nowNs).onStopping(reason, nowNs);
         }
         onConnectionLost(reason, channel.isRejected(), nowNs);
@@ -206,12 +227,22 @@ final class SharedChannel {
         if (inFlight.isEmpty()) {
             return true;
         }
-        return unsent == null && inFlight.size() * BulkPace.UNIT_BYTES < windowBytes() && inFlight.getLast().caller.pipeline() == next.pipeline();
+        int replyBytes = 0;
+        for (final Turn turn : inFlight) {
+            replyBytes += turn.replyBytes;
+        }
+        return unsent == null && replyBytes < windowBytes() && (usesTags() || inFlight.getLast().caller.pipeline() == next.pipeline());
+    }
+
+    private boolean usesTags() {
+        return purpose == Purpose.VERSIONS && channel.connection().supportsTags();
     }
 
     private void beginTurn(final Caller caller, final long nowNs) {
         lastUsedNs = nowNs;
-        inFlight.add(new Turn(caller, nowNs));
+        inFlight.add(usesTags() ?
+            new Turn(caller, nowNs, ++lastTag, Math.max(BulkPace.UNIT_BYTES / TAGGED_MAX, caller.expectedReplyBytes())) :
+            new Turn(caller, nowNs, 0, BulkPace.UNIT_BYTES));
         unsent = caller.request(channel.connection(), nowNs);
         if (unsent == null) {
             inFlight.removeLast();
@@ -231,7 +262,7 @@ final class SharedChannel {
 
     /** Sends the current request unless it has been sent. Returns the amount of work done. */
     int flush() {
-        if (unsent == null || !channel.send(unsent)) {
+        if (unsent == null || !channel.send(unsent, inFlight.getLast().tag)) {
             return 0;
         }
         unsent = null;

@@ -97,6 +97,8 @@ public final class ClientMessage {
     public static final int FLAG_SUBCHANNELS = 1;
     /** In CONNECTED: the member knows {@link #FLAGS_BULK}. */
     public static final int FLAG_BULK_CONNECTIONS = 2;
+    /** In CONNECTED: the member accepts {@linkplain #tagged tagged} requests, and knows all flags of a {@link VersionRequest}. */
+    public static final int FLAG_TAGS = 4;
     /** In CONNECT, both together: the connection is for a backup or for watches, and needs a long window. The client can do without it. */
     public static final int FLAGS_BULK = FLAG_ANY_MEMBER | FLAG_READER;
     /** In OPEN: the replies are short, so a small reply ring is enough. */
@@ -138,6 +140,19 @@ public final class ClientMessage {
     public int protocolVersion;
     /** A view of the body in the receive buffer, valid only while the message is being handled. */
     public final UnsafeBuffer body = new UnsafeBuffer(0, 0);
+
+    /** Returns a {@link #context} with a tag in its upper half. The reply repeats it, so requests that overlap may be answered in any order. */
+    public static long tagged(final long context, final int tag) {
+        return context | (long)tag << Integer.SIZE;
+    }
+
+    public static int tagOf(final long context) {
+        return (int)(context >>> Integer.SIZE);
+    }
+
+    public static boolean isToEngine(final long context) {
+        return (int)context == TO_ENGINE;
+    }
 
     /** Returns true if the flags of a CONNECT ask for a connection that is for one short request. */
     public static boolean isBrief(final int connectFlags) {

@@ -16,14 +16,14 @@ import java.nio.charset.StandardCharsets;
  * A member's reply to a {@link VersionRequest}.
  *
  * @param code {@link #OK}, {@link #ELSEWHERE} or {@link #GONE}.
- * @param versionId the id for further requests, or 0 if there is no version.
+ * @param versionId the id for further requests, or 0 if the member holds no version.
  * @param index the last log index that the version includes.
  * @param text a human-readable explanation, if there is no version.
  * @param body the state machine's answer to the query.
  * @param position the position of the version, or null. Its history and term follow the message as two i64.
  */
 public record VersionReply(int code, long versionId, long index, int status, String text, DirectBuffer body, StreamPosition position) {
-    /** The version is pinned, and the query, if any, was answered. */
+    /** The version exists, and the query, if any, was answered. */
     public static final int OK = 0;
     /** This member cannot pin a version now, but another one may. */
     public static final int ELSEWHERE = 1;

@@ -14,14 +14,21 @@ import org.agrona.concurrent.UnsafeBuffer;
  * @param versionId the version's id, or 0 to create one.
  * @param kind {@link #STATE} or {@link #SNAPSHOTS}, for a new version.
  * @param indexMin the log index that a new version must include.
- * @param isLast true to release the version.
+ * @param flags {@link #LAST}, and for a member with {@link ClientMessage#FLAG_TAGS} also {@link #LINEARIZABLE} and {@link #LAST_IF_COMPLETE}.
  * @param query the query to run, or empty for none.
  */
-public record VersionRequest(long versionId, int kind, long indexMin, boolean isLast, byte[] query) {
+public record VersionRequest(long versionId, int kind, long indexMin, int flags, byte[] query) {
     /** A version of the latest state, which answers state machine queries. */
     public static final int STATE = 0;
     /** A version of the member's snapshots and log, which answers {@code BackupSession} queries. */
     public static final int SNAPSHOTS = 1;
+
+    /** Releases the version. */
+    public static final int LAST = 1;
+    /** The new version must include a read index, which the member gets after this request has arrived. */
+    public static final int LINEARIZABLE = 2;
+    /** The query is a scan, and the new version is kept only if rows remain after the reply. Otherwise the reply's version id is 0. */
+    public static final int LAST_IF_COMPLETE = 4;
 
     private static final int SCRATCH_LENGTH = 256;
     /**
@@ -30,11 +37,23 @@ public record VersionRequest(long versionId, int kind, long indexMin, boolean is
      */
     private static final int QUERY_FIELD_LENGTH = 32 * 1024;
 
+    public VersionRequest(final long versionId, final int kind, final long indexMin, final boolean isLast, final byte[] query) {
+        this(versionId, kind, indexMin, isLast ? LAST : 0, query);
+    }
+
+    public boolean has(final int flag) {
+        return (flags & flag) != 0;
+    }
+
+    public boolean isLast() {
+        return has(LAST);
+    }
+
     public byte[] encode() {
         final ExpandableArrayBuffer buffer = new ExpandableArrayBuffer(SCRATCH_LENGTH + query.length);
         final VersionRequestEncoder encoder = new VersionRequestEncoder().wrapAndApplyHeader(buffer, 0, new MessageHeaderEncoder());
         final int inField = Math.min(query.length, QUERY_FIELD_LENGTH);
-        encoder.versionId(versionId).leastIndex(indexMin).isLast((short)(isLast ? 1 : 0)).kind((short)kind).putQuery(query, 0, inField);
+        encoder.versionId(versionId).leastIndex(indexMin).flags((short)flags).kind((short)kind).putQuery(query, 0, inField);
         buffer.putBytes(encoder.limit(), query, inField, query.length - inField);
         return AdminFrames.copy(buffer, encoder.limit() + query.length - inField);
     }
@@ -51,7 +70,7 @@ public record VersionRequest(long versionId, int kind, long indexMin, boolean is
             }
             final byte[] query = new byte[decoder.queryLength() == QUERY_FIELD_LENGTH ? length - queryAt : decoder.queryLength()];
             bytes.getBytes(queryAt, query);
-            return new VersionRequest(decoder.versionId(), decoder.kind(), decoder.leastIndex(), decoder.isLast() != 0, query);
+            return new VersionRequest(decoder.versionId(), decoder.kind(), decoder.leastIndex(), decoder.flags(), query);
         });
     }
 }

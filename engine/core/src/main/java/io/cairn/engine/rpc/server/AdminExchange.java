@@ -3,18 +3,18 @@ package io.cairn.engine.rpc.server;
 import io.cairn.engine.gateway.AdminHandler;
 import org.agrona.DirectBuffer;
 
-import java.util.Queue;
+import java.util.function.Consumer;
 
 /** An administrative request in progress, and its reply. */
 final class AdminExchange implements AdminHandler.Answer, WatchReplies {
     private final ClientConnection client;
     private final ServedSubchannel subchannel;
     private final long context;
-    private final Queue<AdminExchange> answered;
+    private final Consumer<AdminExchange> answered;
     /** Written once, by any thread, before the exchange is queued for the gateway. */
     private byte[] answer;
 
-    AdminExchange(final ClientConnection client, final ServedSubchannel subchannel, final long context, final Queue<AdminExchange> answered) {
+    AdminExchange(final ClientConnection client, final ServedSubchannel subchannel, final long context, final Consumer<AdminExchange> answered) {
         this.answered = answered;
         this.client = client;
         this.subchannel = subchannel;
@@ -52,7 +52,7 @@ final class AdminExchange implements AdminHandler.Answer, WatchReplies {
     public synchronized void complete(final byte[] payload) {
         if (answer == null) {
             answer = payload == null ? new byte[0] : payload;
-            answered.add(this);
+            answered.accept(this);
         }
     }
 }

@@ -12,6 +12,7 @@ import io.cairn.engine.raft.Proposal;
 import io.cairn.engine.rpc.protocol.AdminCodec;
 import io.cairn.engine.rpc.protocol.AdminFrames;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
+import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.snapshot.SnapshotManifest;
 import org.agrona.CloseHelper;
@@ -20,6 +21,7 @@ import org.agrona.DirectBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -27,6 +29,7 @@ import java.util.function.Supplier;
  * that read the disk or take long go to a service with its own thread.
  *
  * @param snapshots starts a snapshot in the background.
+ * @param versionReads holds the requests for new versions until this member is up to date.
  */
 public record AdminServer(
     MemberControl control,
@@ -35,8 +38,11 @@ public record AdminServer(
     DigestService digests,
     ChangeService changes,
     VersionService versions,
+    PendingReads versionReads,
     Supplier<Map<String, String>> properties) implements AdminHandler, AutoCloseable {
     private static final String NOT_LEADER = "this member does not lead";
+    /** After this time, another member is more likely to have a version's entry. */
+    private static final long CATCH_UP_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     @Override
     public void onRequest(final DirectBuffer buffer, final int offset, final int length, final Answer answer) {
@@ -46,8 +52,7 @@ public record AdminServer(
         }
         switch (AdminFrames.templateId(buffer, offset, length)) {
             case ChangesRequestDecoder.TEMPLATE_ID -> changes.submit(ChangesRequest.decode(buffer, offset, length), control, (AdminExchange)answer);
-            case VersionRequestDecoder.TEMPLATE_ID -> versions.submit(
-                VersionRequest.decode(buffer, offset, length), ((AdminExchange)answer).client().source(), answer::complete);
+            case VersionRequestDecoder.TEMPLATE_ID -> onVersionRequest(VersionRequest.decode(buffer, offset, length), (AdminExchange)answer);
             default -> administer(AdminCodec.decodeRequest(buffer, offset, length), answer);
         }
     }
@@ -55,6 +60,24 @@ public record AdminServer(
     @Override
     public void close() {
         CloseHelper.closeAll(changes, versions);
+    }
+
+    private void onVersionRequest(final VersionRequest request, final AdminExchange exchange) {
+        final String client = exchange.client().source();
+        if (request == null || request.versionId() != 0) {
+            versions.submit(request, client, exchange::complete);
+        } else if (request.has(VersionRequest.LINEARIZABLE)) {
+            versionReads.awaitReadIndex(control.beginRead(), CATCH_UP_NS, isCurrent -> {
+                if (isCurrent) {
+                    versions.submit(request, client, exchange::complete);
+                } else {
+                    exchange.complete(VersionReply.empty(VersionReply.ELSEWHERE, ChangeService.UNCONFIRMED).encode());
+                }
+            });
+        } else {
+            // The service refuses the request if its entry is still missing.
+            versionReads.awaitApplied(request.indexMin(), CATCH_UP_NS, isCurrent -> versions.submit(request, client, exchange::complete));
+        }
     }
 
     private void administer(final AdminRequest request, final Answer answer) {

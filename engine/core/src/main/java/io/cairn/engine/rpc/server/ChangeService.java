@@ -1,6 +1,7 @@
 package io.cairn.engine.rpc.server;
 
 import io.aeron.logbuffer.FrameDescriptor;
+import io.cairn.engine.node.changes.LogTerms;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.replication.MemberControl;
 import io.cairn.engine.pipeline.report.MemberStatus;
@@ -11,6 +12,7 @@ import io.cairn.engine.rpc.protocol.Compatibility;
 import io.cairn.wal.LogCursor;
 import org.agrona.concurrent.NanoClock;
 
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -22,6 +24,10 @@ public final class ChangeService implements AutoCloseable {
     /** Why a store with the key-value machine refuses a subscription to events. */
     public static final String NO_EVENTS = "the key-value machine emits no events: subscribe to its changes instead";
 
+    /** Why a member refuses a read for which it has got no read index. */
+    static final String UNCONFIRMED = "this member cannot confirm that it is up to date";
+    /** How long a quorum may take to confirm a position. The request's own wait does not apply. */
+    private static final long CONFIRM_NS = TimeUnit.SECONDS.toNanos(3);
     private static final String NO_KEYS = "the state machine of this cluster has no tables and keys: ask for all changes";
 
     private final PipelinePositions positions;
@@ -30,6 +36,7 @@ public final class ChangeService implements AutoCloseable {
     private final LagCheck lagCheck;
     private final ChangeThread thread;
     private final LiveWatches live;
+    private final PendingReads positionReads;
 
     /**
      * @param cursors creates cursors over the log.
@@ -43,6 +50,7 @@ public final class ChangeService implements AutoCloseable {
         this.positions = positions;
         this.hasKeys = hasKeys;
         this.clock = clock;
+        positionReads = new PendingReads(positions, clock);
         lagCheck = new LagCheck(positions, clock.nanoTime());
         final int messageBytesMax = FrameDescriptor.computeMaxMessageLength((int)termBytes);
         thread = new ChangeThread(new CatchUpWatches(cursors, positions, new ChangesWriter(hasKeys, messageBytesMax), clock), isHandDriven);
@@ -64,14 +72,25 @@ public final class ChangeService implements AutoCloseable {
         final long nowNs = clock.nanoTime();
         final MemberStatus status = control.status();
         final String lagReason = lagCheck.lag(status, control::beginRead, nowNs);
-        final PositionRead position = request.has(ChangesRequest.POSITION) ? new PositionRead(positions, control.beginRead()) : null;
-        final PendingWatch watch = new PendingWatch(request, replies, status.leader() >= 0, lagReason, position, nowNs);
+        if (request.has(ChangesRequest.POSITION)) {
+            positionReads.awaitReadIndex(control.beginRead(), CONFIRM_NS, isCurrent -> replies.complete(position(request, isCurrent).encode()));
+            return;
+        }
+        final PendingWatch watch = new PendingWatch(request, replies, status.leader() >= 0, lagReason, nowNs);
         final boolean isMemberCurrent = watch.knowsLeader && lagReason == null;
-        if (isMemberCurrent && position == null && live.size() < ChangeThread.REQUESTS_MAX) {
+        if (isMemberCurrent && live.size() < ChangeThread.REQUESTS_MAX) {
             live.add(watch);
         } else {
             thread.submit(watch);
         }
+    }
+
+    private ChangesReply position(final ChangesRequest request, final boolean isCurrent) {
+        final long applied = positions.applied.get();
+        final long term = positions.appliedTerms.termOf(applied);
+        final ChangesReply reply = isCurrent ? ChangesReply.empty(ChangesReply.OK, applied + 1, "").withTerms(new LogTerms(term, applied, term)) :
+            ChangesReply.empty(ChangesReply.ELSEWHERE, 0, UNCONFIRMED);
+        return request.has(ChangesRequest.DETAILS) ? reply.withDetails() : reply;
     }
 
     /** Returns why the request cannot be served, or null if it can. */
@@ -89,7 +108,7 @@ public final class ChangeService implements AutoCloseable {
     /** Begins a duty cycle with a new budget, and serves the requests that are up to date. Returns the amount of work done. */
     public int doWork() {
         live.renewBudget();
-        return sendApplied();
+        return positionReads.doWork() + sendApplied();
     }
 
     /** Sends the entries that were applied since {@link #doWork}, within what that has left of the budget. Returns the amount of work done. */

@@ -17,9 +17,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -42,7 +42,7 @@ final class ClientConnection {
 
     private static final long HANDSHAKE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long CLOSING_NS = TimeUnit.SECONDS.toNanos(1);
-    private static final int ADMIN_MAX = 16;
+    private static final int ADMIN_MAX = 32;
     private static final int HEARTBEATS_PER_TIMEOUT = 10;
     private static final String WRONG_SECRET = "the secret of the client is not the secret of the cluster";
 
@@ -333,7 +333,7 @@ final class ClientConnection {
     }
 
     /** Registers an administrative request. Returns null if the client already has too many outstanding. */
-    AdminExchange newExchange(final ServedSubchannel subchannel, final long context, final Queue<AdminExchange> answered) {
+    AdminExchange newExchange(final ServedSubchannel subchannel, final long context, final Consumer<AdminExchange> answered) {
         int outstanding = adminInFlight + main.unsentAdminAnswers();
         for (int i = 0; i < subchannels.size(); i++) {
             outstanding += subchannels.get(i).unsentAdminAnswers();
@@ -430,7 +430,8 @@ final class ClientConnection {
 
     private int connect(final RequestSource.Sink sink, final long nowNs) {
         final ClientMessage connected = main.sender().begin(ClientMessage.CONNECTED);
-        connected.flags = Compatibility.MEMBER_FLAGS | (settings.isSharedMemory() ? 0 : ClientMessage.FLAG_BULK_CONNECTIONS);
+        connected.flags = Compatibility.MEMBER_FLAGS | ClientMessage.FLAG_TAGS |
+            (settings.isSharedMemory() ? 0 : ClientMessage.FLAG_BULK_CONNECTIONS);
         // Advertise slightly less than the enforced limit, to leave room for the client's session keep-alives.
         connected.inFlightMax = Math.max(1, settings.inFlightMax() - 2);
         connected.status = HeartbeatInterval.encode(settings.timeoutNs() / HEARTBEATS_PER_TIMEOUT);

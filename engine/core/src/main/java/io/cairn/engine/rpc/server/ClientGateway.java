@@ -24,6 +24,7 @@ import io.cairn.engine.rpc.protocol.CloseReason;
 import io.cairn.engine.rpc.protocol.Compatibility;
 import io.cairn.engine.rpc.protocol.HeartbeatInterval;
 import io.cairn.engine.rpc.server.ReplyPublisher.Purpose;
+import io.cairn.threads.VirtualThreads;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.ErrorHandler;
@@ -578,7 +579,7 @@ public final class ClientGateway implements RequestSource {
     }
 
     private void onAdmin(final ClientConnection client) {
-        final AdminHandler handler = message.context == ClientMessage.TO_ENGINE ? settings.engineHandler() : settings.adminHandler();
+        final AdminHandler handler = ClientMessage.isToEngine(message.context) ? settings.engineHandler() : settings.adminHandler();
         final ServedSubchannel subchannel = client.subchannel(message.subchannel());
         if (subchannel == null || subchannel.isClosed()) {
             onDropped();
@@ -593,7 +594,7 @@ public final class ClientGateway implements RequestSource {
             return;
         }
         final AdminExchange exchange =
-            message.body.capacity() > AdminHandler.REQUEST_BYTES_MAX ? null : client.newExchange(subchannel, message.context, answeredExchanges);
+            message.body.capacity() > AdminHandler.REQUEST_BYTES_MAX ? null : client.newExchange(subchannel, message.context, this::onAnswered);
         if (exchange == null) {
             onRefused();
             subchannel.close(CloseReason.VIOLATION, "an administrative request is too long, or one too many");
@@ -605,6 +606,12 @@ public final class ClientGateway implements RequestSource {
             // For example, the OS refused to start a thread. Fail only this client.
             onClientError(client, ex);
         }
+    }
+
+    /** Any thread may call this. */
+    private void onAnswered(final AdminExchange exchange) {
+        answeredExchanges.add(exchange);
+        VirtualThreads.runPinned(source::wake);
     }
 
     private int pollAdminAnswers() {

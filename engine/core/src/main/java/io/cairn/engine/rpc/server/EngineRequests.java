@@ -24,9 +24,9 @@ public final class EngineRequests implements AdminHandler {
         }
     }
 
-    /** See {@link ChangeService#doWork}. */
+    /** Continues the requests that wait on the Sequencer. Returns the amount of work done. */
     int doWork() {
-        return server == null ? 0 : server.changes().doWork();
+        return server == null ? 0 : server.changes().doWork() + server.versionReads().doWork();
     }
 
     /** See {@link ChangeService#sendApplied}. */

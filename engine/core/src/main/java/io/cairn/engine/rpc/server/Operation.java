@@ -40,7 +40,7 @@ enum Operation {
     /** Classifies an administrative request. This must match the dispatch in {@link AdminServer}. */
     static Operation ofAdmin(final long context, final DirectBuffer body) {
         final int length = body.capacity();
-        if (context != ClientMessage.TO_ENGINE) {
+        if (!ClientMessage.isToEngine(context)) {
             return ADMINISTRATION;
         }
         if (length == DigestService.REQUEST_LENGTH) {

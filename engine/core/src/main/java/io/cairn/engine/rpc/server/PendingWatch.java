@@ -10,8 +10,6 @@ import java.util.concurrent.TimeUnit;
 /** A watch request that has not had its last reply. It belongs to the Sequencer, until that hands it to {@link ChangeThread} for good. */
 final class PendingWatch {
     private static final int WAIT_MAX_MS = 10_000;
-    /** How long a quorum may take to confirm a position. The request's own wait does not apply. */
-    private static final int CONFIRM_MS = 3_000;
 
     final ChangesRequest request;
     final List<KeyFilter> filters;
@@ -19,8 +17,6 @@ final class PendingWatch {
     /** What the member knew when the request came. The reason is null unless it lagged. */
     final boolean knowsLeader;
     final String lagReason;
-    /** Null unless the request is for the current position. */
-    final PositionRead position;
     final long deadlineNs;
     /** The client has been sent every selected entry before this one. */
     long nextIndex;
@@ -31,16 +27,13 @@ final class PendingWatch {
     /** Null until {@link CatchUpWatches} reads the log for it. */
     CatchUpWatches.Reader reader;
 
-    PendingWatch(
-        final ChangesRequest request, final WatchReplies replies, final boolean knowsLeader, final String lagReason, final PositionRead position,
-        final long nowNs) {
+    PendingWatch(final ChangesRequest request, final WatchReplies replies, final boolean knowsLeader, final String lagReason, final long nowNs) {
         this.request = request;
         this.replies = replies;
         this.knowsLeader = knowsLeader;
         this.lagReason = lagReason;
-        this.position = position;
         filters = request.selection();
-        deadlineNs = nowNs + TimeUnit.MILLISECONDS.toNanos(position == null ? Math.min(request.waitMs(), WAIT_MAX_MS) : CONFIRM_MS);
+        deadlineNs = nowNs + TimeUnit.MILLISECONDS.toNanos(Math.min(request.waitMs(), WAIT_MAX_MS));
         nextIndex = request.fromIndex();
         creditBytes = request.has(ChangesRequest.STANDING) ? request.replyBytes() : 0;
     }

@@ -6,11 +6,15 @@ import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.threads.Threads;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.security.SecureRandom;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -18,7 +22,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -39,9 +43,10 @@ public final class VersionService implements AutoCloseable {
     /** Further versions for backups, so that iterators cannot keep the operator from taking one. */
     private static final int BACKUP_VERSIONS = 4;
     private static final long IDLE_S = 60;
-    private static final int REQUESTS_MAX = 1_024;
-    private static final long CATCH_UP_NS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final long PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(100);
+    /** Bounds the memory of the requests that are not answered yet. */
+    private static final long OPEN_BYTES_MAX = 160 << 20;
+    /** What a request counts besides its query. The limit then admits all short requests that the holders of versions may have in flight. */
+    private static final int REQUEST_BYTES = 16 << 10;
     private static final long CLOSING_S = 30;
 
     private final Supplier<Version> views;
@@ -49,10 +54,10 @@ public final class VersionService implements AutoCloseable {
     private final LongSupplier appliedIndex;
     /** Version ids must be unpredictable, because the id is all that a client needs to read a version. */
     private final SecureRandom ids = new SecureRandom();
-    /** Requests that are not answered yet. The executor's queue also holds timers. */
-    private final AtomicInteger openCount = new AtomicInteger();
+    private final AtomicLong openBytes = new AtomicLong();
     private final Map<Long, PinnedVersion> versions = new HashMap<>();
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> Threads.daemon(task, "cairn-versions"));
+    private boolean isSweepScheduled;
 
     /**
      * @param views opens a view of the latest state.
@@ -88,108 +93,154 @@ public final class VersionService implements AutoCloseable {
     }
 
     /**
-     * Queues a request for the service's thread.
+     * Queues a request for the service's thread. The caller must have waited for the entry or read index that a new version needs.
      *
      * @param request the request, or null if it was malformed.
      * @param client identifies the client, for the per-client limit.
      * @param answer called once, on any thread.
      */
     public void submit(final VersionRequest request, final String client, final Consumer<byte[]> answer) {
-        if (request == null || openCount.get() >= REQUESTS_MAX) {
-            answer.accept(VersionReply.empty(VersionReply.ELSEWHERE, request == null ? "malformed request" : "too many requests").encode());
+        if (request == null || openBytes.get() >= OPEN_BYTES_MAX) {
+            answer.accept(refusal(request == null ? "malformed request" : "too many requests").encode());
             return;
         }
-        openCount.incrementAndGet();
-        schedule(request, client, answer, 0);
-    }
-
-    /** A request for an entry that is not applied yet is rescheduled with backoff, so that it does not delay other requests. */
-    private void schedule(final VersionRequest request, final String client, final Consumer<byte[]> answer, final long delayNs) {
+        final long bytes = REQUEST_BYTES + request.query().length;
+        openBytes.addAndGet(bytes);
         // The executor queues a task before it starts a thread, so a request that is refused for lack of one may still come up later.
         final AtomicBoolean isTaken = new AtomicBoolean();
-        try {
-            executor.schedule(() -> {
-                if (isTaken.getAndSet(true)) {
-                    return;
-                }
-                if (request.versionId() == 0 && appliedIndex.getAsLong() < request.indexMin() && 2 * delayNs < CATCH_UP_NS) {
-                    schedule(request, client, answer, Math.max(PAUSE_NS, 2 * delayNs));
-                } else {
-                    openCount.decrementAndGet();
-                    answer.accept(reply(request, client).encode());
-                }
-            }, delayNs, TimeUnit.NANOSECONDS);
-        } catch (final RejectedExecutionException ex) {
-            answer.accept(VersionReply.empty(VersionReply.ELSEWHERE, "member is shutting down").encode());
-        } catch (final OutOfMemoryError noThread) {
+        final Consumer<Supplier<VersionReply>> end = reply -> {
             if (!isTaken.getAndSet(true)) {
-                openCount.decrementAndGet();
-                answer.accept(VersionReply.empty(VersionReply.ELSEWHERE, "member cannot start a thread").encode());
+                openBytes.addAndGet(-bytes);
+                answer.accept(reply.get().encode());
             }
+        };
+        try {
+            executor.execute(() -> end.accept(() -> reply(request, client)));
+        } catch (final RejectedExecutionException ex) {
+            end.accept(() -> refusal("member is shutting down"));
+        } catch (final OutOfMemoryError noThread) {
+            end.accept(() -> refusal("member cannot start a thread"));
         }
+    }
+
+    private static VersionReply refusal(final String why) {
+        return VersionReply.empty(VersionReply.ELSEWHERE, why);
     }
 
     private VersionReply reply(final VersionRequest request, final String client) {
         try {
-            long id = request.versionId();
-            if (id == 0) {
-                if (versions.values().stream().filter(pinned -> pinned.client.equals(client)).count() >= CLIENT_VERSIONS_MAX) {
-                    return VersionReply.empty(VersionReply.ELSEWHERE,
-                        "this client has " + CLIENT_VERSIONS_MAX + " iterators open at this member, which is the limit: close some");
-                }
-                final int versionsMax = VERSIONS_MAX + (request.kind() == VersionRequest.SNAPSHOTS ? BACKUP_VERSIONS : 0);
-                if (versions.size() >= versionsMax || appliedIndex.getAsLong() < request.indexMin()) {
-                    return VersionReply.empty(VersionReply.ELSEWHERE, "this member holds " + versions.size() +
-                        " versions for readers, and has applied entry " + appliedIndex.getAsLong());
-                }
-                id = ids.nextLong(1, Long.MAX_VALUE);
-                versions.put(id, new PinnedVersion(
-                    request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.indexMin()) : views.get(),
-                    request.kind(), client));
-                awaitEnd(id);
-            }
-            // The gateway has checked the client's role against the kind, so a request must not reach a version of another kind.
-            if (versions.containsKey(id) && versions.get(id).kind != request.kind()) {
-                return VersionReply.empty(VersionReply.GONE, "it is of another kind");
-            }
-            final PinnedVersion pinned = request.isLast() ? versions.remove(id) : versions.get(id);
-            return pinned != null ? reply(request, id, pinned) :
-                VersionReply.empty(VersionReply.GONE, "it was not read for too long, or the member has restarted");
+            return request.versionId() == 0 ? open(request, client) : read(request);
         } catch (final RuntimeException ex) {
-            return VersionReply.empty(VersionReply.ELSEWHERE, String.valueOf(ex.getMessage()));
+            return refusal(String.valueOf(ex.getMessage()));
         }
     }
 
-    private static VersionReply reply(final VersionRequest request, final long id, final PinnedVersion pinned) {
+    /** A scan that ends with its first reply holds nothing afterwards, so the limits do not apply to it. */
+    private VersionReply open(final VersionRequest request, final String client) {
+        if (appliedIndex.getAsLong() < request.indexMin()) {
+            return refusal(load());
+        }
+        final boolean isScan = request.kind() == VersionRequest.STATE && request.has(VersionRequest.LAST_IF_COMPLETE);
+        final String noRoom = lackOfRoom(request.kind(), client);
+        if (noRoom != null && !isScan) {
+            return refusal(noRoom);
+        }
+        final Version version = request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.indexMin()) : views.get();
+        boolean isKept = false;
+        try {
+            final Version.Answer answer = query(version, request.query());
+            if (request.isLast() || isScan && !hasMoreRows(answer)) {
+                return success(0, version, answer, version.position());
+            }
+            if (noRoom != null) {
+                return refusal(noRoom);
+            }
+            final long id = ids.nextLong(1, Long.MAX_VALUE);
+            scheduleSweep();
+            versions.put(id, new PinnedVersion(version, request.kind(), client));
+            isKept = true;
+            return success(id, version, answer, version.position());
+        } finally {
+            if (!isKept) {
+                version.close();
+            }
+        }
+    }
+
+    /** Returns why no further version can be kept for the client, or null if one can. */
+    private String lackOfRoom(final int kind, final String client) {
+        if (versions.values().stream().filter(pinned -> pinned.client.equals(client)).count() >= CLIENT_VERSIONS_MAX) {
+            return "this client has " + CLIENT_VERSIONS_MAX + " iterators open at this member, which is the limit: close some";
+        }
+        return versions.size() >= VERSIONS_MAX + (kind == VersionRequest.SNAPSHOTS ? BACKUP_VERSIONS : 0) ? load() : null;
+    }
+
+    private String load() {
+        return "this member holds " + versions.size() + " versions for readers, and has applied entry " + appliedIndex.getAsLong();
+    }
+
+    private static boolean hasMoreRows(final Version.Answer answer) {
+        return answer.status() == ApplyStatus.OK && new KeyValueReplies().wrap(answer.body(), 0, answer.body().capacity()).hasMore();
+    }
+
+    private VersionReply read(final VersionRequest request) {
+        final PinnedVersion pinned = versions.get(request.versionId());
+        if (pinned == null) {
+            return VersionReply.empty(VersionReply.GONE, "it was not read for too long, or the member has restarted");
+        }
+        // The gateway has checked the client's role against the kind, so a request must not reach a version of another kind.
+        if (pinned.kind != request.kind()) {
+            return VersionReply.empty(VersionReply.GONE, "it is of another kind");
+        }
         pinned.lastUsedNs = System.nanoTime();
         try {
-            final Version.Answer answer = request.query().length == 0 ? new Version.Answer(0, VersionReply.empty(0, "").body()) :
-                pinned.version.query(request.query());
-            final StreamPosition position = request.versionId() == 0 ? pinned.version.position() : null;
-            return new VersionReply(VersionReply.OK, id, pinned.version.index(), answer.status(), "", answer.body(), position);
-        } catch (final DamagedPageException ex) {
-            // Other damage ends the version, because another member or a rebuilt state may have the page.
-            if (pinned.version instanceof ViewVersion view && view.hasLostPages()) {
-                return new VersionReply(VersionReply.OK, id, view.index(), ReplyStatus.DAMAGED, "", VersionReply.empty(0, "").body(), null);
-            }
-            throw ex;
+            return success(request.versionId(), pinned.version, query(pinned.version, request.query()), null);
         } finally {
             if (request.isLast()) {
-                pinned.version.close();
+                versions.remove(request.versionId()).version.close();
             }
         }
     }
 
-    private void awaitEnd(final long id) {
-        executor.schedule(() -> {
-            final PinnedVersion pinned = versions.get(id);
-            if (pinned != null && System.nanoTime() - pinned.lastUsedNs > TimeUnit.SECONDS.toNanos(IDLE_S)) {
-                versions.remove(id);
-                pinned.version.close();
-            } else if (pinned != null) {
-                awaitEnd(id);
+    private static Version.Answer query(final Version version, final byte[] query) {
+        try {
+            return query.length == 0 ? withoutBody(ApplyStatus.OK) : version.query(query);
+        } catch (final DamagedPageException ex) {
+            // Other damage ends the version, because another member or a rebuilt state may have the page.
+            if (version instanceof ViewVersion view && view.hasLostPages()) {
+                return withoutBody(ReplyStatus.DAMAGED);
             }
-        }, IDLE_S / 2, TimeUnit.SECONDS);
+            throw ex;
+        }
+    }
+
+    private static Version.Answer withoutBody(final int status) {
+        return new Version.Answer(status, new UnsafeBuffer(0, 0));
+    }
+
+    private static VersionReply success(final long id, final Version version, final Version.Answer answer, final StreamPosition position) {
+        return new VersionReply(VersionReply.OK, id, version.index(), answer.status(), "", answer.body(), position);
+    }
+
+    /** One timer serves all versions. A timer for each would outlast its version, and short iterators would pile them up. */
+    private void scheduleSweep() {
+        if (!isSweepScheduled) {
+            executor.schedule(this::sweep, IDLE_S / 4, TimeUnit.SECONDS);
+            isSweepScheduled = true;
+        }
+    }
+
+    private void sweep() {
+        isSweepScheduled = false;
+        if (!versions.isEmpty()) {
+            scheduleSweep();
+        }
+        final long nowNs = System.nanoTime();
+        for (final long id : List.copyOf(versions.keySet())) {
+            if (nowNs - versions.get(id).lastUsedNs > TimeUnit.SECONDS.toNanos(IDLE_S)) {
+                versions.remove(id).version.close();
+            }
+        }
     }
 
     /** Releases all versions and stops serving requests. */

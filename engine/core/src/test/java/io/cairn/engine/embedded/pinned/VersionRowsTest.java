@@ -51,7 +51,7 @@ final class VersionRowsTest {
     }
 
     @Test
-    void shouldReadLittleAfterASeekAndStillReachEveryRow(@TempDir final Path dir) {
+    void shouldReadLittleAtFirstAndAfterASeekAndStillReachEveryRow(@TempDir final Path dir) {
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small").set("durability", "os"));
             KeyValueStore store = engine.keyValueStore()) {
             final WriteBatch batch = new WriteBatch();
@@ -61,6 +61,7 @@ final class VersionRowsTest {
             store.write(batch);
             final CountingVersion version = new CountingVersion(new ViewVersion(engine.readView()));
             try (VersionRows rows = new VersionRows(version, store.id(), KeyRange.all())) {
+                assertTrue(version.bytesRead < 1_024, version.bytesRead + " bytes");
                 version.bytesRead = 0;
                 rows.seek(key(100));
                 assertTrue(version.bytesRead < 1_024, version.bytesRead + " bytes");

@@ -11,9 +11,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -28,15 +26,13 @@ final class VersionServiceTest {
     }
 
     @Test
-    void shouldServeAnyNumberOfShortIteratorsWhileOthersWaitForAnEntry(@TempDir final Path dir) {
+    void shouldServeAnyNumberOfShortIteratorsButNoneWhoseEntryIsMissing(@TempDir final Path dir) {
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small"));
             VersionService service = new VersionService(() -> new ViewVersion(engine.readView()), null, () -> 1)) {
-            // Waiting for these one after the other would exceed the timeout.
-            final List<CompletableFuture<VersionReply>> early = IntStream.range(0, 200).mapToObj(i -> open(service, Long.MAX_VALUE)).toList();
+            assertEquals(VersionReply.ELSEWHERE, open(service, 2).join().code());
             for (int i = 0; i < 1_200; i++) {
                 assertEquals(VersionReply.OK, open(service, 1).join().code());
             }
-            early.forEach(reply -> assertEquals(VersionReply.ELSEWHERE, reply.join().code()));
         }
     }
 }
