@@ -4,9 +4,10 @@ import io.cairn.fsm.command.StoredValue;
 import io.cairn.fsm.jit.StackProbe;
 import io.cairn.fsm.kv.PinnedTables;
 import io.cairn.fsm.kv.ReadTable;
-import io.cairn.fsm.page.PageArena;
+import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageMemory;
 import io.cairn.fsm.page.Pin;
+import io.cairn.fsm.page.PinnedCatalog;
 import io.cairn.fsm.page.ReadTables;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.page.ValueView;
@@ -23,15 +24,10 @@ import org.agrona.concurrent.UnsafeBuffer;
  * {@link IllegalStateException}.
  */
 public final class ReadView implements AutoCloseable {
-    private final PinnedTables tables;
-    private final KeyValueQueries queries;
-    /** Null unless the store has lost pages. The tables then hold only what the log has changed. */
-    private final PartialQueries partial;
-    /** By table id. All unknown tables share the id -1. */
-    private final Int2ObjectHashMap<ViewCursors> cursors = new Int2ObjectHashMap<>();
     private final Tables source;
+    private final PinnedCatalog catalog;
+    /** Null unless the store has lost pages. The tables then hold only what the log has changed. */
     private final PartialRows rows;
-    private final ValueView value = new ValueView();
     private final long index;
     private final long logTimeMs;
     /**
@@ -41,15 +37,24 @@ public final class ReadView implements AutoCloseable {
     private final PageMemory memory;
     private volatile Pin pin;
     private long readCount;
+    /** These are created by the first read that needs them, because a store's reads need only a {@link #tree}. */
+    private PinnedTables tables;
+    private PartialQueries partial;
+    private KeyValueQueries queries;
+    private ValueView value;
+    /** By table id. All unknown tables share the id -1. */
+    private Int2ObjectHashMap<ViewCursors> cursors;
+    /** Any thread may replace this, and may miss another's. */
+    private TableTree lastTree;
+
+    private record TableTree(int tableId, OptimisticTree tree) {
+    }
 
     ReadView(final Tables source, final Pin pin, final long index, final long logTimeMs, final PartialRows rows) {
-        final PageArena arena = source.arena();
         this.source = source;
         this.rows = rows;
-        this.tables = new PinnedTables(source.view(pin));
-        this.partial = rows == null ? null : new PartialQueries(rows.over(this.tables), arena);
-        this.queries = new KeyValueQueries(this.tables, arena);
-        this.memory = arena.memory();
+        this.catalog = source.catalogOf(pin);
+        this.memory = source.arena().memory();
         this.pin = pin;
         this.index = index;
         this.logTimeMs = logTimeMs;
@@ -87,13 +92,38 @@ public final class ReadView implements AutoCloseable {
      * @hidden
      */
     public boolean hasLostPages() {
-        return partial != null;
+        return rows != null;
+    }
+
+    /**
+     * Returns a reader of a user table's {@link StoredValue}s. Any number of threads may call this and use the result, even while the view is being
+     * closed. Returns null if the table does not exist, the view is closed, or the store has lost pages.
+     *
+     * @hidden
+     */
+    public OptimisticTree tree(final int tableId) {
+        final TableTree last = lastTree;
+        if (last != null && last.tableId == tableId) {
+            return pin == null ? null : last.tree;
+        }
+        final OptimisticTree tree = rows != null ? null : catalog.tree(PinnedTables.treeId(catalog, tableId));
+        lastTree = new TableTree(tableId, tree);
+        return tree;
+    }
+
+    /**
+     * Like {@link #tableId}, for any number of threads, and also after the view is closed.
+     *
+     * @hidden
+     */
+    public int findTable(final String name) {
+        return PinnedTables.userTableId(catalog, name);
     }
 
     /** Returns the id of the named user table, or -1 if it does not exist. */
     public int tableId(final String name) {
-        beginRead();
-        return tables.userTableId(name);
+        checkOpen();
+        return findTable(name);
     }
 
     /**
@@ -162,6 +192,7 @@ public final class ReadView implements AutoCloseable {
     public void query(final DirectBuffer request, final int offset, final int length, final Reply reply) {
         beginRead();
         if (partial == null) {
+            queries = queries == null ? new KeyValueQueries(tables, source.arena()) : queries;
             queries.query(request, offset, length, logTimeMs, reply);
         } else {
             partial.query(request, offset, length, logTimeMs, reply);
@@ -180,7 +211,7 @@ public final class ReadView implements AutoCloseable {
     }
 
     ReadTables tables() {
-        checkOpen();
+        openTables();
         checkWhole("the whole state");
         return tables.tables();
     }
@@ -205,6 +236,18 @@ public final class ReadView implements AutoCloseable {
     private void beginRead() {
         StackProbe.require(1, readCount++);
         awaitFrames();
+        openTables();
+    }
+
+    private void openTables() {
+        final Pin held = pin;
         checkOpen();
+        if (tables == null) {
+            final PinnedTables opened = new PinnedTables(source.view(held), catalog);
+            partial = rows == null ? null : new PartialQueries(rows.over(opened), source.arena());
+            value = new ValueView();
+            cursors = new Int2ObjectHashMap<>();
+            tables = opened;
+        }
     }
 }

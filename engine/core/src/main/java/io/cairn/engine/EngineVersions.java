@@ -32,13 +32,17 @@ final class EngineVersions implements Version.Source {
         isInvoker = pipeline.threadingMode() == ThreadingMode.INVOKER;
     }
 
-    /** Waits until this member has applied {@code leastIndex}, then pins the state. Times out if the member is partitioned. */
+    /** Pins a state that includes {@code leastIndex}, which it normally does already. Times out if the member is partitioned. */
     @Override
     public Version open(final long leastIndex) {
-        awaitApplied(leastIndex);
         try {
             StoreGroup.beforeDirectRead();
-            final ReadView view = pipeline.readView();
+            ReadView view = pipeline.readView();
+            if (view.index() < leastIndex) {
+                view.close();
+                awaitApplied(leastIndex);
+                view = pipeline.readView();
+            }
             return ViewVersion.local(view).at(positionOf(view.index()));
         } catch (final EngineException ex) {
             throw pipeline.isOpen() ? ex : new KeyValueException(ReplyStatus.CLOSED);

@@ -2,6 +2,7 @@ package io.cairn.fsm.kv;
 
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.page.BTreeCursor;
+import io.cairn.fsm.page.PinnedCatalog;
 import io.cairn.fsm.page.ReadTables;
 import io.cairn.fsm.page.ReadTree;
 import io.cairn.fsm.page.TableConsumer;
@@ -10,12 +11,31 @@ import org.agrona.collections.Int2ObjectHashMap;
 /** Provides read access to the user tables of a pinned state. Only one thread may use it at a time. */
 public final class PinnedTables implements ReadTableSource {
     private final ReadTables tables;
+    private final PinnedCatalog catalog;
     private final int defaultTableId;
     private final Int2ObjectHashMap<ReadTable> opened = new Int2ObjectHashMap<>();
 
-    public PinnedTables(final ReadTables tables) {
+    public PinnedTables(final ReadTables tables, final PinnedCatalog catalog) {
         this.tables = tables;
-        defaultTableId = tables.tableId(UserTables.DEFAULT_TABLE_NAME);
+        this.catalog = catalog;
+        defaultTableId = catalog.tableId(UserTables.DEFAULT_TABLE_NAME);
+    }
+
+    /** Returns the id of a user table's tree, given the id that commands use, or -1 if there is no such table. */
+    public static int treeId(final PinnedCatalog catalog, final int tableId) {
+        if (tableId == KeyValueCommands.DEFAULT_TABLE) {
+            return catalog.tableId(UserTables.DEFAULT_TABLE_NAME);
+        }
+        final String name = catalog.name(tableId);
+        return name == null || UserTables.isReserved(name) || UserTables.DEFAULT_TABLE_NAME.equals(name) ? -1 : tableId;
+    }
+
+    /** Returns the id that commands use for a user table, or -1 if there is no such table. */
+    public static int userTableId(final PinnedCatalog catalog, final String name) {
+        if (UserTables.DEFAULT_TABLE_NAME.equals(name)) {
+            return KeyValueCommands.DEFAULT_TABLE;
+        }
+        return UserTables.isReserved(name) ? -1 : catalog.tableId(name);
     }
 
     public ReadTables tables() {
@@ -54,10 +74,7 @@ public final class PinnedTables implements ReadTableSource {
 
     @Override
     public int userTableId(final String name) {
-        if (UserTables.DEFAULT_TABLE_NAME.equals(name)) {
-            return KeyValueCommands.DEFAULT_TABLE;
-        }
-        return UserTables.isReserved(name) ? -1 : tables.tableId(name);
+        return userTableId(catalog, name);
     }
 
     @Override
@@ -70,9 +87,7 @@ public final class PinnedTables implements ReadTableSource {
     }
 
     private ReadTable openTable(final int tableId) {
-        final boolean[] isUser = {tableId == KeyValueCommands.DEFAULT_TABLE};
-        forEachNamed((id, name, size) -> isUser[0] |= id == tableId);
-        final ReadTree tree = isUser[0] ? tables.table(tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTableId : tableId) : null;
+        final ReadTree tree = tables.table(treeId(catalog, tableId));
         if (tree == null) {
             return null;
         }

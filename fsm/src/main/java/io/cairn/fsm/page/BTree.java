@@ -93,6 +93,7 @@ public final class BTree {
         if (isObserved()) {
             catalog.listener.onPut(catalog.name(tableId), keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength);
         }
+        beginChange();
         pending.wrap(valueBuffer, valueOffset, valueLength);
         final int guard = arena.enter();
         try {
@@ -133,6 +134,7 @@ public final class BTree {
         final int valueLength) {
         key.load(keyBuffer, keyOffset, keyLength);
         checkValue(valueBuffer, valueOffset, valueLength);
+        beginChange();
         lastPutVersion = -1;
         final int guard = arena.enter();
         try {
@@ -184,6 +186,7 @@ public final class BTree {
         if (root.pageId == NULL_PAGE) {
             return false;
         }
+        beginChange();
         lastPutVersion = -1;
         final int guard = arena.enter();
         try {
@@ -219,6 +222,7 @@ public final class BTree {
         if (to != null) {
             endKey.load(to, toOffset, toLength);
         }
+        beginChange();
         lastPutVersion = -1;
         int guard = arena.enter();
         try {
@@ -266,6 +270,7 @@ public final class BTree {
     /** Removes all entries. The tree's pages are freed incrementally during later page allocations. */
     public void clear() {
         if (root.pageId != NULL_PAGE) {
+            beginChange();
             onRemoved(null, 0, 0, size);
             arena.drop(root.pageId);
             root.pageId = NULL_PAGE;
@@ -280,6 +285,13 @@ public final class BTree {
      */
     public boolean isObserved() {
         return catalog != null && catalog.listener != null;
+    }
+
+    /** The catalog does this itself for its own tree. */
+    private void beginChange() {
+        if (catalog != null) {
+            catalog.current.beginChange();
+        }
     }
 
     private void onRemoved(final DirectBuffer from, final int offset, final int length, final long rows) {

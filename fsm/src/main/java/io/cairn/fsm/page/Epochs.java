@@ -28,16 +28,20 @@ final class Epochs {
 
     /** A frozen root and its pin count. */
     static final class Epoch {
+        /** Null for a state that readers pinned through {@link CurrentRoot}. Their pins know the root. */
         final FrozenRoot root;
         /** The root pages of subtrees that had been dropped, but not yet freed, when this root was frozen; null if they were not listed. */
         final int[] dropped;
         /** The head of the list of retired pages that wait for this root to be unpinned. Accessed only by {@link PageReclaimer}. */
         int deferredHead = PageArena.NULL_PAGE;
         int deferredTail = PageArena.NULL_PAGE;
+        /** The epoch that was frozen, and the next older pinned root. Accessed only by {@link PageReclaimer}. */
+        long number;
+        Epoch older;
         private volatile int pins;
         private volatile IntPredicate narrowedTo;
 
-        private Epoch(final FrozenRoot root, final int[] dropped) {
+        Epoch(final FrozenRoot root, final int[] dropped) {
             this.root = root;
             this.dropped = dropped;
         }

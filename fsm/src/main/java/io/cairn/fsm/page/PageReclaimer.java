@@ -1,7 +1,5 @@
 package io.cairn.fsm.page;
 
-import java.util.ArrayList;
-
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
 /**
@@ -17,8 +15,8 @@ import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 final class PageReclaimer {
     private final PageLists lists;
     private final Epochs epochs;
-    /** The replaced roots that were still pinned when last checked, in ascending epoch order. */
-    private final ArrayList<Epochs.Epoch> pinned = new ArrayList<>(2);
+    /** The newest of the replaced roots that were still pinned when last checked. They form a list, so that adding one allocates nothing. */
+    private Epochs.Epoch pinned;
     private int queueHead = NULL_PAGE;
     private int queueTail = NULL_PAGE;
     private int recheckHead = NULL_PAGE;
@@ -77,14 +75,28 @@ final class PageReclaimer {
 
     /** Makes {@code root} the newest frozen root, or clears the newest root if it is null. The replaced root is tracked while it is pinned. */
     void publish(final FrozenRoot root, final int[] dropped) {
-        dropUnpinned();
-        // A full heap must fail this call before the root is replaced, or its pins would be overlooked.
-        if (root != null) {
-            pinned.ensureCapacity(pinned.size() + 2);
-        }
         final Epochs.Epoch replaced = epochs.publish(root, dropped);
         if (replaced != null) {
-            pinned.add(replaced);
+            track(replaced, replaced.root.epoch());
+        }
+    }
+
+    /** Keeps the pages of an epoch while its root, which can gain no new pin, is pinned. */
+    void track(final Epochs.Epoch epoch, final long number) {
+        epoch.number = number;
+        Epochs.Epoch newer = null;
+        for (epoch.older = pinned; epoch.older != null && epoch.older.number > number; epoch.older = newer.older) {
+            newer = epoch.older;
+        }
+        link(newer, epoch);
+        dropUnpinned();
+    }
+
+    private void link(final Epochs.Epoch newer, final Epochs.Epoch older) {
+        if (newer == null) {
+            pinned = older;
+        } else {
+            newer.older = older;
         }
     }
 
@@ -93,8 +105,8 @@ final class PageReclaimer {
      */
     boolean isShared(final int pageId, final long birth) {
         dropUnpinned();
-        for (int i = pinned.size() - 1; i >= 0 && pinned.get(i).root.epoch() >= birth; i--) {
-            if (pinned.get(i).mayReadPage(pageId)) {
+        for (Epochs.Epoch epoch = pinned; epoch != null && epoch.number >= birth; epoch = epoch.older) {
+            if (epoch.mayReadPage(pageId)) {
                 return true;
             }
         }
@@ -108,18 +120,19 @@ final class PageReclaimer {
             return;
         }
         seenReleaseCount = releaseCount;
-        int kept = 0;
-        for (int i = 0; i < pinned.size(); i++) {
-            final Epochs.Epoch epoch = pinned.get(i);
+        Epochs.Epoch kept = null;
+        for (Epochs.Epoch epoch = pinned; epoch != null; epoch = kept == null ? pinned : kept.older) {
             if (epoch.isPinned()) {
-                pinned.set(kept++, epoch);
-            } else if (epoch.deferredHead != NULL_PAGE) {
+                kept = epoch;
+                continue;
+            }
+            link(kept, epoch.older);
+            // A closed view may still refer to this root, and must not keep others on the heap.
+            epoch.older = null;
+            if (epoch.deferredHead != NULL_PAGE) {
                 lists.link(epoch.deferredTail, recheckHead);
                 recheckHead = epoch.deferredHead;
             }
-        }
-        while (pinned.size() > kept) {
-            pinned.remove(pinned.size() - 1);
         }
     }
 
@@ -143,17 +156,11 @@ final class PageReclaimer {
 
     /** Returns the pinned root with the highest epoch between {@code from} and {@code to}, both inclusive, or null if there is none. */
     private Epochs.Epoch newestPinned(final long from, final long to) {
-        int low = 0;
-        int high = pinned.size();
-        while (low < high) {
-            final int middle = low + high >>> 1;
-            if (pinned.get(middle).root.epoch() <= to) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
+        Epochs.Epoch epoch = pinned;
+        while (epoch != null && epoch.number > to) {
+            epoch = epoch.older;
         }
-        return low > 0 && pinned.get(low - 1).root.epoch() >= from ? pinned.get(low - 1) : null;
+        return epoch != null && epoch.number >= from ? epoch : null;
     }
 
     private void deferUntilUnpinned(final int pageId, final Epochs.Epoch epoch) {

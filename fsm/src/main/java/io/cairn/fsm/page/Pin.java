@@ -42,6 +42,26 @@ public final class Pin implements AutoCloseable {
         return true;
     }
 
+    /** Counts this pin for a state whose root is not known yet, in place of any other. */
+    void hold(final Epochs.Epoch epoch) {
+        final Epochs.Epoch previous = held;
+        epochs.pin(epoch);
+        held = epoch;
+        if (previous != null) {
+            epochs.unpin(previous, false);
+        }
+    }
+
+    void resolve(final FrozenRoot heldRoot) {
+        root = heldRoot;
+    }
+
+    /** Validates a read: returns true if the pages that the caller has loaded were still pinned. May be called from any thread. */
+    boolean wasHeld() {
+        VarHandle.loadLoadFence();
+        return held != null;
+    }
+
     /**
      * Returns a second, independent pin on the same root, even if a newer root exists. Any thread may call this while this pin is held.
      *

@@ -3,6 +3,7 @@ package io.cairn.fsm.page;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteOrder;
+import java.util.function.ObjIntConsumer;
 
 /**
  * Provides read-only access to the tables of a pinned root, for as long as the pin is held. Only one thread may use an instance at a time. Create one
@@ -10,6 +11,7 @@ import java.nio.ByteOrder;
  */
 public final class ReadTables {
     private final PageArena arena;
+    private final TableCatalog live;
     private final TreeRoot catalogRoot = new TreeRoot();
     private final TreeReader reader;
     private final BTreeCursor cursor;
@@ -17,8 +19,9 @@ public final class ReadTables {
     private final UnsafeBuffer value = new UnsafeBuffer(new byte[TableCatalog.NAME_OFFSET]);
     private Pin pin;
 
-    ReadTables(final PageArena arena) {
+    ReadTables(final PageArena arena, final TableCatalog live) {
         this.arena = arena;
+        this.live = live;
         reader = new TreeReader(arena, catalogRoot);
         cursor = new BTreeCursor(arena, catalogRoot);
     }
@@ -35,13 +38,17 @@ public final class ReadTables {
 
     /** Returns the id of the named table, or -1 if it does not exist. */
     public int tableId(final String name) {
+        catalogRoot.checkReadable();
+        return new PinnedCatalog(live, pin).tableId(name);
+    }
+
+    /** Like {@link #forEach}, but reads no page of the tables themselves. */
+    void forEachName(final ObjIntConsumer<String> consumer) {
         for (boolean on = cursor.seekFirst(); on; on = cursor.next()) {
-            final int tableId = currentTableId();
-            if (tableId > 0 && name.equals(currentName())) {
-                return tableId;
+            if (currentTableId() > 0) {
+                consumer.accept(currentName(), currentTableId());
             }
         }
-        return -1;
     }
 
     /** Returns a new read-only tree for the table with this id, or null if it does not exist. */

@@ -24,6 +24,9 @@ final class TableCatalog {
     /** The listener that is notified of writes to any table, or null if there is none. */
     WriteListener listener;
     final ChangeGate gate = new ChangeGate();
+    final CurrentRoot current;
+    /** The names that a pinned version last needed, or null. Any thread may replace them. */
+    volatile PinnedCatalog.Names pinnedNames;
 
     private final PageArena arena;
     private final BTree tree;
@@ -40,6 +43,7 @@ final class TableCatalog {
 
     TableCatalog(final PageArena arena, final int catalogRoot) {
         this.arena = arena;
+        current = new CurrentRoot(arena);
         tree = new BTree(arena, null, 0, catalogRoot);
         final BTreeCursor cursor = tree.cursor();
         for (boolean on = cursor.seekFirst(); on; on = cursor.next()) {
@@ -126,6 +130,7 @@ final class TableCatalog {
             return false;
         }
         final int at = positionOf(tableId);
+        current.beginChange();
         tables[at].tree.clear();
         key.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
         PageStateException.check(tree.remove(key, 0, KEY_LENGTH), "a table is missing in the catalog");
@@ -172,6 +177,7 @@ final class TableCatalog {
     }
 
     private void write(final int tableId, final UnsafeBuffer value) {
+        current.beginChange();
         key.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
         tree.put(key, 0, KEY_LENGTH, value, 0, value.capacity());
     }

@@ -241,7 +241,34 @@ public final class Tables {
 
     /** Returns read-only access to the tables of the root that a pin holds. May be called from any thread. */
     public ReadTables view(final Pin pin) {
-        return new ReadTables(arena).wrap(pin);
+        return new ReadTables(arena, catalog).wrap(pin);
+    }
+
+    /**
+     * Returns the list of tables of the root that a pin holds. May be called from any thread.
+     *
+     * @hidden
+     */
+    public PinnedCatalog catalogOf(final Pin pin) {
+        return new PinnedCatalog(catalog, pin);
+    }
+
+    /**
+     * Returns the means to pin the current state on any thread.
+     *
+     * @hidden
+     */
+    public CurrentRoot current() {
+        return catalog.current;
+    }
+
+    /**
+     * Lets readers pin the state as it is now, until the next change. They also get the arguments. Call it between changes.
+     *
+     * @hidden
+     */
+    public void publishCurrent(final long index, final long timeMs, final Object attachment) {
+        catalog.current.endChange(catalog.rootPageId(), index, timeMs, attachment);
     }
 
     /**

@@ -77,7 +77,6 @@ public final class CachedPages implements PageMemory, MissTimes {
     private final WriterBatch batch;
     private final AtomicLong sequence = new AtomicLong();
     private final AtomicLong dirty = new AtomicLong();
-    /** Counts page allocations and modifications. Only the arena's writer updates it. */
     private final AtomicLong modifyCount = new AtomicLong();
     private final AtomicLong freeCount = new AtomicLong();
     private final AtomicLong retired = new AtomicLong();
@@ -128,7 +127,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         return spill.shrinkFile();
     }
 
-    /** Returns the cumulative size of the pages allocated or changed in this arena, counting each once per epoch. */
+    /** Returns the cumulative size of the pages allocated or changed in this arena, each once between two snapshots. Its writer counts them. */
     public long changedBytes() {
         return modifyCount.get() * pool.pageSize;
     }
@@ -307,8 +306,12 @@ public final class CachedPages implements PageMemory, MissTimes {
     }
 
     @Override
-    public void claim(final int pageId) {
+    public void countChange() {
         modifyCount.lazySet(modifyCount.getPlain() + 1);
+    }
+
+    @Override
+    public void claim(final int pageId) {
         for (long entry = entry(pageId); entry > 0; entry = entry(pageId)) {
             if (changeState(pageId, entry, DIRTY | REFERENCED)) {
                 return;
@@ -321,7 +324,6 @@ public final class CachedPages implements PageMemory, MissTimes {
 
     @Override
     public void modify(final int pageId) {
-        modifyCount.lazySet(modifyCount.getPlain() + 1);
         long entry = entry(pageId);
         while (!hasFrame(entry) || !changeState(pageId, entry, DIRTY | REFERENCED)) {
             if (address(pageId) == zeroFrame) {
@@ -490,8 +492,7 @@ public final class CachedPages implements PageMemory, MissTimes {
      * chain must be a compacted copy of the snapshot that this arena last published or was restored from. Runs on the store's thread.
      */
     public void onCompacted(final SnapshotChain chain) {
-        locations.attach(chain, true, pageId -> {
-        });
+        locations.attach(chain, true, pageId -> { });
         closeUnneededFiles();
     }
 

@@ -269,8 +269,11 @@ public final class ConfigKeys {
     /** A removed key: its value is ignored. */
     public static final ConfigKey STATE_DIR = ConfigKey.text("state.dir", "");
 
+    /** A removed key: its value is ignored. */
+    public static final ConfigKey READ_VIEW_INTERVAL = ConfigKey.duration("read.view.interval", "1ms");
+
     /** The keys that are ignored in every layer. They cannot be refused, because {@code cairn profile show} has written them into users' files. */
-    static final List<ConfigKey> REMOVED = List.of(STATE_STORAGE, STATE_DIR);
+    static final List<ConfigKey> REMOVED = List.of(STATE_STORAGE, STATE_DIR, READ_VIEW_INTERVAL);
 
     /** The capacity in bytes of the ring buffer from clients to the Sequencer. */
     public static final ConfigKey INGRESS_RING_SIZE = register(ConfigKey.size("ingress.ring.size", "16m").between("16k", "1g").powerOfTwo()
@@ -304,11 +307,6 @@ public final class ConfigKeys {
         .doc("Return log time to the wall clock after a wrong clock has shifted it. If it is ahead, it runs at half speed until they meet. If it "
             + "is behind, it jumps when this node becomes leader. Set it only while all clocks are right.")
         .cost("At half speed, times to live, timers and leases last twice as long. A jump ends keys, timers and sessions early."));
-
-    /** The minimum time between two versions of the state that read views can see. */
-    public static final ConfigKey READ_VIEW_INTERVAL = register(ConfigKey.duration("read.view.interval", "1ms").between("10us", "60s")
-        .doc("Shortest time between two versions of the state that read views see.")
-        .cost("Shorter shows newer data and makes the next write to each page copy it."));
 
     /** The time between background checksum scans of the log and the snapshots. */
     public static final ConfigKey SCRUB_INTERVAL = register(ConfigKey.duration("scrub.interval", "604800s").between("1s", "10000000s").zeroIsOff()

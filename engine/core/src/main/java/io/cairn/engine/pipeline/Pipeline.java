@@ -33,7 +33,6 @@ import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.pipeline.snapshotter.SnapshotterAgent;
 import io.cairn.engine.pipeline.syncer.SyncerAgent;
 import io.cairn.engine.storage.NodeSettings;
-import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.page.PageArena;
@@ -82,6 +81,7 @@ public final class Pipeline implements AutoCloseable {
     private final FailStopAgent invokerAgent;
     private final DutyCycle cycle;
     private final CycleArbiter arbiter;
+    private final ViewOpener views;
     private final Shutdown shutdown;
     /** False from the moment that {@link #close} begins. */
     private volatile boolean isOpen = true;
@@ -129,6 +129,7 @@ public final class Pipeline implements AutoCloseable {
             syncsInline ? syncer : null, applier, new SequencerTurns(settings, storage, sequencer, failure), path.localWrites(), failure,
             runsOnCallers() || !backgroundThreads);
         arbiter = new CycleArbiter(cycle, path, failure, sequencerWakeup, callers, commitsWaitForFsync());
+        views = new ViewOpener(this, storage, applierRequests, cycle, arbiter, member.transport() != null);
         invokerAgent = threading.compose(path, cycle, arbiter, syncer, snapshotter, storage.log().allocator());
         final long timeoutNs = configuration.durationNs(ConfigKeys.SNAPSHOT_CLOSE_TIMEOUT);
         shutdown = new Shutdown(path, storage.log(), snapshotter, failure, member.transport() != null, timeoutNs, this::doWork);
@@ -395,47 +396,7 @@ public final class Pipeline implements AutoCloseable {
      * @throws EngineException if the engine is closed or has failed.
      */
     public ReadView readView() {
-        checkRunning();
-        ReadView view = null;
-        NodeState state = null;
-        // If the state is replaced during the wait, retry with the new state.
-        while (isOpen && view == null && state != storage.state()) {
-            state = storage.state();
-            state.views().expectReaders(1);
-            try {
-                view = awaitView(state);
-            } finally {
-                state.views().expectReaders(-1);
-            }
-        }
-        if (view == null) {
-            throw new EngineException("the engine is closed: no state can be viewed any more");
-        }
-        return view;
-    }
-
-    /** Returns null if the engine is closed or the state is replaced meanwhile. */
-    private ReadView awaitView(final NodeState state) {
-        final long ticket = applierRequests.views().request();
-        while (isOpen && !applierRequests.views().isServed(ticket)) {
-            if (member.transport() != null && path.positions().rebuiltIndex.get() >= 0) {
-                throw new EngineException("this member is rebuilding its state after a damaged page: try again, or ask another member");
-            }
-            final ReadView frozen = state.views().openBesideLongEntry();
-            if (frozen != null) {
-                return frozen;
-            }
-            // Signal on every iteration, because the Applier parks again if read.view.interval has not elapsed.
-            applierRequests.wakeup().signal();
-            if (backgroundThreads && runsOnCallers() && path.localWrites().lock.isHeld()) {
-                // A cycle would wait for the holder, which may be about to freeze the state for a long entry.
-                checkRunning();
-                pause();
-            } else {
-                awaitStep();
-            }
-        }
-        return isOpen && state == storage.state() ? state.views().open() : null;
+        return views.open();
     }
 
     /**

@@ -21,6 +21,7 @@ import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.storage.StoredMachine;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
+import io.cairn.fsm.ReadView;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.fsm.salvage.Losses;
 import io.cairn.snapshot.SnapshotManifest;
@@ -300,7 +301,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
     /** A version that moves to the rebuilt state after a damaged page. That state has the same rows, so a scan can continue. */
     private final class RetryingVersion implements Version {
         private final long timeMs;
-        private Version pinned;
+        private volatile Version pinned;
         /** True if the pinned state lacks pages, so that there is no better one. */
         private boolean isPartial;
 
@@ -312,6 +313,11 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
         @Override
         public long index() {
             return pinned.index();
+        }
+
+        @Override
+        public ReadView view() {
+            return pinned.view();
         }
 
         @Override
@@ -350,6 +356,9 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
         @Override
         public void close() {
             pinned.close();
+            if (replay.takeNewRepairs()) {
+                reportWarnings();
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.cairn.engine.versions;
 
 import io.cairn.engine.client.StreamPosition;
+import io.cairn.fsm.ReadView;
 import io.cairn.fsm.salvage.Losses;
 import org.agrona.DirectBuffer;
 
@@ -77,6 +78,14 @@ public interface Version extends AutoCloseable {
      * open, and must close its result.
      */
     default Supplier<Version> copies() {
+        return null;
+    }
+
+    /**
+     * Returns the view behind a version of this process, for the reads that any number of threads may make at once: those of its trees, its table
+     * names and its log time. Returns null if there is none. Whatever fails there is for a query to answer.
+     */
+    default ReadView view() {
         return null;
     }
 

@@ -17,8 +17,9 @@ public final class ViewVersion implements Version {
     private static final int LENGTH_MAX = Limits.VALUE_BYTES_CAP + Limits.KEY_BYTES_MAX + (16 << 10);
 
     private final ReadView view;
-    private final Reply reply = new Reply();
-    private UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
+    /** Both are null before the first query. */
+    private Reply reply;
+    private UnsafeBuffer buffer;
     private int nextLength = LENGTH_USUAL;
     private StreamPosition position;
 
@@ -53,6 +54,11 @@ public final class ViewVersion implements Version {
     }
 
     @Override
+    public ReadView view() {
+        return view;
+    }
+
+    @Override
     public long index() {
         return view.index();
     }
@@ -73,7 +79,8 @@ public final class ViewVersion implements Version {
     }
 
     private int query(final UnsafeBuffer query, final int lengthMax) {
-        if (buffer.capacity() < lengthMax) {
+        if (buffer == null || buffer.capacity() < lengthMax) {
+            reply = new Reply();
             buffer = new UnsafeBuffer(new byte[lengthMax]);
         }
         view.query(query, 0, query.capacity(), reply.wrap(buffer, 0, lengthMax));

@@ -20,7 +20,7 @@ public final class LiveValues {
     }
 
     /** Looks up a key. Declines on a damaged page, because the pipeline can wait for the state to be rebuilt. */
-    static byte[] find(
+    public static byte[] find(
         final OptimisticTree tree, final long version, final byte[] key, final long timeMs, final long[] expiryOut, final IntArrayList path) {
         final PageMemory memory = tree.memory();
         memory.awaitFrames();
@@ -103,7 +103,7 @@ public final class LiveValues {
     }
 
     /** Returns the length of a value's header, {@link OptimisticTree#ABSENT} if it is absent or expired, or {@link OptimisticTree#CONFLICT}. */
-    private static int headerLength(
+    public static int headerLength(
         final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut, final boolean isCopied) {
         if (entry < 0) {
             return (int)entry;

@@ -26,22 +26,22 @@ public final class PinnedStores implements AutoCloseable {
     public KeyValueStore open(final Version version, final long timeoutNs, final BooleanSupplier isOwnerClosed) {
         final long index = version.index();
         final String opener = Thread.currentThread().getName();
-        final VersionReaders readers = new VersionReaders(version, timeoutNs);
-        final SharedVersion shared = new SharedVersion(readers, index, version.position(), version.isSalvaged(), version.losses());
-        open.put(readers, isOwnerClosed);
+        final PinHolder holder = new PinHolder(version, timeoutNs);
+        final SharedVersion shared = new SharedVersion(holder);
+        open.put(holder, isOwnerClosed);
         // A concurrent close sets its flag first, so either it finds this entry or the flag is seen here.
         if (isClosed || isOwnerClosed.getAsBoolean()) {
-            release(readers);
-            readers.checkOpen();
+            release(holder);
+            holder.checkOpen();
         }
         final Cleaner.Cleanable cleanable = LeakCleaner.SHARED.register(shared, () -> {
-            if (!readers.isClosed()) {
-                release(readers);
+            if (!holder.isClosed()) {
+                release(holder);
                 ApiEvents.onPinLeaked(opener, index);
             }
         });
         return new ReadOnlyStore(shared, () -> {
-            release(readers);
+            release(holder);
             cleanable.clean();
             Reference.reachabilityFence(shared);
         });
@@ -63,9 +63,9 @@ public final class PinnedStores implements AutoCloseable {
     }
 
     public void releaseOfClosedOwners() {
-        open.forEach((readers, isOwnerClosed) -> {
+        open.forEach((holder, isOwnerClosed) -> {
             if (isOwnerClosed.getAsBoolean()) {
-                release(readers);
+                release(holder);
             }
         });
     }

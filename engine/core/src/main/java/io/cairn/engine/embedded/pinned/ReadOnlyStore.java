@@ -16,6 +16,7 @@ import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.ReadView;
 import org.agrona.CloseHelper;
 
 import java.io.IOException;
@@ -44,11 +45,19 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
         }
     }
 
-    private CompletableFuture<KeyValueTable> open(final String name, final KeyValueException ifMissing) {
+    /** Returns a negative number if there is no such table. */
+    private int tableId(final String name) {
+        try (Version version = versions.open(0)) {
+            final ReadView view = version.view();
+            return view != null && !view.hasLostPages() ? view.findTable(name) : VersionScan.tables(version).getOrDefault(name, -1);
+        }
+    }
+
+    private CompletableFuture<KeyValueTable> open(final String name, final int missingStatus, final String remedy) {
         return completed(() -> {
-            final Integer id = tableIds().get(name);
-            if (id == null) {
-                throw ifMissing;
+            final int id = tableId(name);
+            if (id < 0) {
+                throw new KeyValueException(missingStatus, "there is no table '" + name + "'" + remedy);
             }
             return new ReadOnlyTable(versions, name, id);
         });
@@ -56,13 +65,13 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
 
     @Override
     public CompletableFuture<KeyValueTable> tableAsync(final String name) {
-        return open(name, new KeyValueException(ApplyStatus.UNKNOWN_TABLE, "there is no table '" + name + "'; tableNames lists them"));
+        return open(name, ApplyStatus.UNKNOWN_TABLE, "; tableNames lists them");
     }
 
     /** Opens an existing table, so that a program need not know that its store is read-only. */
     @Override
     public CompletableFuture<KeyValueTable> createTableAsync(final String name) {
-        return open(name, new KeyValueException(ReplyStatus.READ_ONLY, "there is no table '" + name + "', and a read-only store cannot create it"));
+        return open(name, ReplyStatus.READ_ONLY, ", and a read-only store cannot create it");
     }
 
     @Override
@@ -208,7 +217,7 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
 
         @Override
         public RowIterator iterate(final KeyRange range) {
-            return new VersionRows(reads, tableId, range);
+            return ViewRows.borrowing(reads, tableId, range);
         }
 
         @Override

@@ -14,6 +14,7 @@ import io.cairn.engine.pipeline.local.LocalWrites;
 import io.cairn.engine.pipeline.mailbox.ApplierRequests;
 import io.cairn.engine.pipeline.mailbox.SnapshotHandover;
 import io.cairn.engine.pipeline.mailbox.SyncerRequests;
+import io.cairn.engine.pipeline.mailbox.ViewWaiters;
 import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.report.Invariants;
 import io.cairn.engine.pipeline.report.MachineGuard;
@@ -47,7 +48,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Applies committed entries in order, directly from the mapped log segment, and replies to their clients. Between entries it answers queries, and
- * freezes the state for snapshots and read views.
+ * freezes the state for snapshots.
  *
  * <p>It owns the state machine, the session table and the tables. If the state machine throws, or an entry is corrupt and cannot be repaired, the
  * node stops: skipping the entry would make this replica diverge.
@@ -95,6 +96,7 @@ public final class ApplierAgent implements Agent {
     private final PipelinePositions positions;
     private final PipelineCounts counts;
     private final SnapshotHandover handover;
+    private final ViewWaiters viewWaiters;
     private final SyncerRequests syncerRequests;
     private final StateAdmission admission;
     private final NanoClock clock;
@@ -155,7 +157,8 @@ public final class ApplierAgent implements Agent {
         admission = path.admission();
         replies = new ReplyPublisher(path.clients());
         handover = requests.snapshot();
-        captures = new StateCaptures(settings, storage, state, positions, requests, syncer);
+        viewWaiters = requests.views();
+        captures = new StateCaptures(storage, state, positions, requests, syncer);
         replacement = new StateReplacement(state, storage, positions, requests, throttle, this::useState, this::onStateReplaced);
         syncerRequests = syncer;
         counts = reports.counts();
@@ -306,7 +309,32 @@ public final class ApplierAgent implements Agent {
         work += captureIfRequested();
         work += captures.serveIncremental();
         work += replacement.installIfOffered();
-        return work + captures.serveViews();
+        return work + serveViews();
+    }
+
+    /** Lets waiting readers pin the state, for one of them that holds the writer's lock. Does nothing if that state cannot be read now. */
+    public void tryServeViews() {
+        final PageMemory used = state.memory;
+        if (used.isDamaged() || state.isCatchingUp()) {
+            return;
+        }
+        used.beginBatch();
+        try {
+            serveViews();
+        } catch (final RuntimeException ex) {
+            rethrowUnlessDamaged(ex);
+        } finally {
+            used.endBatch();
+        }
+    }
+
+    private int serveViews() {
+        final boolean isDue = state.views.hasRequests() && !state.isCatchingUp();
+        if (isDue && flush() == 0) {
+            state.views.serveRequests();
+        }
+        viewWaiters.wake();
+        return isDue ? 1 : 0;
     }
 
     /** Writes buffered puts to the tables. This is timed separately, because the estimate of the replay time must include it. */
@@ -366,9 +394,13 @@ public final class ApplierAgent implements Agent {
 
     /** Lets other threads read the live state, once it includes every entry that was ever answered. */
     private void enableLocalReads() {
-        if (!state.isCatchingUp() && state.views.live() == null && state.machine instanceof KeyValueStateMachine keyValues) {
+        if (state.isCatchingUp()) {
+            return;
+        }
+        if (state.views.live() == null && state.machine instanceof KeyValueStateMachine keyValues) {
             state.views.share(state.index, state.timestampMs, keyValues, admission.headroomPages());
         }
+        state.views.beginServing(state.index, state.timestampMs);
     }
 
     private void onStateReplaced() {
@@ -408,6 +440,7 @@ public final class ApplierAgent implements Agent {
                 longEntries.freeOriginals();
             }
             space.onApplied(cursor.payloadLength());
+            serveViews();
             if (throttle.isBatchFull(state.logBytes)) {
                 break;
             }

@@ -2,26 +2,22 @@ package io.cairn.engine.pipeline.applier;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
-import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.mailbox.ApplierRequests;
 import io.cairn.engine.pipeline.mailbox.SnapshotHandover;
 import io.cairn.engine.pipeline.mailbox.SnapshotHandover.FrozenState;
 import io.cairn.engine.pipeline.mailbox.SyncerRequests;
-import io.cairn.engine.pipeline.mailbox.ViewMailbox;
 import io.cairn.engine.pipeline.report.Invariants;
 import io.cairn.engine.pipeline.report.MachineGuard;
 import io.cairn.engine.raft.ClusterConfiguration;
-import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.state.EpochHistory;
-import org.agrona.concurrent.NanoClock;
 
 /**
- * Freezes the state between two entries, for full and incremental snapshots, read views and digests. An {@code int} result is the amount of work
+ * Freezes the state between two entries, for full and incremental snapshots and digests. An {@code int} result is the amount of work
  * done. Owner: the Applier.
  */
 final class StateCaptures {
@@ -31,11 +27,8 @@ final class StateCaptures {
     private final SyncerRequests syncerRequests;
     private final SnapshotHandover handover;
     private final SnapshotHandover incrementalHandover;
-    private final ViewMailbox viewMailbox;
     private final RequestedDigests digests;
     private final EpochHistory epochs = new EpochHistory();
-    private final NanoClock clock;
-    private final long viewIntervalNs;
     /** The last entry that the log had at startup. */
     private final long startupLastIndex;
     private final long startupLastTerm;
@@ -44,14 +37,11 @@ final class StateCaptures {
     private long frozenIndex;
     /** The count of waits for a snapshot's pages, as last seen. */
     private long pageShortages;
-    /** When the state was last frozen for a read view. */
-    private long lastViewNs;
     /** The encoded configuration that {@link #raiseSingleNodeLevel} last left, and the state's level then. */
     private byte[] raisedConfiguration;
     private int raisedLevel;
 
     StateCaptures(
-        final NodeSettings settings,
         final NodeStorage storage,
         final AppliedState state,
         final PipelinePositions positions,
@@ -63,13 +53,9 @@ final class StateCaptures {
         this.syncerRequests = syncerRequests;
         handover = requests.snapshot();
         incrementalHandover = requests.incremental();
-        viewMailbox = requests.views();
         digests = new RequestedDigests(requests.digests(), storage);
         startupLastIndex = positions.appended.get();
         startupLastTerm = storage.log().lastTerm();
-        clock = settings.nanoClock();
-        viewIntervalNs = settings.configuration().durationNs(ConfigKeys.READ_VIEW_INTERVAL);
-        lastViewNs = clock.nanoTime() - viewIntervalNs;
     }
 
     void useState(final NodeState next) {
@@ -156,23 +142,6 @@ final class StateCaptures {
         if (request.isRequested()) {
             request.fail(new EngineException(reason));
         }
-    }
-
-    int serveViews() {
-        final long ticket = viewMailbox.dueTicket();
-        if (ticket == 0) {
-            return 0;
-        }
-        if (frozenIndex != state.index) {
-            final long nowNs = clock.nanoTime();
-            if (nowNs - lastViewNs < viewIntervalNs) {
-                return 0;
-            }
-            lastViewNs = nowNs;
-            freeze();
-        }
-        viewMailbox.serve(ticket);
-        return 1;
     }
 
     /** Starts the digest of the state, whose last entry is a mark. */

@@ -9,7 +9,7 @@ import io.cairn.engine.pipeline.signal.Wakeup;
  * @param incremental freezes the state so that the Snapshotter can send an incremental snapshot to another member.
  * @param install replaces the state with a snapshot received from another member.
  * @param rebuild replaces a damaged state with an older one.
- * @param views freezes the state for a read view; any thread may ask.
+ * @param views the readers that wait for the end of an entry, or for a flush of buffered puts.
  * @param digests computes the state's digest at a marked log entry; any thread may ask.
  */
 public record ApplierRequests(
@@ -17,12 +17,12 @@ public record ApplierRequests(
     SnapshotHandover incremental,
     InstallHandover install,
     RebuildHandover rebuild,
-    ViewMailbox views,
+    ViewWaiters views,
     DigestMailbox digests,
     Wakeup wakeup) {
     public ApplierRequests(final Wakeup wakeup) {
         this(
-            new SnapshotHandover(), new SnapshotHandover(), new InstallHandover(), new RebuildHandover(), new ViewMailbox(), new DigestMailbox(),
+            new SnapshotHandover(), new SnapshotHandover(), new InstallHandover(), new RebuildHandover(), new ViewWaiters(), new DigestMailbox(),
             wakeup);
     }
 }
