@@ -1,20 +1,29 @@
 package io.cairn.engine.embedded;
 
+import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.embedded.RowsQuery.Part;
+import io.cairn.engine.embedded.live.LiveReader;
 import io.cairn.engine.embedded.pinned.PinnedReads;
 import io.cairn.engine.transaction.port.ReadSpan;
+import io.cairn.fsm.kv.LiveState;
+import io.cairn.fsm.page.DamagedPageException;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.LongPredicate;
 
 /**
  * Reads all rows of a {@link RowsQuery} from one state, or fails. It takes the first of these ways that works:
  * <ol>
+ * <li>An embedded scan reads its first part from the live state, and any rest through an iterator. If an entry has come between them, the iterator
+ * reads all rows.</li>
  * <li>It reads the live state part by part. That is enough if there is one part, or if no entry is applied between them.</li>
  * <li>It reads all rows again from a pinned version.</li>
  * <li>If there is none, as with a custom machine or a member in invoker mode, it reads the live state again until the parts agree.</li>
@@ -42,7 +51,7 @@ final class OneStateRead {
 
     static CompletableFuture<List<Row>> read(final EmbeddedTable table, final RowsQuery query) {
         final OneStateRead read = new OneStateRead(table, query);
-        return unwrapped(query.firstPart(table, read.span).thenCompose(read::continueAfter));
+        return unwrapped(query.firstPart(table, read.span).thenCompose(read::continueAfterFirst));
     }
 
     /** Returns a future that fails with the cause itself, like that of a single query. */
@@ -58,6 +67,50 @@ final class OneStateRead {
         return result;
     }
 
+    private CompletableFuture<List<Row>> continueAfterFirst(final Part first) {
+        if (first.rest() instanceof RangeScan rest && rest.withValues() && !table.group().isRemote() && table.calls.canReadBeside(table.isBlocking)) {
+            return table.runLongRead(() -> iterateAfter(first.rows(), rest));
+        }
+        return continueAfter(first);
+    }
+
+    /** If the iterator fails, queries give the status of the failure, await a rebuild, and follow a restore. */
+    private List<Row> iterateAfter(final List<Row> first, final RangeScan rest) {
+        try {
+            try (RowIterator later = isAtFirstIndex() ? table.iterate(rest.unread().withLimit(KeyRange.UNLIMITED)) : null) {
+                if (later != null && isAtFirstIndex()) {
+                    rows.addAll(first);
+                    return addRows(later, rest.range().rowsMax(), span::hadExpired);
+                }
+            }
+            try (RowIterator all = table.iterate(rest.range())) {
+                return addRows(all, Integer.MAX_VALUE, expiryMs -> false);
+            }
+        } catch (final KeyValueException | EngineException | DamagedPageException ex) {
+            if (ex instanceof KeyValueException failure && failure.status() == ReplyStatus.UNKNOWN) {
+                throw ex;
+            }
+            return readAgain();
+        }
+    }
+
+    /** Returns true if no entry has been applied since the first part, so that an iterator that is already open has its version. */
+    private boolean isAtFirstIndex() {
+        final LiveReader reads = table.calls.localReads();
+        final LiveState state = reads == null ? null : reads.state();
+        return state != null && state.index() == span.firstIndex();
+    }
+
+    private List<Row> addRows(final RowIterator from, final int rowsMax, final LongPredicate isExpired) {
+        while (rows.size() < rowsMax && from.hasNext()) {
+            final Row row = from.next();
+            if (!isExpired.test(row.expiryMs())) {
+                rows.add(row);
+            }
+        }
+        return rows;
+    }
+
     private CompletableFuture<List<Row>> continueAfter(final Part first) {
         // Loop over parts that are already complete, because thenCompose would recurse and could overflow the stack.
         for (Part part = first; span.isOneVersion();) {
@@ -71,11 +124,11 @@ final class OneStateRead {
             }
             part = next.join();
         }
-        rows.clear();
         return table.runLongRead(this::readAgain);
     }
 
     private List<Row> readAgain() {
+        rows.clear();
         List<Row> read = table.group().counting.tryReadPinned(table, table::indexToPin, this::readPinned);
         if (read == null) {
             read = tryReadLive();

@@ -24,7 +24,7 @@ record RangeScan(KeyRange range, boolean withValues, ByteBuffer lastKey, int rea
         this(range, withValues, null, 0);
     }
 
-    private KeyRange unread() {
+    KeyRange unread() {
         if (lastKey == null) {
             return range;
         }

@@ -3,12 +3,15 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.client.Codec;
+import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.MemoryDirectory;
 import io.cairn.engine.machine.RocksDbStateMachine;
@@ -21,11 +24,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 import static io.cairn.engine.fixture.StoreRig.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** The cases of a read from one state that {@link StoreContractTest} does not have. */
@@ -40,6 +45,18 @@ final class OneStateReadTest {
     void shouldReadOneStateBesideAWriter() {
         try (Cairn cairn = Cairn.temporary(); KeyValueStore writer = cairn.engine().keyValueStore()) {
             OneStateCheck.run(cairn, writer, false);
+        }
+    }
+
+    @Test
+    void shouldKeepTheLimitAndDirectionBeyondTheFirstPage() {
+        try (Cairn cairn = Cairn.temporary()) {
+            final List<Row> rows = IntStream.range(0, 12).mapToObj(row -> new Row(bytes(1_000 + row), new byte[500_000])).toList();
+            cairn.putAll(rows);
+            assertTrue(cairn.page(KeyRange.all().atMost(10)).rows().size() < 10);
+
+            assertEquals(rows.subList(0, 10), cairn.scan(KeyRange.all().atMost(10)));
+            assertEquals(IntStream.range(0, 12).mapToObj(row -> rows.get(11 - row)).toList(), cairn.scanAsync(KeyRange.all().reversed()).join());
         }
     }
 
@@ -78,6 +95,11 @@ final class OneStateReadTest {
             }
             writes.join();
             assertEquals(ROWS, cairn.scanKeys(KeyRange.all()).size());
+            final KeyRange range = KeyRange.all().from(bytes(1_001));
+            assertEquals(RocksDbStateMachine.UNSUPPORTED, assertThrows(KeyValueException.class, () -> cairn.count(range)).status());
+            final NavigableMap<byte[], byte[]> map = new TypedTable<>(cairn, KeyCodec.BYTES, Codec.BYTES).asMap();
+            assertEquals(ROWS - 1, map.tailMap(bytes(1_001)).size());
+            assertEquals(List.of(true, false), List.of(map.containsKey(bytes(1_001)), map.containsKey(bytes(999))));
         }
     }
 }

@@ -38,6 +38,16 @@ public final class ReadSpan {
         return later;
     }
 
+    /** Returns the index of the first read, or {@link #UNKNOWN}. */
+    public long firstIndex() {
+        return firstIndex;
+    }
+
+    /** Returns true if a row of that index had expired for the first read, which on the caller's thread may see the next entry's time. */
+    public boolean hadExpired(final long expiryMs) {
+        return isLocal && expiryMs <= firstTimeMs;
+    }
+
     /** Returns true if the first read ran on the caller's thread. */
     public boolean isLocal() {
         return isLocal;
