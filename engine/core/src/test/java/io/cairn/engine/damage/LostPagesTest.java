@@ -105,6 +105,8 @@ final class LostPagesTest {
             answers.add(isAnswered(() -> assertArrayEquals(
                 new byte[][] {model.get(end), null}, table.multiGet(List.of(end, RangeBounds.successor(key))).toArray())));
             answers.add(isAnswered(() -> assertEquals(rowsOf(model.subMap(key, end), 9), plain(table.scan(KeyRange.between(key, end))))));
+            answers.add(isAnswered(() -> assertEquals(model.subMap(key, end).size(), table.count(KeyRange.between(key, end)))));
+            answers.add(isAnswered(() -> assertEquals(model.containsKey(key), table.containsKey(key))));
             answers.add(isAnswered(() -> {
                 try (RowIterator rows = table.iterate(KeyRange.all().reversed().after(end).atMost(7))) {
                     final List<KeyValueTable.Row> read = new ArrayList<>();

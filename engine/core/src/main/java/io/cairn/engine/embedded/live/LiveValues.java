@@ -58,7 +58,7 @@ public final class LiveValues {
         final int guard = tree.memory().enter();
         try {
             final long entry = tree.findPart(version, key, keyLength);
-            final int header = headerLength(tree, version, entry, timeMs, null, true);
+            final int header = headerLength(tree, version, entry, timeMs, null, capacity > 0);
             return header < 0 ? header : tree.copyValue(version, entry, header, target, offset, capacity);
         } catch (final DamagedPageException damaged) {
             return OptimisticTree.CONFLICT;
