@@ -8,6 +8,7 @@ import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueReplies;
+import io.cairn.fsm.Reply;
 import io.cairn.fsm.page.DamagedPageException;
 import io.cairn.threads.Threads;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -47,6 +48,7 @@ public final class VersionService implements AutoCloseable {
     private static final long OPEN_BYTES_MAX = 160 << 20;
     /** What a request counts besides its query. The limit then admits all short requests that the holders of versions may have in flight. */
     private static final int REQUEST_BYTES = 16 << 10;
+    private static final int REPLY_BYTES = 256 << 10;
     private static final long CLOSING_S = 30;
 
     private final Supplier<Version> views;
@@ -57,6 +59,9 @@ public final class VersionService implements AutoCloseable {
     private final AtomicLong openBytes = new AtomicLong();
     private final Map<Long, PinnedVersion> versions = new HashMap<>();
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> Threads.daemon(task, "cairn-versions"));
+    private final Reply reply = new Reply();
+    /** Takes the answers of all versions, so that a short-lived one allocates no buffer. Null before the first query. */
+    private UnsafeBuffer replyBuffer;
     private boolean isSweepScheduled;
 
     /**
@@ -108,10 +113,10 @@ public final class VersionService implements AutoCloseable {
         openBytes.addAndGet(bytes);
         // The executor queues a task before it starts a thread, so a request that is refused for lack of one may still come up later.
         final AtomicBoolean isTaken = new AtomicBoolean();
-        final Consumer<Supplier<VersionReply>> end = reply -> {
+        final Consumer<Supplier<VersionReply>> end = outcome -> {
             if (!isTaken.getAndSet(true)) {
                 openBytes.addAndGet(-bytes);
-                answer.accept(reply.get().encode());
+                answer.accept(outcome.get().encode());
             }
         };
         try {
@@ -202,9 +207,9 @@ public final class VersionService implements AutoCloseable {
         }
     }
 
-    private static Version.Answer query(final Version version, final byte[] query) {
+    private Version.Answer query(final Version version, final byte[] query) {
         try {
-            return query.length == 0 ? withoutBody(ApplyStatus.OK) : version.query(query);
+            return query.length == 0 ? withoutBody(ApplyStatus.OK) : queryIntoSharedBuffer(version, query);
         } catch (final DamagedPageException ex) {
             // Other damage ends the version, because another member or a rebuilt state may have the page.
             if (version instanceof ViewVersion view && view.hasLostPages()) {
@@ -212,6 +217,18 @@ public final class VersionService implements AutoCloseable {
             }
             throw ex;
         }
+    }
+
+    /** The answer is valid until the next query of any version. A longer one needs the version's own buffer. */
+    private Version.Answer queryIntoSharedBuffer(final Version version, final byte[] query) {
+        if (version instanceof ViewVersion) {
+            replyBuffer = replyBuffer != null ? replyBuffer : new UnsafeBuffer(new byte[REPLY_BYTES]);
+            version.view().query(new UnsafeBuffer(query), 0, query.length, reply.wrap(replyBuffer, 0, REPLY_BYTES));
+            if (reply.status() != ApplyStatus.REPLY_TOO_LONG) {
+                return new Version.Answer(reply.status(), new UnsafeBuffer(replyBuffer, reply.offset(), reply.length()));
+            }
+        }
+        return version.query(query);
     }
 
     private static Version.Answer withoutBody(final int status) {
