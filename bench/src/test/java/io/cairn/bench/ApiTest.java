@@ -45,8 +45,8 @@ final class ApiTest {
     /** Finds the name of a hidden method, constructor, field or nested type. */
     private static final Pattern HIDDEN_MEMBER = Pattern.compile("(?m)^ {4,}/?\\*+ @hidden\\s+\\*/[^(={;]*?(\\w+)(?:\\(| [={])");
     private static final Pattern METHOD = Pattern.compile("(?:static )?(?!new\\()(\\w+)\\(");
-    /** These take a range as {@code estimateSize} does. Compiled programs are not affected, and docs/upgrading.md has the step for the others. */
-    private static final Set<String> OVERLOADED_FOR_RANGES = Set.of("count", "countAsync");
+    /** These gained a form with a range or options. Compiled programs are not affected, and docs/upgrading.md has the step for the others. */
+    private static final Set<String> OVERLOADED = Set.of("count", "countAsync", "checkpoint");
     private static final String FACT = "#";
     private static final String ABSTRACT = "abstract ";
     private static final String PROTECTED = "protected ";
@@ -188,7 +188,7 @@ final class ApiTest {
         for (final String type : listedTypes()) {
             final Map<String, Long> now = countByName(facts(load(type), false));
             countByName(released.getOrDefault(type, Set.of())).forEach((name, count) -> {
-                if (count == 1 && now.getOrDefault(name, 0L) > 1 && !OVERLOADED_FOR_RANGES.contains(name)) {
+                if (count == 1 && now.getOrDefault(name, 0L) > 1 && !OVERLOADED.contains(name)) {
                     overloaded.add(type + FACT + name);
                 }
             });
