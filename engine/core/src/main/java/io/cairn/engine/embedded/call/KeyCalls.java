@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /** A pool of {@link KeyCall}s, which is searched like {@link WriteSlots}. Thread-safe. */
 final class KeyCalls {
-    private static final int CAPACITY = 256;
-    private static final int NOT_POOLED = -1;
+    private static final int CAPACITY = 512;
+    private static final int PROBES_MAX = 32;
 
     private final AtomicReferenceArray<KeyCall> calls = new AtomicReferenceArray<>(CAPACITY);
 
@@ -14,25 +14,27 @@ final class KeyCalls {
     KeyCall take() {
         // Leave a second position for each thread, for when its last call is not released yet.
         final int start = 2 * (int)Thread.currentThread().getId();
-        for (int i = 0; i < CAPACITY; i++) {
+        for (int i = 0; i < PROBES_MAX; i++) {
             final int position = start + i & CAPACITY - 1;
             final KeyCall call = calls.get(position);
             if (call == null) {
-                final KeyCall created = new KeyCall(this, position);
-                calls.compareAndSet(position, null, created);
-                return created;
+                return create(position);
             }
             if (call.tryReuse()) {
                 return call;
             }
         }
-        return new KeyCall(this, NOT_POOLED);
+        return create(start & CAPACITY - 1);
+    }
+
+    private KeyCall create(final int position) {
+        final KeyCall created = new KeyCall(this, position);
+        calls.set(position, created);
+        return created;
     }
 
     void remove(final KeyCall call) {
-        if (call.position != NOT_POOLED) {
-            calls.compareAndSet(call.position, call, null);
-        }
+        calls.compareAndSet(call.position, call, null);
     }
 
     /** Empties the pool. Calls that are in use stay valid. */

@@ -10,10 +10,13 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * A pool of the objects that a local write needs, so that a warm write allocates nothing. A thread starts to look at a position given by its id, and
  * so usually finds the slot that it used last. Thread-local storage would grow with virtual threads, and keep Cairn's class loader alive.
  * Thread-safe.
+ *
+ * <p>With more threads than slots, most slots belong to threads that sleep. A thread that finds none free nearby puts a new one in its own position,
+ * and so searches and allocates once for all the writes that it makes before it sleeps too. The displaced slot stays valid until it is closed.
  */
 final class WriteSlots {
-    private static final int CAPACITY = 128;
-    private static final int NOT_POOLED = -1;
+    private static final int CAPACITY = 256;
+    private static final int PROBES_MAX = 32;
 
     private final AtomicReferenceArray<Slot> slots = new AtomicReferenceArray<>(CAPACITY);
     private final AtomicReference<byte[]> sharedArray = new AtomicReference<>();
@@ -41,7 +44,7 @@ final class WriteSlots {
             if (!write.isAccepted() || write.isDone()) {
                 encoder.release();
                 isInUse.setRelease(false);
-            } else if (position != NOT_POOLED) {
+            } else {
                 slots.compareAndSet(position, this, null);
             }
         }
@@ -63,18 +66,22 @@ final class WriteSlots {
     @SuppressWarnings("deprecation") // Thread.threadId() requires JDK 19.
     Slot take() {
         final int start = (int)Thread.currentThread().getId();
-        for (int i = 0; i < CAPACITY; i++) {
+        for (int i = 0; i < PROBES_MAX; i++) {
             final int position = start + i & CAPACITY - 1;
             final Slot slot = slots.get(position);
             if (slot == null) {
-                final Slot created = new Slot(position);
-                slots.compareAndSet(position, null, created);
-                return created;
+                return create(position);
             }
             if (!slot.isInUse.get() && slot.isInUse.compareAndSet(false, true)) {
                 return slot;
             }
         }
-        return new Slot(NOT_POOLED);
+        return create(start & CAPACITY - 1);
+    }
+
+    private Slot create(final int position) {
+        final Slot created = new Slot(position);
+        slots.set(position, created);
+        return created;
     }
 }

@@ -9,6 +9,7 @@ import org.agrona.concurrent.Agent;
 
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
@@ -23,7 +24,8 @@ import java.util.function.LongSupplier;
  * lock: it can lose its carrier at any park, yield or contended monitor, for as long as other virtual threads keep the carriers. Nor does a caller
  * with a deadline, which could not leave an fsync, a page miss or a fault in the mapped log.
  * <li><b>A waiting caller</b> runs cycles until its request is done. If it cannot, or a cycle finds no work, it signals and parks. Under group commit
- * it parks at once if other callers are waking up ({@link BlockedCallers}); the last of them runs the cycle, or signals.
+ * it parks at once if other callers are waking up ({@link BlockedCallers}); the last of them runs the cycle, or signals. Its result
+ * unparks it. Only the first few callers to wait also poll, so that the cost of waiting does not grow with their number.
  * <li><b>A signal</b> sets {@link #isWanted} and unparks the engine's thread, which clears the flag before its next cycle. If a caller is the runner,
  * the signal only sets the flag; that caller reads it after its cycle, and signals again if work remains. A signal from the runner or from the holder
  * of the writer's lock is ignored, because that thread does the work itself or signals afterwards.
@@ -44,8 +46,8 @@ public final class CycleArbiter {
     private static final long RETRY_NS = TimeUnit.MICROSECONDS.toNanos(25);
     /** A waiting caller is normally unparked. This timeout covers an engine that fails while its thread is blocked. */
     private static final long PARK_MAX_NS = TimeUnit.MILLISECONDS.toNanos(100);
-    /** Longer, because thousands of virtual threads may be waiting for their turn. */
-    private static final long VIRTUAL_PARK_NS = TimeUnit.SECONDS.toNanos(1);
+    /** Longer, for a virtual thread and for a caller behind hundreds of others, because thousands may be waiting for their turn. */
+    private static final long CROWDED_PARK_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final Agent cycle;
     private final RequestPath path;
@@ -53,6 +55,8 @@ public final class CycleArbiter {
     private final Wakeup wakeup;
     private final BlockedCallers blockedCallers;
     private final boolean commitsWaitForFsync;
+    /** The number of threads in {@link #await}. */
+    private final AtomicInteger waiterCount = new AtomicInteger();
     /** The thread that runs the cycle, or null. After {@link #close} it is the closing thread for good. */
     private volatile Thread runner;
     /** Null until the engine's thread starts, and in invoker mode. */
@@ -130,8 +134,9 @@ public final class CycleArbiter {
         if (isCounted) {
             blockedCallers.enter();
         }
+        final int place = waiterCount.incrementAndGet();
         try {
-            long parkNs = commitsWaitForFsync ? PARK_MAX_NS : RETRY_NS;
+            long parkNs = isVirtual ? CROWDED_PARK_NS : firstParkNs(place);
             while (!request.isDone() && !failure.isFailed() && !scheduler.givesUp() && request.leftNs() > 0) {
                 final boolean isLeftToOthers = !scheduler.triesCycle() || isCounted && blockedCallers.tryDefer(inFlight.getAsInt());
                 if (!isLeftToOthers) {
@@ -140,16 +145,22 @@ public final class CycleArbiter {
                     }
                     wakeup.signal();
                 }
-                scheduler.park(Math.min(isVirtual ? VIRTUAL_PARK_NS : parkNs, request.leftNs()));
-                parkNs = Math.min(PARK_MAX_NS, 2 * parkNs);
+                scheduler.park(Math.min(parkNs, request.leftNs()));
+                parkNs = Math.max(parkNs, Math.min(PARK_MAX_NS, 2 * parkNs));
             }
         } finally {
+            waiterCount.decrementAndGet();
             request.waiter(null);
             final boolean wereOthersDeferred = isCounted && blockedCallers.leave(inFlight.getAsInt());
             if (wereOthersDeferred || !request.isDone()) {
                 wakeup.signal();
             }
         }
+    }
+
+    /** The timeout grows with the square of a caller's place among the waiters, so all of them together poll less than twice as often as one. */
+    private long firstParkNs(final long place) {
+        return Math.max(commitsWaitForFsync ? PARK_MAX_NS : 0, Math.min(CROWDED_PARK_NS, RETRY_NS * place * place));
     }
 
     /** Runs one cycle on a thread that polls for a reply, if it may. Returns the amount of work done. */

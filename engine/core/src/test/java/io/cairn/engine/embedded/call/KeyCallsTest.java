@@ -8,6 +8,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -101,6 +102,14 @@ final class KeyCallsTest {
         assertSame(call, queue.peek());
         queue.remove();
         assertSame(put, take());
+    }
+
+    @Test
+    void shouldReuseACallWhenAllOthersAreHeld() {
+        assertEquals(2_000, Stream.generate(pool::take).limit(2_000).distinct().count());
+        final KeyCall own = pool.take();
+        own.close();
+        assertSame(own, pool.take());
     }
 
     @Test
