@@ -45,8 +45,7 @@ final class BufferCalls {
         final int valueOffset, final int valueCapacity) {
         BufferParts.check("key", key, keyOffset, keyLength);
         BufferParts.check("value", value, valueOffset, valueCapacity);
-        // Only a plain get can read a cached value without the risk of waiting for the disk.
-        if (!LiveReader.isValid(keyLength) || table.calls.hasTimeout()) {
+        if (!LiveReader.isValid(keyLength)) {
             return BufferParts.fill(value, valueOffset, valueCapacity, table.get(BufferParts.copy("key", key, keyOffset, keyLength)));
         }
         try (KeyCall call = table.calls.takeKeyCall()) {

@@ -196,6 +196,7 @@ final class LongEntriesTest {
         assertArrayEquals(NEW, limited.get(key(2)));
         assertNull(limited.get(key(-1)));
         assertEquals(OLD.length, limited.getInto(new UnsafeBuffer(key(1)), 0, Integer.BYTES, new UnsafeBuffer(OLD.clone()), 0, OLD.length));
+        assertEquals(-1, limited.getInto(new UnsafeBuffer(key(-1)), 0, Integer.BYTES, new UnsafeBuffer(OLD.clone()), 0, OLD.length));
         assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> limited.scan(KeyRange.all())).status());
     }
 

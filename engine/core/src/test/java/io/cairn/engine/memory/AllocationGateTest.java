@@ -129,6 +129,25 @@ final class AllocationGateTest {
     }
 
     @Test
+    void shouldAllocateNothingForAGetIntoWithATimeoutWhenTheStateFitsTheCache(@TempDir(factory = MemoryDirectory.class) final Path dir) {
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small").set("state.cache.size", "64m"))) {
+            final KeyValueTable limited = cairn.withTimeout(Duration.ofMinutes(1));
+            final UnsafeBuffer message = new UnsafeBuffer(new byte[200]);
+            cairn.put(new byte[8], new byte[100]);
+            long least = Long.MAX_VALUE;
+            for (int round = 0; round < ROUNDS && least > 0; round++) {
+                final long before = threads.getCurrentThreadAllocatedBytes();
+                for (int i = 0; i < 500; i++) {
+                    assertEquals(100, limited.getInto(message, 0, 8, message, 8, 192));
+                    assertEquals(-1, limited.getInto(message, 0, 7, message, 8, 192));
+                }
+                least = Math.min(least, threads.getCurrentThreadAllocatedBytes() - before);
+            }
+            assertEquals(0, least);
+        }
+    }
+
+    @Test
     void shouldAllocateNothingForTheCallsOfAMemberWithBuffers(@TempDir(factory = MemoryDirectory.class) final Path dir) {
         try (Members members = new Members()) {
             members.launch(dir, false, 1);
