@@ -8,6 +8,7 @@ import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.ReadBarrier;
+import io.cairn.engine.pipeline.outcome.Outcomes;
 import io.cairn.engine.versions.ReadPositions;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
@@ -21,6 +22,8 @@ final class EngineVersions implements Version.Source {
     private static final long CONFIRM_S = 10;
     private static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long CATCH_UP_PAUSE_NS = TimeUnit.MICROSECONDS.toNanos(100);
+    /** A waiter is normally unparked. This timeout covers a close, a failure and an election. */
+    private static final long SIGNALLED_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final Pipeline pipeline;
     private final boolean isMember;
@@ -70,14 +73,22 @@ final class EngineVersions implements Version.Source {
 
     private void awaitAcknowledgedWrites() {
         final long startNs = System.nanoTime();
-        ReadBarrier.await(pipeline, () -> {
-            pipeline.checkRunning();
-            if (System.nanoTime() - startNs > TimeUnit.SECONDS.toNanos(CONFIRM_S)) {
-                throw new EngineException("this member could not confirm within " + CONFIRM_S + " s that it has every acknowledged write (it has " +
-                    "applied entry " + pipeline.appliedIndex() + "); check cairn cluster status, or accept an older state with staleReadView()");
-            }
+        final long index = ReadBarrier.readIndex(pipeline, () -> {
+            checkConfirming(startNs);
             pause();
         });
+        while (pipeline.appliedIndex() < index) {
+            checkConfirming(startNs);
+            pauseUntilApplied(index);
+        }
+    }
+
+    private void checkConfirming(final long startNs) {
+        pipeline.checkRunning();
+        if (System.nanoTime() - startNs > TimeUnit.SECONDS.toNanos(CONFIRM_S)) {
+            throw new EngineException("this member could not confirm within " + CONFIRM_S + " s that it has every acknowledged write (it has " +
+                "applied entry " + pipeline.appliedIndex() + "); check cairn cluster status, or accept an older state with staleReadView()");
+        }
     }
 
     /** Refused in invoker mode, where opening a view drives the engine, which only the application's thread may do. */
@@ -95,13 +106,25 @@ final class EngineVersions implements Version.Source {
             if (!pipeline.isOpen() || System.nanoTime() - startNs > CATCH_UP_NS) {
                 throw new KeyValueException(pipeline.isOpen() ? ReplyStatus.UNAVAILABLE : ReplyStatus.CLOSED);
             }
+            pauseUntilApplied(index);
+        }
+    }
+
+    /** The end of the Applier's batch ends this pause. If the entry is in the current batch, that signal may just have been missed. */
+    private void pauseUntilApplied(final long index) {
+        final Outcomes outcomes = pipeline.positions().outcomes;
+        if (isInvoker) {
             pause();
+        } else if (outcomes.lastIndex() < index) {
+            outcomes.await(index, SIGNALLED_PAUSE_NS);
+        } else if (pipeline.appliedIndex() < index) {
+            outcomes.await(Long.MAX_VALUE, CATCH_UP_PAUSE_NS);
         }
     }
 
     private void pause() {
         if (!isInvoker || pipeline.doWork() == 0) {
-            LockSupport.parkNanos(CATCH_UP_PAUSE_NS);
+            LockSupport.parkNanos(isInvoker ? CATCH_UP_PAUSE_NS : SIGNALLED_PAUSE_NS);
         }
     }
 

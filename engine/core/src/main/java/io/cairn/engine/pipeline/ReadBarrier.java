@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline;
 
 import io.cairn.engine.pipeline.link.PipelinePositions;
+import io.cairn.engine.pipeline.link.ReadIndexWaiters;
 
 import java.util.concurrent.CompletableFuture;
 
@@ -10,10 +11,9 @@ public final class ReadBarrier {
     }
 
     /**
-     * Waits until a quorum has confirmed a read index (ReadIndex), and this member has applied it. It asks again after a change of leader.
+     * Waits for a {@link #readIndex}, and until this member has applied it.
      *
      * @param pause called between polls. It bounds the wait by throwing, and must drive an engine that has no threads.
-     * @return an index that covers every write that was acknowledged before the call.
      */
     public static long await(final Pipeline pipeline, final Runnable pause) {
         final long index = readIndex(pipeline, pause);
@@ -23,11 +23,18 @@ public final class ReadBarrier {
         return index;
     }
 
-    private static long readIndex(final Pipeline pipeline, final Runnable pause) {
+    /**
+     * Waits until a quorum has confirmed a read index (ReadIndex). It asks again after a change of leader.
+     *
+     * @param pause as for {@link #await}. The answer unparks this thread.
+     * @return an index that covers every write that was acknowledged before the call.
+     */
+    public static long readIndex(final Pipeline pipeline, final Runnable pause) {
         final PipelinePositions positions = pipeline.positions();
         while (true) {
             final CompletableFuture<Long> begun = new CompletableFuture<>();
-            pipeline.control().submit(() -> begun.complete(pipeline.isOpen() ? pipeline.control().beginRead() : -1L));
+            final ReadIndexWaiters.Waiter waiter = new ReadIndexWaiters.Waiter();
+            pipeline.control().submit(() -> begun.complete(beginRead(pipeline, waiter)));
             pipeline.signalIngress();
             do {
                 pause.run();
@@ -40,5 +47,14 @@ public final class ReadBarrier {
                 return positions.readIndex.get();
             }
         }
+    }
+
+    /** Runs on the Sequencer, unless the engine has stopped. A refusal wakes nobody, so the pause spaces out the attempts. */
+    private static long beginRead(final Pipeline pipeline, final ReadIndexWaiters.Waiter waiter) {
+        final long ticket = pipeline.isOpen() ? pipeline.control().beginRead() : -1;
+        if (ticket > 0) {
+            pipeline.positions().readWaiters.add(waiter, ticket);
+        }
+        return ticket;
     }
 }

@@ -41,6 +41,8 @@ public final class PipelinePositions {
     public final Position readIndex = new Position(0);
     /** Unconfirmed reads with tickets up to this value have failed, because leadership was lost. Writer: Sequencer. */
     public final Position readAborted = new Position(0);
+    /** Owner: the Sequencer. */
+    public final ReadIndexWaiters readWaiters = new ReadIndexWaiters();
     /** 1 while a damaged entry can be repaired only by installing another member's snapshot. Writer: Sequencer. */
     public final Position snapshotWanted = new Position(0);
     /** 1 while the cluster has another member, which could send a snapshot. Writer: Sequencer. */

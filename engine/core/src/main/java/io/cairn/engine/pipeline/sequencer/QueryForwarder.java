@@ -57,11 +57,13 @@ final class QueryForwarder {
             readConfirmed = core.confirmedTicket();
             positions.readIndex.set(core.confirmedIndex());
             positions.readConfirmed.set(readConfirmed);
+            positions.readWaiters.wakeUpTo(readConfirmed);
             applierWakeup.signal();
         }
         if (core.abortedTicket() != readAborted) {
             readAborted = core.abortedTicket();
             positions.readAborted.set(readAborted);
+            positions.readWaiters.wakeUpTo(readAborted);
             applierWakeup.signal();
         }
     }

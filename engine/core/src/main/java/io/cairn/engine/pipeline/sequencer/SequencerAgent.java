@@ -103,6 +103,8 @@ public final class SequencerAgent implements Agent {
     /** The wall-clock time and the monotonic time of the last {@link #poll}. */
     private long lastPollMs;
     private long lastPollNs;
+    /** The tasks of {@link #control} that have run. While more are submitted, the periodic work that runs them is due at once. */
+    private long finishedTaskCount;
     /** Counts the checks that found the wall clock unchanged, so that only every sixteenth reads the monotonic clock. It may overflow. */
     private int clockCheckCount;
     /** True once this node has committed an entry as leader. It stays true if leadership is lost. */
@@ -198,7 +200,7 @@ public final class SequencerAgent implements Agent {
         if (peers.isLogBusy()) {
             return work + peers.runNetwork();
         }
-        if (isMember ? isPollDue() : isNewMillisecond()) {
+        if (control.submittedCount() > finishedTaskCount || (isMember ? isPollDue() : isNewMillisecond())) {
             work += (int)Outlined.call(POLL, this, 0);
         }
         work += receive();
@@ -308,7 +310,9 @@ public final class SequencerAgent implements Agent {
         int work = postponingTicks != null && core.acceptsCommands() ? postponingTicks.onStep(lastPollNs - previousNs) : 0;
         core.onTime(runningNs);
         core.onSubscribers(positions.hasLiveWatches || positions.outcomes.isAwaited());
-        work += control.runSubmitted() + peers.onTime(lastPollNs) + hardState.doWork();
+        final int taskCount = control.runSubmitted();
+        finishedTaskCount += taskCount;
+        work += taskCount + peers.onTime(lastPollNs) + hardState.doWork();
         peers.publishStatus(lastPollNs, runningNs);
         // Do not roll the segment while the Syncer may be truncating the log.
         if (!syncerRequests.isAnyPending() && log.rollIfOversized()) {
