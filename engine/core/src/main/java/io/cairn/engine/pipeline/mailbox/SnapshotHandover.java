@@ -4,9 +4,11 @@ import io.cairn.engine.pipeline.signal.Position;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.page.Pin;
 
+import java.util.concurrent.locks.LockSupport;
+
 /**
  * Passes a frozen state from the Applier to the Snapshotter. One request runs at a time, and each write of the state field publishes the other
- * fields.
+ * fields. The answer unparks the thread that made the request.
  *
  * <pre>
  *   IDLE --Snapshotter--> REQUESTED --Applier--> CAPTURED or FAILED --Snapshotter--> IDLE
@@ -19,6 +21,7 @@ public final class SnapshotHandover {
     private static final long FAILED = 3;
 
     private final Position state = new Position(IDLE);
+    private Thread requester;
     /** Not null from {@link #capture} until {@link #finish}. */
     private FrozenState captured;
     /** Not null from {@link #fail} until {@link #finish}. */
@@ -58,6 +61,7 @@ public final class SnapshotHandover {
     public void request(final long since) {
         if (state.get() == IDLE) {
             baseIndex = since;
+            requester = Thread.currentThread();
             state.set(REQUESTED);
         }
     }
@@ -94,12 +98,14 @@ public final class SnapshotHandover {
     public void capture(final FrozenState frozen) {
         captured = frozen;
         state.set(CAPTURED);
+        LockSupport.unpark(requester);
     }
 
     /** Reports that the Applier could not freeze the state, which fails this snapshot. */
     public void fail(final RuntimeException cause) {
         failure = cause;
         state.set(FAILED);
+        LockSupport.unpark(requester);
     }
 
     public boolean isFailed() {

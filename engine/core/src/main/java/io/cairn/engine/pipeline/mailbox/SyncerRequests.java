@@ -6,6 +6,8 @@ import io.cairn.engine.storage.ClockFile;
 import io.cairn.wal.io.StorageException;
 import org.agrona.DirectBuffer;
 
+import java.util.concurrent.locks.LockSupport;
+
 /**
  * The requests that other agents make to the Syncer, which performs their blocking log I/O. The Sequencer submits to the {@linkplain RequestSlot
  * slots} and polls them for completion. Requests to fsync or compact the log are positions with one writer each.
@@ -60,6 +62,8 @@ public final class SyncerRequests {
     private final RequestSlot<?, ?>[] slots;
     /** The first configuration of a cluster that this member has bootstrapped since startup, or null. */
     private byte[] firstConfiguration;
+    /** The Snapshotter's thread while it waits for {@link #snapshotSyncUpTo}. It also polls, so a lost update only delays it. */
+    private volatile Thread snapshotter;
 
     public SyncerRequests(final Wakeup wakeup) {
         this.wakeup = wakeup;
@@ -127,8 +131,18 @@ public final class SyncerRequests {
     public void requestSnapshotSync(final long index) {
         if (index > snapshotSyncUpTo.getPlain()) {
             snapshotSyncUpTo.set(index);
+            snapshotter = Thread.currentThread();
         }
         wakeup.signal();
+    }
+
+    /** Unparks the Snapshotter if the log is now as durable as it has requested. Called by the Sequencer, which each fsync wakes. */
+    public void onDurable(final long index) {
+        final Thread waiting = snapshotter;
+        if (waiting != null && index >= snapshotSyncUpTo.get()) {
+            snapshotter = null;
+            LockSupport.unpark(waiting);
+        }
     }
 
     /** Requests an fsync up to this index for a waiting client; 0 withdraws the request. Called by the Sequencer. */

@@ -214,6 +214,7 @@ public final class SequencerAgent implements Agent {
         tail.publish();
         publishConsumed();
         work += advanceCommit();
+        syncerRequests.onDurable(WriteAheadLog.index(log.durablePosition()));
         return work + peers.send(publishedCommit, positions.applied);
     }
 
