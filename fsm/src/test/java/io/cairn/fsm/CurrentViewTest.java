@@ -11,9 +11,13 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -133,6 +137,27 @@ final class CurrentViewTest {
         }
         open.forEach(ReadView::close);
         assertTrue(state.arena().pageCount() < pageCount + 40, state.arena().pageCount() + " pages after " + pageCount);
+    }
+
+    @Test
+    void shouldFreeThePagesOfManyViewsThatCloseInAnyOrder() {
+        final List<Map.Entry<Integer, ReadView>> open = new ArrayList<>();
+        for (int round = 1; round <= 1_000; round++) {
+            put(round, -round);
+            put(0, round);
+            open.add(Map.entry(round, take()));
+        }
+        Collections.shuffle(open, new Random(1));
+        for (final Map.Entry<Integer, ReadView> next : open) {
+            final int round = next.getKey();
+            try (ReadView view = next.getValue()) {
+                put(round + 1, 1);
+                state.arena().reclaimAll();
+                assertEquals(List.of((long)round, (long)-round, 0L), List.of(get(view, 0), get(view, round), get(view, round + 1)));
+            }
+        }
+        state.arena().reclaimAll();
+        assertEquals(0, state.arena().retiredPages());
     }
 
     @Test

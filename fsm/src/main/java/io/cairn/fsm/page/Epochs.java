@@ -23,8 +23,10 @@ final class Epochs {
         ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "pins", VarHandle.class, Epoch.class, int.class);
     private static final VarHandle PINS =
         ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "pins", VarHandle.class, Epochs.class, int.class);
-    private static final VarHandle RELEASE_COUNT =
-        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "releaseCount", VarHandle.class, Epochs.class, long.class);
+    private static final VarHandle IS_REPORTED =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "isReported", VarHandle.class, Epoch.class, boolean.class);
+    private static final VarHandle RELEASED =
+        ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "released", VarHandle.class, Epochs.class, Epoch.class);
 
     /** A frozen root and its pin count. */
     static final class Epoch {
@@ -35,9 +37,15 @@ final class Epochs {
         /** The head of the list of retired pages that wait for this root to be unpinned. Accessed only by {@link PageReclaimer}. */
         int deferredHead = PageArena.NULL_PAGE;
         int deferredTail = PageArena.NULL_PAGE;
-        /** The epoch that was frozen, and the next older pinned root. Accessed only by {@link PageReclaimer}. */
+        /** The epoch that was frozen, and the pinned roots before and after it. Accessed only by {@link PageReclaimer}. */
         long number;
         Epoch older;
+        Epoch newer;
+        /** The next root in the list that {@link #takeReleased} has returned. */
+        Epoch nextReleased;
+        /** True once the writer waits for the last pin to go, and once it has been told of that. */
+        private volatile boolean isWatched;
+        private volatile boolean isReported;
         private volatile int pins;
         private volatile IntPredicate narrowedTo;
 
@@ -67,7 +75,8 @@ final class Epochs {
     }
 
     private volatile int pins;
-    private volatile long releaseCount;
+    /** A stack of the watched roots that have lost their last pin, so that the writer need not look at the others. */
+    private volatile Epoch released;
     private volatile Epoch newest;
 
     FrozenRoot newest() {
@@ -113,15 +122,34 @@ final class Epochs {
 
     void unpin(final Epoch epoch, final boolean isNarrowed) {
         final int count = isNarrowed ? NARROWED_PIN : 1;
-        if ((int)EPOCH_PINS.getAndAdd(epoch, -count) == count) {
-            RELEASE_COUNT.getAndAdd(this, 1L);
+        if ((int)EPOCH_PINS.getAndAdd(epoch, -count) == count && epoch.isWatched) {
+            report(epoch);
         }
         PINS.getAndAdd(this, -1);
     }
 
-    /** Returns the number of times that a root's pin count has dropped to zero. */
-    long releaseCount() {
-        return releaseCount;
+    /**
+     * Has {@link #takeReleased} return a root, which readers can no longer pin, once it has no pins. The writer sets the flag and then reads the
+     * count, whereas a reader changes the count and then reads the flag. So at least one of them reports the root.
+     */
+    void watch(final Epoch epoch) {
+        epoch.isWatched = true;
+        if (!epoch.isPinned()) {
+            report(epoch);
+        }
+    }
+
+    private void report(final Epoch epoch) {
+        if (IS_REPORTED.compareAndSet(epoch, false, true)) {
+            do {
+                epoch.nextReleased = released;
+            } while (!RELEASED.compareAndSet(this, epoch.nextReleased, epoch));
+        }
+    }
+
+    /** Returns the first of the roots that were released since the last call, or null. Writer thread only. */
+    Epoch takeReleased() {
+        return released == null ? null : (Epoch)RELEASED.getAndSet(this, (Epoch)null);
     }
 
     int pinned() {

@@ -17,11 +17,12 @@ final class PageReclaimer {
     private final Epochs epochs;
     /** The newest of the replaced roots that were still pinned when last checked. They form a list, so that adding one allocates nothing. */
     private Epochs.Epoch pinned;
+    /** Where the last search of that list ended, which is usually near the next result. Null to begin at the newest. */
+    private Epochs.Epoch lastFound;
     private int queueHead = NULL_PAGE;
     private int queueTail = NULL_PAGE;
     private int recheckHead = NULL_PAGE;
     private int count;
-    private long seenReleaseCount;
 
     PageReclaimer(final PageLists lists, final Epochs epochs) {
         this.lists = lists;
@@ -83,13 +84,16 @@ final class PageReclaimer {
 
     /** Keeps the pages of an epoch while its root, which can gain no new pin, is pinned. */
     void track(final Epochs.Epoch epoch, final long number) {
-        epoch.number = number;
-        Epochs.Epoch newer = null;
-        for (epoch.older = pinned; epoch.older != null && epoch.older.number > number; epoch.older = newer.older) {
-            newer = epoch.older;
-        }
-        link(newer, epoch);
         dropUnpinned();
+        Epochs.Epoch newer = null;
+        Epochs.Epoch older = pinned;
+        for (; older != null && older.number > number; older = older.older) {
+            newer = older;
+        }
+        epoch.number = number;
+        link(newer, epoch);
+        link(epoch, older);
+        epochs.watch(epoch);
     }
 
     private void link(final Epochs.Epoch newer, final Epochs.Epoch older) {
@@ -97,6 +101,9 @@ final class PageReclaimer {
             pinned = older;
         } else {
             newer.older = older;
+        }
+        if (older != null) {
+            older.newer = newer;
         }
     }
 
@@ -115,24 +122,19 @@ final class PageReclaimer {
 
     /** Stops tracking roots that are no longer pinned, and queues the pages that they held for another check. */
     private void dropUnpinned() {
-        final long releaseCount = epochs.releaseCount();
-        if (releaseCount == seenReleaseCount) {
-            return;
-        }
-        seenReleaseCount = releaseCount;
-        Epochs.Epoch kept = null;
-        for (Epochs.Epoch epoch = pinned; epoch != null; epoch = kept == null ? pinned : kept.older) {
-            if (epoch.isPinned()) {
-                kept = epoch;
-                continue;
-            }
-            link(kept, epoch.older);
-            // A closed view may still refer to this root, and must not keep others on the heap.
-            epoch.older = null;
+        for (Epochs.Epoch epoch = epochs.takeReleased(); epoch != null; ) {
+            final Epochs.Epoch next = epoch.nextReleased;
+            link(epoch.newer, epoch.older);
+            lastFound = epoch.older;
             if (epoch.deferredHead != NULL_PAGE) {
                 lists.link(epoch.deferredTail, recheckHead);
                 recheckHead = epoch.deferredHead;
             }
+            // A closed view may still refer to this root, and must not keep others on the heap.
+            epoch.older = null;
+            epoch.newer = null;
+            epoch.nextReleased = null;
+            epoch = next;
         }
     }
 
@@ -156,11 +158,18 @@ final class PageReclaimer {
 
     /** Returns the pinned root with the highest epoch between {@code from} and {@code to}, both inclusive, or null if there is none. */
     private Epochs.Epoch newestPinned(final long from, final long to) {
-        Epochs.Epoch epoch = pinned;
-        while (epoch != null && epoch.number > to) {
+        if (pinned == null) {
+            return null;
+        }
+        Epochs.Epoch epoch = lastFound == null || pinned.number <= to ? pinned : lastFound;
+        while (epoch.newer != null && epoch.newer.number <= to) {
+            epoch = epoch.newer;
+        }
+        while (epoch.number > to && epoch.older != null) {
             epoch = epoch.older;
         }
-        return epoch != null && epoch.number >= from ? epoch : null;
+        lastFound = epoch;
+        return epoch.number <= to && epoch.number >= from ? epoch : null;
     }
 
     private void deferUntilUnpinned(final int pageId, final Epochs.Epoch epoch) {

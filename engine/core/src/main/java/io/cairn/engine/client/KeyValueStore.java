@@ -55,9 +55,9 @@ import java.util.function.Function;
  * <li>reads that keep conflicting with writes, and those that find a damaged page, which wait until the state is rebuilt.</li>
  * </ul>
  *
- * <p><b>For a version.</b> A pin, a read view, an export and an iterator over more than 4 KiB need a pinned version. So do a transaction, scan,
- * {@code multiGet} or {@code count} that cannot read one state otherwise. A version is taken between two writes, at most once in
- * {@code read.view.interval}. In the threading mode {@code callers} that can wait for a running fsync.
+ * <p><b>For a version.</b> A pin, a read view, an export and an iterator need a pinned version. So do a transaction, scan, {@code multiGet} or
+ * {@code count} that cannot read one state otherwise. The caller takes it itself, and waits only for the end of a write that is being applied, or
+ * until up to sixteen buffered puts have entered their trees. With a timeout, it first waits in the engine's queue.
  *
  * <p><b>For a page.</b> A read waits for the disk if its page is not in the cache, and briefly while the cache is short of memory. It also waits
  * while a small write changes the page.
@@ -68,8 +68,6 @@ import java.util.function.Function;
  * <p><b>During a large batch or range delete.</b> While it is applied, reads, index lookups, iterators and {@link #pin} normally answer at once, from
  * the state before it. These are the exceptions:
  * <ul>
- * <li>An iterator, a pin or a read view that is opened while the batch is checked and logged waits until that is done. For the largest batches this
- *     takes seconds.</li>
  * <li>All reads may wait if the memory or {@code state.memory.max} has no room for a copy of the changed pages.</li>
  * <li>On a cluster member, a read waits for a batch that is already committed.</li>
  * <li>The first read after a time without reads may wait for one batch of a few thousand rows.</li>

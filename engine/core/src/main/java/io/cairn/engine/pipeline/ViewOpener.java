@@ -6,7 +6,6 @@ import io.cairn.engine.pipeline.local.WriterLock;
 import io.cairn.engine.pipeline.mailbox.ApplierRequests;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.engine.versions.WaitLimit;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.ReadViews;
 import io.cairn.fsm.jit.StackProbe;
@@ -100,7 +99,6 @@ final class ViewOpener {
             }
             final ReadView view = poll(state, request);
             if (view == null) {
-                WaitLimit.check();
                 parkUninterruptibly();
             }
             return view;

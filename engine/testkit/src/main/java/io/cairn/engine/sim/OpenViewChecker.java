@@ -60,7 +60,7 @@ final class OpenViewChecker {
     private void open(final int id) {
         ReadView view = null;
         try {
-            view = EngineAccess.view(members.get(id).engine());
+            view = EngineAccess.readersView(members.get(id).engine());
             digests[id] = StateDigest.of(view, true);
             views[id] = view;
             engines[id] = members.get(id).engine();

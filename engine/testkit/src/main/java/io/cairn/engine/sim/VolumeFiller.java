@@ -175,7 +175,7 @@ final class VolumeFiller implements ReplyHandler {
             if (view != null) {
                 closeView();
             } else if (member.hasState()) {
-                view = EngineAccess.view(engine);
+                view = EngineAccess.readersView(engine);
             }
         } catch (final DamagedPageException ex) {
             member.requireExplained(ex);
