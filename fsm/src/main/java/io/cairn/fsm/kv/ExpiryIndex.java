@@ -91,15 +91,6 @@ public final class ExpiryIndex {
     }
 
     /**
-     * Counts the keys of one table that have expired but have not been evicted yet. Reads only the index rows that are due.
-     *
-     * @return the count, or -1 if more than {@code dueMax} rows of all tables are due.
-     */
-    static long countExpired(final BTreeCursor index, final int treeId, final ReadTable table, final long timestampMs, final long dueMax) {
-        return new ExpiredKeys(index).count(treeId, table, new Bytes(), new Bytes(), timestampMs, dueMax);
-    }
-
-    /**
      * Counts the keys in a range that have expired but have not been evicted yet. Reads only the index rows that are due.
      *
      * @param to the exclusive end of the range, or empty for no upper bound.

@@ -49,14 +49,6 @@ public final class PinnedTables implements ReadTableSource {
     }
 
     @Override
-    public long keyCount(final int tableId, final long logTimeMs, final long dueMax) {
-        final int treeId = tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTableId : tableId;
-        final ReadTree expiries = tables.table(UserTables.EXPIRIES_TABLE_NAME);
-        final long expired = expiries == null ? 0 : ExpiryIndex.countExpired(expiries.cursor(), treeId, readTable(tableId), logTimeMs, dueMax);
-        return expired < 0 ? -1 : tables.table(treeId).size() - expired;
-    }
-
-    @Override
     public BTreeCursor reservedCursor(final String name) {
         final ReadTree tree = tables.table(name);
         return tree == null ? null : tree.cursor();

@@ -8,9 +8,6 @@ public interface ReadTableSource {
     /** Returns the table with this id, or null if it does not exist or is reserved. The result is valid until the next call. */
     ReadTable readTable(int tableId);
 
-    /** Returns the number of unexpired keys in a table, which must exist, or -1 if more than {@code dueMax} keys await eviction. */
-    long keyCount(int tableId, long logTimeMs, long dueMax);
-
     /** Returns a new cursor over a reserved table, or null if it does not exist. */
     BTreeCursor reservedCursor(String name);
 

@@ -58,14 +58,6 @@ public final class UserTables implements ReadTableSource {
     }
 
     @Override
-    public long keyCount(final int tableId, final long logTimeMs, final long dueMax) {
-        final BTree tree = tree(tableId);
-        final BTree expiries = tables.table(EXPIRIES_TABLE_NAME);
-        final long expired = ExpiryIndex.countExpired(expiries.cursor(), tree.tableId(), readTable(tableId), logTimeMs, dueMax);
-        return expired < 0 ? -1 : tree.size() - expired;
-    }
-
-    @Override
     public ReadTable readTable(final int tableId) {
         return tableId == KeyValueCommands.DEFAULT_TABLE ? defaultTable : named.get(tableId);
     }

@@ -193,7 +193,8 @@ public final class ConfigKeys {
         .auto().doc("Bytes per second that a snapshot writes at most unless it is late, counted before compression. It writes less while commits "
             + "wait for the disk. A snapshot that nobody waits for takes the time that it has, and so usually goes slower; 0 always writes at full "
             + "speed. A snapshot goes faster if it would not end before the next one is due, when the cache or the disk is nearly full, while a "
-            + "write waits for its pages, and at close. auto is 128m, and is also exceeded to free memory that old page versions hold, unless "
+            + "write waits for its pages, and at close. auto is 128m. It is exceeded by a requested snapshot while clients are idle, "
+            + "and to free memory that old page versions hold, unless "
             + "durability is group or the profile sets a rate.")
         .cost("Higher lets requested snapshots compete with the log's fsyncs; lower keeps old page versions in memory for longer."));
 

@@ -129,7 +129,7 @@ final class OneStateRead {
 
     private List<Row> readAgain() {
         rows.clear();
-        List<Row> read = table.group().counting.tryReadPinned(table, table::indexToPin, this::readPinned);
+        List<Row> read = table.group().pinning.tryReadPinned(table, table::indexToPin, this::readPinned);
         if (read == null) {
             read = tryReadLive();
         }

@@ -54,7 +54,7 @@ record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
 
     private long finish(final long readIndex) {
         final LongSupplier leastIndex = readIndex == NO_READ_INDEX ? table::indexToPin : () -> readIndex;
-        final Long count = table.group().counting.tryReadPinned(table, leastIndex, this::readPinned);
+        final Long count = table.group().pinning.tryReadPinned(table, leastIndex, this::readPinned);
         return count != null ? count : table.await(askApplier());
     }
 

@@ -43,9 +43,9 @@ final class RemoteIterators {
         }
         final Version.FirstPage first = table.group().tryScan(VersionRows.firstScan(table.id(), range), this::requestReadIndexIfSlow);
         if (first != null) {
-            return VersionRows.after(TimedVersion.of(first.version(), table.calls.versionTimeoutNs()), table.id(), range, first.answer());
+            return VersionRows.owning(TimedVersion.of(first.version(), table.calls.versionTimeoutNs()), table.id(), range, first.answer());
         }
-        return new VersionRows(table.version(readIndex == null ? table.awaitReadIndex(false) : table.await(readIndex)), table.id(), range);
+        return VersionRows.owning(table.version(readIndex == null ? table.awaitReadIndex(false) : table.await(readIndex)), table.id(), range);
     }
 
     private void requestReadIndexIfSlow() {

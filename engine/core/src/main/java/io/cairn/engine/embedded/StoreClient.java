@@ -27,11 +27,6 @@ final class StoreClient implements RingClient {
     }
 
     @Override
-    public long count(final int tableId) {
-        return client.count(tableId);
-    }
-
-    @Override
     public long getMany(final int tableId, final List<byte[]> keys) {
         return client.getMany(tableId, keys);
     }

@@ -130,12 +130,29 @@ final class Threading {
             case CALLERS -> addReplyingThread(arbiter.engineAgent(invokerAgent(cycle), sequencerIdle), path, gauging);
             default -> {
                 final IdleKind kind = configuration.choice(ConfigKeys.IDLE_APPLIER, IdleKind.class);
-                addReplyingThread(failStop(applier, AgentKind.APPLIER), path,
+                addReplyingThread(failStop(settings.member() ? new Signalling(applier, sequencerWakeup) : applier, AgentKind.APPLIER), path,
                     new WakeupIdleStrategy(applierWakeup, kind, new IdlePark(settings, path, reports.counts())).parkingOnLightLoad(loadGauge));
                 addReplyingThread(failStop(sequencer, AgentKind.SEQUENCER), path, gauging);
             }
         }
         return mode == ThreadingMode.INVOKER ? invokerAgent(cycle) : null;
+    }
+
+    /** Wakes a member's Sequencer after the Applier's work, because it sends the replies and changes, and ends the waits for an entry. */
+    private record Signalling(ApplierAgent applier, Wakeup sequencer) implements Agent {
+        @Override
+        public int doWork() {
+            final int work = applier.doWork();
+            if (work > 0) {
+                sequencer.signal();
+            }
+            return work;
+        }
+
+        @Override
+        public String roleName() {
+            return applier.roleName();
+        }
     }
 
     void start() {

@@ -293,6 +293,9 @@ final class LocalWritesTest {
         final CompletableFuture<Void> released = holdWriterLock(engine);
         final Thread closer = new Thread(engine::close);
         try {
+            assertEquals(100, store.scan(KeyRange.all()).size(), "a version needs no lock");
+            // As if the holder of the lock were in the middle of an entry.
+            EngineAccess.tables(engine).current().beginChange();
             final CompletableFuture<Integer> status = new CompletableFuture<>();
             final Thread reader = new Thread(() -> {
                 try (RowIterator rows = store.iterate(KeyRange.all())) {

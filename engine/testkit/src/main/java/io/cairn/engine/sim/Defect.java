@@ -181,8 +181,6 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 // Exclude other kinds of corruption: without the checksum, a corrupt offset could crash the JVM.
                 mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0)
                 .startingAt(125),
-            new Defect("change-pages-under-a-readers-pin", "fsm:io/cairn/fsm/page/CurrentRoot.java", "arena.freezeFor(taken.pins);", "", 60,
-                mix -> mix.bounds().viewMeanNs() != 0),
             new Defect("freeze-the-trees-without-the-buffered-puts", "fsm:io/cairn/fsm/ReadViews.java",
                 "flush();\n        final long epoch", "final long epoch", 60,
                 // Only puts without a time to live are buffered, and on a single node only while its state exceeds the cache.
@@ -193,6 +191,8 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
 
     private static List<Defect> ofVariants() {
         return Stream.of(
+            new Defect("change-pages-under-a-readers-pin", "fsm:io/cairn/fsm/page/CurrentRoot.java", "arena.freezeFor(taken.pins);", "", 60,
+                mix -> mix.bounds().viewMeanNs() != 0),
             new Defect("evict-a-dirty-page-from-the-2q-queue", CACHE + "CachedPages.java",
                 "entry > 0 && (entry & STATE) == CLEAN && replace(pageId, entry, absentEntry(TRIED))",
                 "entry > 0 && replace(pageId, entry, absentEntry(TRIED))", 60, mix -> mix.variant().isSingleNode() && mix.variant().isLargeState())

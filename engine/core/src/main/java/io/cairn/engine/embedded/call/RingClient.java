@@ -14,8 +14,6 @@ public interface RingClient {
     /** Returns the requests that any client can send. */
     AsyncKeyValue requests();
 
-    long count(int tableId);
-
     long getMany(int tableId, List<byte[]> keys);
 
     long sync();

@@ -3,15 +3,19 @@ package io.cairn.engine.embedded.pinned;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.SizeEstimate;
 import io.cairn.engine.transaction.KeyBounds;
+import io.cairn.fsm.Bytes;
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.KeyValueReplies;
+import io.cairn.fsm.ScanRange;
 import io.cairn.fsm.codec.CountRangeEncoder;
 import io.cairn.fsm.codec.EstimateSizeEncoder;
 import io.cairn.fsm.codec.MessageHeaderEncoder;
 import io.cairn.fsm.codec.ScanKeysEncoder;
 import org.agrona.ExpandableArrayBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteOrder;
+import java.util.Arrays;
 
 /** Encodes the queries for the keys, the count and the size of a range, at offset 0. Each encoder returns the query's length. */
 public final class RangeQueries {
@@ -20,7 +24,7 @@ public final class RangeQueries {
 
     /** The query has the fields of a scan, under another template id. */
     public static int encodeScanKeys(final ExpandableArrayBuffer query, final int tableId, final KeyRange range, final int bytesMax) {
-        final int length = VersionRows.encodeScan(query, tableId, range, bytesMax);
+        final int length = encodeScan(query, tableId, range, bytesMax);
         new MessageHeaderEncoder().wrap(query, 0).templateId(ScanKeysEncoder.TEMPLATE_ID);
         return length;
     }
@@ -69,5 +73,30 @@ public final class RangeQueries {
         final long bytes = answer.estimatedBytes();
         return range.limit() == KeyRange.UNLIMITED || rows <= range.limit() ? new SizeEstimate(rows, bytes) :
             new SizeEstimate(range.limit(), Math.round((double)bytes / rows * range.limit()));
+    }
+
+    /** Encodes a scan query at offset 0 and returns its length. */
+    static int encodeScan(final ExpandableArrayBuffer query, final int tableId, final KeyRange part) {
+        return encodeScan(query, tableId, part, 0);
+    }
+
+    /** @param bytesMax the longest reply that the reader can take; 0 for any. */
+    static int encodeScan(final ExpandableArrayBuffer query, final int tableId, final KeyRange part, final int bytesMax) {
+        final ScanRange scan = new ScanRange().reverse(part.isReversed()).rowsMax(part.limit()).bytesMax(bytesMax);
+        wrap(scan.prefix(), part.prefix());
+        wrap(scan.from(), part.from());
+        wrap(scan.to(), part.to());
+        wrap(scan.startAfter(), part.after());
+        return new KeyValueCommands().encodeScan(query, 0, tableId, scan);
+    }
+
+    static byte[] scan(final int tableId, final KeyRange part) {
+        final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
+        final int length = encodeScan(query, tableId, part);
+        return Arrays.copyOf(query.byteArray(), length);
+    }
+
+    private static void wrap(final Bytes bound, final byte[] value) {
+        bound.wrap(new UnsafeBuffer(value), 0, value.length);
     }
 }

@@ -217,7 +217,7 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
 
         @Override
         public RowIterator iterate(final KeyRange range) {
-            return ViewRows.borrowing(reads, tableId, range);
+            return VersionRows.borrowing(reads, tableId, range);
         }
 
         @Override

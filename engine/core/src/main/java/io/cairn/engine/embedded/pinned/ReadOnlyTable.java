@@ -168,7 +168,8 @@ public class ReadOnlyTable implements KeyValueTable, TypedTables.Source {
     public final RowIterator iterate(final KeyRange range) {
         Objects.requireNonNull(range, "range");
         final Version version = versions.open(0);
-        return version instanceof SharedVersion ? ViewRows.borrowing(PinnedReads.of(version), id, range) : ViewRows.owning(version, id, range);
+        return version instanceof SharedVersion ? VersionRows.borrowing(PinnedReads.of(version), id, range) :
+            VersionRows.owning(version, id, range);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
@@ -60,7 +61,7 @@ final class VersionRowsTest {
             }
             store.write(batch);
             final CountingVersion version = new CountingVersion(new ViewVersion(engine.readView()));
-            try (VersionRows rows = new VersionRows(version, store.id(), KeyRange.all())) {
+            try (RowIterator rows = VersionRows.owning(version, store.id(), KeyRange.all())) {
                 assertTrue(version.bytesRead < 1_024, version.bytesRead + " bytes");
                 version.bytesRead = 0;
                 rows.seek(key(100));

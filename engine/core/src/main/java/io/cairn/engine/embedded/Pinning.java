@@ -9,7 +9,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /** How a table runs a count or another long read without the Applier, for which all writes would wait. */
-enum Counting {
+enum Pinning {
     /** On a version of this process. */
     LOCAL {
         @Override
