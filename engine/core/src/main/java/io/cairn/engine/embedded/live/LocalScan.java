@@ -122,7 +122,8 @@ public final class LocalScan implements ReadAttempt<LiveReader.IndexedPage> {
         if (!(range.isReversed() ? bounds.contains(key) : bounds.isBelowHigh(key))) {
             return Step.DONE;
         }
-        final byte[] value = LiveValues.value(tree, version, entry, timeMs, expiryMs, withValues);
+        // The row after the limit only shows that there are more.
+        final byte[] value = LiveValues.value(tree, version, entry, timeMs, expiryMs, withValues && !page.hasAllRows());
         if (value == LiveState.CONFLICT) {
             return Step.CONFLICT;
         }

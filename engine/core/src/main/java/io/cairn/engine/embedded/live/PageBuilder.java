@@ -50,6 +50,11 @@ final class PageBuilder {
         return append(row);
     }
 
+    /** Returns true if the page has reached its limit of rows, so that it will take no other. */
+    boolean hasAllRows() {
+        return rows.size() == rowsMax;
+    }
+
     /** Adds the remaining buffered puts and returns the page. Call after the tree's last row, or once the page is full. */
     Page build() {
         while (nextBuffered != null && !hasMore) {
