@@ -6,6 +6,8 @@ import io.cairn.fsm.codec.GroupSizeEncodingEncoder;
 import io.cairn.fsm.codec.MessageHeaderEncoder;
 import io.cairn.fsm.codec.OperationType;
 import io.cairn.fsm.command.BatchReader;
+import io.cairn.fsm.command.DigestOperand;
+import io.cairn.fsm.command.RowDigest;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
@@ -22,6 +24,7 @@ public final class KeyValueBatch {
 
     private final MessageHeaderEncoder header = new MessageHeaderEncoder();
     private final BatchEncoder batch = new BatchEncoder();
+    private final DigestOperand digestOperand = new DigestOperand();
     private MutableDirectBuffer target;
     private int start;
     private int conditionsOffset;
@@ -42,6 +45,7 @@ public final class KeyValueBatch {
         conditionsOffset = offset + MessageHeaderEncoder.ENCODED_LENGTH + BatchEncoder.BLOCK_LENGTH;
         conditions = 0;
         operations = 0;
+        digestOperand.reset();
         limit = beginGroup(conditionsOffset, BatchEncoder.ConditionsEncoder.sbeBlockLength());
         operationsOffset = 0;
         return this;
@@ -99,6 +103,38 @@ public final class KeyValueBatch {
         return fillExpected(expiryMs, expected, expectedOffset, expectedLength);
     }
 
+    /**
+     * Adds the condition that a key has a value of this digest and length. It takes the key and 25 bytes, 8 more with an expiry, and 8 more if the
+     * seed is not that of the digest before it.
+     *
+     * @param digests has the seeds under which the digest was computed.
+     * @param expiryMs the expected expiry, {@link Long#MAX_VALUE} for none, or {@link RowDigest#ANY_EXPIRY}.
+     * @hidden
+     */
+    public KeyValueBatch ifDigest(
+        final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
+        final RowDigest digests, final long valueDigest, final int valueLength, final long expiryMs) {
+        final ConditionType type = expiryMs == RowDigest.ANY_EXPIRY ? ConditionType.DIGEST : ConditionType.DIGEST_WITH_EXPIRY;
+        condition(type, tableId, key, keyOffset, keyLength, key, 0, 0);
+        return endExpected(digestOperand.putValue(target, limit, digests, valueDigest, valueLength, expiryMs));
+    }
+
+    /**
+     * Adds the condition that the unexpired rows from {@code from} (inclusive) to {@code to} (exclusive) are exactly those of {@code rows}. A bound
+     * of length 0 leaves that end of the range open. It takes the bounds and 49 bytes.
+     *
+     * @param digests has the seeds under which the rows were added.
+     * @hidden
+     */
+    public KeyValueBatch ifRange(
+        final int tableId, final DirectBuffer from, final int fromOffset, final int fromLength,
+        final DirectBuffer to, final int toOffset, final int toLength, final RowDigest digests, final RowDigest.Range rows) {
+        condition(rows.coversExpiries() ? ConditionType.RANGE_WITH_EXPIRIES : ConditionType.RANGE, tableId, from, fromOffset, fromLength, to, 0, 0);
+        final int digestLength = digestOperand.putRange(target, limit, digests, rows);
+        target.putBytes(limit + digestLength, to, toOffset, toLength);
+        return endExpected(digestLength + toLength);
+    }
+
     /** Adds the condition that a lease is alive. Unlike the other conditions, it may be added after operations. */
     public KeyValueBatch ifLeaseAlive(final long leaseId) {
         final int insertAt = operationsOffset == 0 ? limit : operationsOffset;
@@ -116,10 +152,15 @@ public final class KeyValueBatch {
 
     /** Writes a number followed by bytes as the operand of the last condition, which was appended with an empty operand. */
     private KeyValueBatch fillExpected(final long number, final DirectBuffer bytes, final int offset, final int length) {
-        target.putInt(limit - Integer.BYTES, Long.BYTES + length, LITTLE_ENDIAN);
         target.putLong(limit, number, LITTLE_ENDIAN);
         target.putBytes(limit + Long.BYTES, bytes, offset, length);
-        limit += Long.BYTES + length;
+        return endExpected(Long.BYTES + length);
+    }
+
+    /** Makes the bytes that were written at the limit the operand of the last condition. */
+    private KeyValueBatch endExpected(final int length) {
+        target.putInt(limit - Integer.BYTES, length, LITTLE_ENDIAN);
+        limit += length;
         return this;
     }
 

@@ -65,7 +65,7 @@ final class KeyValueQueries {
             reply.only(ApplyStatus.MALFORMED);
             return;
         }
-        if (batch.isLarge()) {
+        if (batch.isLarge() || !batch.fitsCluster()) {
             reply.only(ApplyStatus.BATCH_TOO_LARGE);
             return;
         }

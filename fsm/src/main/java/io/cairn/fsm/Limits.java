@@ -38,6 +38,15 @@ public final class Limits {
     public static final int BATCH_COUNTED_KEYS_MAX = 1 << 20;
     /** The maximum number of operations and conditions together in a cluster, which bounds the time that a batch occupies a member. */
     public static final int CLUSTER_BATCH_ROWS_MAX = 16_384;
+    /**
+     * The most bytes of keys and values that the conditions of a batch may check by their digests. The Applier has to read them. Each row of a range
+     * counts with {@link #DIGESTED_ROW_OVERHEAD_BYTES} more.
+     */
+    public static final int BATCH_DIGESTED_BYTES_MAX = 1 << 30;
+    /** The same limit for a cluster, and for a query. */
+    public static final int CLUSTER_BATCH_DIGESTED_BYTES_MAX = 256 << 20;
+    /** What a row of a range takes of {@link #BATCH_DIGESTED_BYTES_MAX} beyond its key and value. */
+    public static final int DIGESTED_ROW_OVERHEAD_BYTES = 64;
     /** The maximum number of expired keys that one log entry evicts. */
     public static final int EXPIRIES_PER_ENTRY_MAX = 64;
     /** A log entry stops evicting expired keys once their total length reaches this many bytes. */

@@ -172,8 +172,12 @@ final class PartialReplay {
         for (int i = 0; i < batch.conditions() && areKnown; i++) {
             batch.nextCondition();
             final byte[] key = batch.key().toArray();
-            areKnown = batch.kind() == BatchReader.COUNT ? load(batch.tableId(), KeySpan.between(key, batch.value().toArray()), batch.number() + 1) :
-                load(batch.tableId(), KeySpan.of(key), 1);
+            if (batch.kind() == BatchReader.COUNT || batch.isRangeDigest()) {
+                final long expectedRows = batch.isRangeDigest() ? batch.digest().range().rows() : batch.number();
+                areKnown = load(batch.tableId(), KeySpan.between(key, batch.value().toArray()), expectedRows + 1);
+            } else {
+                areKnown = load(batch.tableId(), KeySpan.of(key), 1);
+            }
         }
         return areKnown;
     }

@@ -32,6 +32,10 @@ public final class BatchReader {
     public static final int INCREMENT = OperationType.INCREMENT.value();
     public static final int DELETE_RANGE = OperationType.DELETE_RANGE.value();
 
+    private static final int DIGEST = ConditionType.DIGEST.value();
+    private static final int DIGEST_WITH_EXPIRY = ConditionType.DIGEST_WITH_EXPIRY.value();
+    private static final int RANGE = ConditionType.RANGE.value();
+    private static final int RANGE_WITH_EXPIRIES = ConditionType.RANGE_WITH_EXPIRIES.value();
     private static final int PUT_UNTIL = OperationType.PUT_UNTIL.value();
     private static final int CONDITION_BLOCK = BatchDecoder.ConditionsDecoder.sbeBlockLength();
     private static final int OPERATION_BLOCK = BatchDecoder.OperationsDecoder.sbeBlockLength();
@@ -40,6 +44,7 @@ public final class BatchReader {
     private final VarDataReader reader = new VarDataReader();
     private final Bytes key = new Bytes();
     private final Bytes value = new Bytes();
+    private final DigestOperand digest = new DigestOperand();
     /** Runs before each condition or operation is decoded, unless it is null. */
     private Runnable betweenRows;
     /** Runs at each valid operation during {@link #check}, unless it is null. */
@@ -59,7 +64,9 @@ public final class BatchReader {
     private boolean isPutUntil;
     private boolean hasExpiryTimes;
     private boolean hasLeaseConditions;
-    private int countConditions;
+    private boolean hasDigests;
+    private long digestedBytes;
+    private int rangeConditions;
     private long countedKeys;
     private int increments;
     private int rangeDeletes;
@@ -85,6 +92,9 @@ public final class BatchReader {
         timestampMs = 0;
         hasExpiryTimes = false;
         hasLeaseConditions = false;
+        hasDigests = false;
+        digestedBytes = 0;
+        digest.reset();
         longestKeyBytes = 0;
         reader.wrap(buffer, offset, end);
         final int conditionsHeader = reader.block(GroupSizeEncodingDecoder.ENCODED_LENGTH);
@@ -127,17 +137,19 @@ public final class BatchReader {
 
     /** Returns true if the batch exceeds a limit of the feature levels below {@link FeatureLevel#LARGE_BATCHES}. */
     public boolean isLarge() {
-        return Math.max(conditions, operations) > Limits.BATCH_OPERATIONS_MAX || Math.max(countConditions, rangeDeletes) > Limits.BATCH_RANGES_MAX ||
+        return Math.max(conditions, operations) > Limits.BATCH_OPERATIONS_MAX || Math.max(rangeConditions, rangeDeletes) > Limits.BATCH_RANGES_MAX ||
             countedKeys > Limits.BATCH_COUNTED_KEYS_MAX;
     }
 
-    /** Returns false if the rules of this entry do not know a batch of this size. */
+    /** Returns false if the rules of this entry do not know a batch of this size, or its conditions. */
     public boolean isAllowedIn(final LogEntry entry) {
-        return ReplayRules.appliesLargeBatches(entry.featureLevel()) || !isLarge();
+        final int level = entry.featureLevel();
+        return (ReplayRules.appliesLargeBatches(level) || !isLarge()) && (level >= FeatureLevel.CHECKED_WRITES || !hasDigests);
     }
 
     public boolean fitsCluster() {
-        return conditions + operations <= Limits.CLUSTER_BATCH_ROWS_MAX && rangeDeletes <= Limits.BATCH_RANGES_MAX;
+        return conditions + operations <= Limits.CLUSTER_BATCH_ROWS_MAX && rangeDeletes <= Limits.BATCH_RANGES_MAX &&
+            digestedBytes <= Limits.CLUSTER_BATCH_DIGESTED_BYTES_MAX;
     }
 
     public int increments() {
@@ -146,6 +158,7 @@ public final class BatchReader {
 
     public void firstCondition() {
         reader.wrap(buffer, conditionsOffset, end);
+        digest.reset();
     }
 
     public void firstOperation() {
@@ -205,10 +218,15 @@ public final class BatchReader {
         return writesOneTable;
     }
 
-    private int nextBlock(final int length) {
+    /** Runs the action of {@link #betweenRows(Runnable)}. A condition calls this for each row or page that it reads. */
+    public void onProgress() {
         if (betweenRows != null) {
             betweenRows.run();
         }
+    }
+
+    private int nextBlock(final int length) {
+        onProgress();
         return reader.block(length);
     }
 
@@ -221,6 +239,12 @@ public final class BatchReader {
         kind = buffer.getByte(block + BatchDecoder.ConditionsDecoder.kindEncodingOffset()) & 0xFF;
         if (!reader.next(key) || !reader.next(value)) {
             return false;
+        }
+        if (isValueDigest()) {
+            return digest.readValue(value, kind == DIGEST_WITH_EXPIRY);
+        }
+        if (isRangeDigest()) {
+            return digest.readRange(value, kind == RANGE_WITH_EXPIRIES);
         }
         final boolean hasNumber = kind == COUNT || kind == EQUAL_WITH_EXPIRY || kind == LEASE;
         return !hasNumber || splitNumber();
@@ -282,8 +306,31 @@ public final class BatchReader {
         return hasLeaseConditions;
     }
 
-    public boolean hasCountConditions() {
-        return countConditions > 0;
+    public boolean hasRangeConditions() {
+        return rangeConditions > 0;
+    }
+
+    public boolean hasDigests() {
+        return hasDigests;
+    }
+
+    /** Returns what the batch takes of {@link Limits#BATCH_DIGESTED_BYTES_MAX}. Its conditions read no more than that, whatever is stored. */
+    public long digestedBytes() {
+        return digestedBytes;
+    }
+
+    /** Returns true if the current condition is on the {@link #digest()} of a key's value. */
+    public boolean isValueDigest() {
+        return kind == DIGEST || kind == DIGEST_WITH_EXPIRY;
+    }
+
+    /** Returns true if the current condition is on the {@link #digest()} of the range from {@link #key()} to {@link #value()}. */
+    public boolean isRangeDigest() {
+        return kind == RANGE || kind == RANGE_WITH_EXPIRIES;
+    }
+
+    public DigestOperand digest() {
+        return digest;
     }
 
     public boolean hasIncrements() {
@@ -314,24 +361,29 @@ public final class BatchReader {
         if (conditions < 0 || conditionBlock < CONDITION_BLOCK) {
             return ApplyStatus.MALFORMED;
         }
-        countConditions = 0;
+        rangeConditions = 0;
         countedKeys = 0;
         for (int i = 0; i < conditions; i++) {
-            if (!nextCondition() || kind > LEASE) {
+            if (!nextCondition() || kind > RANGE_WITH_EXPIRIES) {
                 return ApplyStatus.MALFORMED;
             }
-            final int status = kind == COUNT ? checkBounds() : kind == LEASE ? checkLease() : checkKeyAndValue(valueBytesMax);
+            final boolean isRange = kind == COUNT || isRangeDigest();
+            final int status = isRange ? checkBounds() : kind == LEASE ? checkLease() : checkKeyAndValue(valueBytesMax);
             if (status < 0) {
                 return status;
             }
             hasExpiryTimes |= kind == EQUAL_WITH_EXPIRY;
+            rangeConditions += isRange ? 1 : 0;
             if (kind == COUNT) {
-                countConditions++;
                 countedKeys += Math.min(number, Integer.MAX_VALUE);
+            } else if (kind >= DIGEST) {
+                hasDigests = true;
+                digestedBytes += isRange ? digest.rangeCostBytes() : digest.valueLength();
             }
         }
-        // A transaction has a condition for each row that it scanned, so its bytes already bound the keys that it counts.
-        final boolean isTooLarge = countedKeys - (conditions - countConditions) > Limits.BATCH_COUNTED_KEYS_MAX;
+        // Without digests, a transaction has a condition for each row that it scanned, so its bytes already bound the keys that it counts.
+        final boolean isTooLarge = countedKeys - (conditions - rangeConditions) > Limits.BATCH_COUNTED_KEYS_MAX ||
+            digestedBytes > Limits.BATCH_DIGESTED_BYTES_MAX;
         return isTooLarge ? ApplyStatus.BATCH_TOO_LARGE : ApplyStatus.OK;
     }
 

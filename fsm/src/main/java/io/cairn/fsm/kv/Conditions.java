@@ -3,6 +3,8 @@ package io.cairn.fsm.kv;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.command.BatchReader;
+import io.cairn.fsm.command.DigestOperand;
+import io.cairn.fsm.command.RowDigest;
 import io.cairn.fsm.command.StoredValue;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.ValueView;
@@ -18,9 +20,17 @@ public final class Conditions {
     private static final int EQUAL = ConditionType.EQUAL.value();
 
     private final ValueView view = new ValueView();
+    private final RowDigest digests = new RowDigest();
+    private final RowDigest.Range found = new RowDigest.Range();
 
     /** Evaluates the batch's current condition, which must not be that of a lease. */
     public boolean isMet(final ReadTable table, final BatchReader batch, final long timestampMs) {
+        if (batch.isValueDigest()) {
+            return hasDigest(table, batch, timestampMs);
+        }
+        if (batch.isRangeDigest()) {
+            return hasRows(table.cursor(), batch, timestampMs);
+        }
         if (batch.kind() == BatchReader.COUNT) {
             return hasCount(table.cursor(), batch.key(), batch.value(), batch.number(), timestampMs);
         }
@@ -54,6 +64,57 @@ public final class Conditions {
             skip = 0;
         } while (view.nextPiece());
         return true;
+    }
+
+    private boolean hasDigest(final ReadTable table, final BatchReader batch, final long timestampMs) {
+        final DigestOperand expected = batch.digest();
+        if (!isPresent(table, batch.key(), timestampMs) || valueLength() != expected.valueLength()) {
+            return false;
+        }
+        final boolean hasExpiry = expected.expiryMs() == RowDigest.ANY_EXPIRY || expected.expiryMs() == StoredValue.expiryMs(view.head(), 0);
+        expected.seed(digests);
+        return hasExpiry && digestOfValue(batch) == expected.valueDigest();
+    }
+
+    /** Returns true if the unexpired rows of a range are the expected ones. Digests no more rows or bytes than are expected. */
+    private boolean hasRows(final BTreeCursor cursor, final BatchReader batch, final long timestampMs) {
+        final RowDigest.Range expected = batch.digest().range();
+        batch.digest().seed(digests);
+        found.clear(expected.coversExpiries());
+        for (boolean isOn = seek(cursor, batch.key()); isOn && isBeforeEnd(cursor.key(), batch.value()); isOn = cursor.next()) {
+            batch.onProgress();
+            cursor.value(view);
+            if (!StoredValue.isExpired(view.head(), 0, timestampMs)) {
+                final DirectBuffer key = cursor.key();
+                final int valueLength = valueLength();
+                final long expiryMs = StoredValue.expiryMs(view.head(), 0);
+                if (found.rows() == expected.rows() || found.bytes() + key.capacity() + valueLength > expected.bytes()) {
+                    return false;
+                }
+                found.add(digests, key, 0, key.capacity(), digestOfValue(batch), valueLength, expiryMs);
+            }
+        }
+        return found.matches(expected);
+    }
+
+    private int valueLength() {
+        return view.length() - StoredValue.headerLength(view.head(), 0);
+    }
+
+    /** Moves the view to its last piece. */
+    private long digestOfValue(final BatchReader batch) {
+        int skip = StoredValue.headerLength(view.head(), 0);
+        if (view.isInline()) {
+            return digests.ofValue(view.piece(), skip, view.length() - skip);
+        }
+        digests.beginValue();
+        do {
+            final DirectBuffer piece = view.piece();
+            digests.addPiece(piece, skip, piece.capacity() - skip);
+            skip = 0;
+            batch.onProgress();
+        } while (view.nextPiece());
+        return digests.endValue();
     }
 
     private boolean isPresent(final ReadTable table, final Bytes key, final long timestampMs) {

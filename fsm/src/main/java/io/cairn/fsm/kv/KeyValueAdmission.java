@@ -189,6 +189,9 @@ public final class KeyValueAdmission {
     }
 
     private int featureLevel(final BatchReader batch, final BatchCensus census) {
+        if (batch.hasDigests()) {
+            return FeatureLevel.CHECKED_WRITES;
+        }
         if (batch.isLarge()) {
             return FeatureLevel.LARGE_BATCHES;
         }
@@ -198,7 +201,7 @@ public final class KeyValueAdmission {
         if (batch.hasExpiryTimes()) {
             return FeatureLevel.RULES;
         }
-        final boolean isExtended = census.keyBytesMax > shortKeyBytesMax || batch.hasCountConditions() || !batch.hasOnlyPutsAndDeletes();
+        final boolean isExtended = census.keyBytesMax > shortKeyBytesMax || batch.hasRangeConditions() || !batch.hasOnlyPutsAndDeletes();
         return isExtended ? FeatureLevel.EXTENDED_COMMANDS : FeatureLevel.BASE;
     }
 

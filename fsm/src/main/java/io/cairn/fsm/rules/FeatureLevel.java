@@ -30,7 +30,8 @@ public final class FeatureLevel {
     public static final int ADMITTED_TIMERS = 7;
     /**
      * From this feature level on, a new table's id derives from its name, and a put that a unique index cannot check is refused. A session's name
-     * never uses a sequence number for two commands, and a leader that is behind postpones the deadlines of leases and sessions.
+     * never uses a sequence number for two commands, and a leader that is behind postpones the deadlines of leases and sessions. A batch may
+     * check values and ranges by their digests.
      */
     public static final int CHECKED_WRITES = 8;
 

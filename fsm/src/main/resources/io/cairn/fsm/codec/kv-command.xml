@@ -3,7 +3,7 @@
                    package="io.cairn.fsm.codec"
                    id="100"
                    version="1"
-                   semanticVersion="1.3"
+                   semanticVersion="1.5"
                    description="Commands and queries of the key-value state machine"
                    byteOrder="littleEndian">
   <!-- Commands have template ids 1 to 31 and are logged; queries have 32 and above and are not. A reader accepts a later version of a message (its
@@ -32,6 +32,10 @@
       <validValue name="COUNT" description="A range holds so many keys. key: its start; expected: i64 count, then its end">4</validValue>
       <validValue name="EQUAL_WITH_EXPIRY" description="The key has this value and expiry. expected: i64 expiryMs, then the value">5</validValue>
       <validValue name="LEASE" description="The lease is alive. No key; expected: i64 leaseId">6</validValue>
+      <validValue name="DIGEST" description="The key has a value with this digest. expected: see DigestOperand">7</validValue>
+      <validValue name="DIGEST_WITH_EXPIRY" description="The key has a value with this digest, and this expiry">8</validValue>
+      <validValue name="RANGE" description="The keys and values of a range have this digest. key: its start">9</validValue>
+      <validValue name="RANGE_WITH_EXPIRIES" description="The keys, values and expiries of a range have this digest">10</validValue>
     </enum>
     <enum name="OperationType" encodingType="uint8" description="What a batch does to a key">
       <validValue name="PUT">0</validValue>

@@ -3,6 +3,7 @@ package io.cairn.engine.client;
 import io.cairn.engine.client.buffer.BufferParts;
 import io.cairn.fsm.KeyValueBatch;
 import io.cairn.fsm.Limits;
+import io.cairn.fsm.command.RowDigest;
 import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.DirectBuffer;
 import org.agrona.ExpandableArrayBuffer;
@@ -146,6 +147,31 @@ public final class WriteBatch {
         }
         wrapRange(from, to);
         batch.ifCount(tableId, keyBuffer, 0, from.length, valueBuffer, 0, to.length, count);
+        return condition();
+    }
+
+    /**
+     * Adds the condition that a key has a value of this digest and length. See {@link RowDigest}.
+     *
+     * @param expiryMs the expected expiry, {@link Long#MAX_VALUE} for none, or {@link RowDigest#ANY_EXPIRY}.
+     * @hidden
+     */
+    public WriteBatch ifDigest(
+        final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
+        final RowDigest digests, final long valueDigest, final int valueLength, final long expiryMs) {
+        batch.ifDigest(tableId, key, keyOffset, keyLength, digests, valueDigest, valueLength, expiryMs);
+        return condition();
+    }
+
+    /**
+     * Adds the condition that a range holds exactly the given rows, excluding expired ones. An empty bound is open. See {@link RowDigest}.
+     *
+     * @hidden
+     */
+    public WriteBatch ifRange(
+        final int tableId, final DirectBuffer from, final int fromOffset, final int fromLength,
+        final DirectBuffer to, final int toOffset, final int toLength, final RowDigest digests, final RowDigest.Range rows) {
+        batch.ifRange(tableId, from, fromOffset, fromLength, to, toOffset, toLength, digests, rows);
         return condition();
     }
 
