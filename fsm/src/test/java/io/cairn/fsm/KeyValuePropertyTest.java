@@ -23,7 +23,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
  * The key-value machine against its model: every reply byte for byte, every read view equal to the model as it was then, across restarts from a page
- * image, and twice with different pages. {@code -Dcairn.property.seeds=N} runs N seeds, {@code -Dcairn.property.seed=S} only that one.
+ * image, and twice with different pages. Conditions on digests are in {@link CheckedReads}. {@code -Dcairn.property.seeds=N} runs N seeds,
+ * {@code -Dcairn.property.seed=S} only that one.
  */
 class KeyValuePropertyTest {
     private static final int SEEDS_DEFAULT = 10;
@@ -65,6 +66,7 @@ class KeyValuePropertyTest {
         try (MachineFixture fixture = new MachineFixture(pageSize, 1 << 16); MachineFixture other = new MachineFixture(otherPageSize, 1 << 16)) {
             // From then on the expiry index is swept.
             final int upgradeAt = random.nextInt(OPERATIONS / 2);
+            final CheckedReads reads = new CheckedReads(new Random(seed), model, List.of(fixture, other));
             for (int i = 0; i < OPERATIONS; i++) {
                 if (i == upgradeAt || random.nextInt(50) == 0) {
                     for (final MachineFixture machine : List.of(fixture, other)) {
@@ -82,6 +84,9 @@ class KeyValuePropertyTest {
                     other.advance(byMs);
                     apply(fixture, other, model, generator, actual, expected);
                 }
+                if (i > upgradeAt && i % 16 == 0) {
+                    reads.step(generator.nextRange());
+                }
                 if (random.nextInt(500) == 0) {
                     fixture.freeze();
                     pinned.add(new Pinned(fixture, model));
@@ -96,6 +101,7 @@ class KeyValuePropertyTest {
                 }
             }
             pinned.forEach(view -> view.check(random, generator.nextRange()));
+            reads.assertBothOutcomes();
             assertEquals(other.digest(false), fixture.digest(false));
             assertEquals(other.digest(true), fixture.digest(true));
             expireAll(fixture);

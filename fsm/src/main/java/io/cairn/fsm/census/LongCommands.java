@@ -1,6 +1,7 @@
 package io.cairn.fsm.census;
 
 import io.cairn.fsm.codec.BatchDecoder;
+import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.GroupSizeEncodingDecoder;
 import io.cairn.fsm.codec.MessageHeaderDecoder;
@@ -31,12 +32,19 @@ public final class LongCommands {
     private static final int KIND_OFFSET = BatchDecoder.OperationsDecoder.kindEncodingOffset();
     private static final int TABLE_OFFSET = BatchDecoder.OperationsDecoder.tableIdEncodingOffset();
     private static final int DELETE_RANGE = OperationType.DELETE_RANGE.value();
+    private static final int DIGEST = ConditionType.DIGEST.value();
+    private static final int RANGE = ConditionType.RANGE.value();
+    /** From the length of a digest's operand: the i32 length of its value or rows of its range, and the i64 bytes of its range. */
+    private static final int DIGESTED_COUNT_OFFSET = Integer.BYTES + Long.BYTES;
+    private static final int DIGESTED_BYTES_OFFSET = DIGESTED_COUNT_OFFSET + Integer.BYTES;
 
     private final Ranges ranges;
     /** Of the current batch: the rows of its larger group, whether it deletes ranges, and the leaves that those span. */
-    private int rows;
+    private long rows;
     private boolean hasRanges;
     private long leaves;
+    /** The length of the current batch, and of the rows that it checks by their digests. */
+    private long bytes;
 
     /** Creates an instance for one thread. */
     public LongCommands(final Ranges ranges) {
@@ -63,6 +71,7 @@ public final class LongCommands {
         rows = 0;
         hasRanges = false;
         leaves = 0;
+        bytes = length;
         readGroup(command, readGroup(command, body, end, false), end, true);
         if (isBatchLong()) {
             return Length.LONG;
@@ -71,7 +80,7 @@ public final class LongCommands {
     }
 
     private boolean isBatchLong() {
-        return rows > MEDIUM_ROWS_MAX || leaves > SPANNED_LEAVES_MAX;
+        return rows > MEDIUM_ROWS_MAX || leaves > SPANNED_LEAVES_MAX || bytes > MEDIUM_BYTES_MAX;
     }
 
     /** Returns false if no command of this type is long. */
@@ -90,14 +99,27 @@ public final class LongCommands {
         final int blockLength = unsignedShort(command, (int)header + GroupSizeEncodingDecoder.blockLengthEncodingOffset());
         rows = Math.max(rows, count);
         for (int i = 0; i < count && row + KIND_OFFSET < end && !isBatchLong(); i++) {
-            if (hasOperations && command.getByte((int)row + KIND_OFFSET) == DELETE_RANGE) {
+            final int kind = command.getByte((int)row + KIND_OFFSET);
+            if (hasOperations && kind == DELETE_RANGE) {
                 hasRanges = true;
                 leaves += leavesSpanned(command.getInt((int)row + TABLE_OFFSET, LITTLE_ENDIAN), command, row + blockLength, end);
             }
             final long value = skipBytes(command, row + blockLength, end);
+            if (!hasOperations && kind >= DIGEST) {
+                addDigested(command, value, end, kind >= RANGE);
+            }
             row = skipBytes(command, value, end);
         }
         return row;
+    }
+
+    /** Rows that a condition checks by their digest count as if the batch contained them. */
+    private void addDigested(final DirectBuffer command, final long operand, final int end, final boolean isRange) {
+        if (operand + DIGESTED_BYTES_OFFSET + (isRange ? Long.BYTES : 0) <= end) {
+            final int count = command.getInt((int)operand + DIGESTED_COUNT_OFFSET, LITTLE_ENDIAN);
+            rows += isRange ? count : 0;
+            bytes += isRange ? Math.min(command.getLong((int)operand + DIGESTED_BYTES_OFFSET, LITTLE_ENDIAN), Integer.MAX_VALUE) : count;
+        }
     }
 
     private int leavesSpanned(final int tableId, final DirectBuffer command, final long fromField, final int end) {

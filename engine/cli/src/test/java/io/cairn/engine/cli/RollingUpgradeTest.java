@@ -7,16 +7,22 @@ import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
 import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.SharedSecret;
+import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.net.tls.TestCa;
 import io.cairn.engine.net.tls.TlsSettings;
 import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.pipeline.report.TransferCounts;
+import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.command.RowDigest;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.ReleaseBuild;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,6 +54,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
@@ -85,6 +92,7 @@ final class RollingUpgradeTest {
     private final List<String> seenByReleased = Collections.synchronizedList(new ArrayList<>());
     private volatile boolean isWatching = true;
     private volatile boolean isWriting = true;
+    private volatile boolean hasDigests;
     private volatile int acknowledged;
     private volatile int acknowledgedToReleased;
 
@@ -143,6 +151,7 @@ final class RollingUpgradeTest {
         watchers.addAll(List.of(inThread(this::watch), inThread(this::watchAsReleased)));
         await("the first writes", () -> acknowledged >= FIRST_WRITES);
         checkQueries();
+        checkDigestsRefused(ApplyStatus.MALFORMED);
 
         assertTrue(restartBehindTheLog(2, current, 0).snapshotsInstalled() > 0, "files from the old program to the new one");
         assertTrue(restartBehindTheLog(1, released, 2).snapshotsInstalled() > 0, "files from the new program to the old one");
@@ -155,6 +164,7 @@ final class RollingUpgradeTest {
         cli(asClient("cluster", "digest"));
 
         lead(0);
+        checkDigestsRefused(ReplyStatus.UNSUPPORTED);
         terminate(1);
         start(1, current);
         assertNotNull(processes[1].readLine(), processes[1].errors());
@@ -163,6 +173,8 @@ final class RollingUpgradeTest {
             await("the feature level of member " + id, () -> status(member).configuration().featureLevel() == FeatureLevel.CURRENT);
             snapshot(id);
         }
+        hasDigests = true;
+        awaitWrites();
         checkResult();
     }
 
@@ -178,6 +190,26 @@ final class RollingUpgradeTest {
                 IntStream.range(0, FIRST_WRITES).parallel().forEach(i -> assertArrayEquals(value(i), pinned.get(key(i))));
             }
         }
+    }
+
+    /** The watchers would report the put if it took effect, and a member of the previous release would answer BAD_COMMAND if it were logged. */
+    private void checkDigestsRefused(final int status) {
+        try (KeyValueStore store = client.keyValueStore()) {
+            final WriteBatch batch = checkedByDigests(Integer.MAX_VALUE / 4).put(bytes("refused"), value(0));
+            assertEquals(status, assertThrows(KeyValueException.class, () -> store.write(batch)).status());
+        }
+    }
+
+    /** Returns a batch that checks the first row, and that there is no row {@code i}. */
+    private static WriteBatch checkedByDigests(final int i) {
+        final RowDigest digests = new RowDigest().seed(i, -i);
+        final UnsafeBuffer first = new UnsafeBuffer(key(0));
+        final UnsafeBuffer from = new UnsafeBuffer(key(i));
+        final UnsafeBuffer to = new UnsafeBuffer(key(i + 1));
+        final byte[] value = value(0);
+        return new WriteBatch()
+            .ifDigest(0, first, 0, first.capacity(), digests, digests.ofValue(value, 0, value.length), value.length, RowDigest.ANY_EXPIRY)
+            .ifRange(0, from, 0, from.capacity(), to, 0, to.capacity(), digests, new RowDigest.Range());
     }
 
     private void checkWatchers() throws InterruptedException {
@@ -239,7 +271,11 @@ final class RollingUpgradeTest {
     private void write() {
         try (KeyValueStore store = client.keyValueStore()) {
             for (int i = 0; isWriting; i++) {
-                store.put(key(i), value(i));
+                if (!hasDigests) {
+                    store.put(key(i), value(i));
+                } else {
+                    assertTrue(store.write(checkedByDigests(i).put(key(i), value(i))).isApplied());
+                }
                 assertEquals(i + 1, store.increment(bytes("count"), 1));
                 acknowledged = i + 1;
                 LockSupport.parkNanos(PAUSE_NS);

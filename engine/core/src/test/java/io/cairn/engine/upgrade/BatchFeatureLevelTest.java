@@ -6,8 +6,10 @@ import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
+import io.cairn.fsm.command.RowDigest;
 import io.cairn.fsm.rules.FeatureLevel;
 import org.agrona.collections.MutableInteger;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +59,39 @@ final class BatchFeatureLevelTest {
             cluster.advertise(1, FeatureLevel.CURRENT);
             cluster.driveFor(1_000);
             assertEquals(ReplyStatus.OK, write(cluster, batch));
+            cluster.awaitEqualStates();
+        }
+    }
+
+    @Test
+    void shouldRefuseDigestsWithoutLoggingThemUntilEveryMemberIsUpgraded(@TempDir final Path dir) {
+        final UnsafeBuffer key = new UnsafeBuffer(KEY);
+        final RowDigest digests = new RowDigest();
+        final WriteBatch empty = new WriteBatch().ifRange(0, key, 0, 1, key, 0, 0, digests, new RowDigest.Range()).put(KEY, KEY);
+        final WriteBatch tooLarge =
+            new WriteBatch().ifDigest(0, key, 0, 1, digests, 0, Limits.CLUSTER_BATCH_DIGESTED_BYTES_MAX + 1, RowDigest.ANY_EXPIRY);
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 2, 2)) {
+            cluster.advertise(0, FeatureLevel.INDEX_NOTES);
+            cluster.advertise(1, FeatureLevel.INDEX_NOTES);
+            cluster.launch(0);
+            cluster.launch(1);
+            cluster.lead(0);
+            cluster.advertise(0, FeatureLevel.CURRENT);
+            for (final int level : List.of(FeatureLevel.INDEX_NOTES, FeatureLevel.ADMITTED_TIMERS)) {
+                cluster.advertise(1, level);
+                cluster.driveFor(1_000);
+                final long index = cluster.member(0).committedIndex();
+                assertEquals(ReplyStatus.UNSUPPORTED, write(cluster, empty));
+                assertEquals(ReplyStatus.UNSUPPORTED, write(cluster, tooLarge));
+                assertEquals(index, cluster.member(0).committedIndex());
+            }
+
+            cluster.advertise(1, FeatureLevel.CURRENT);
+            cluster.driveFor(1_000);
+
+            assertEquals(ReplyStatus.OK, write(cluster, empty));
+            assertEquals(ApplyStatus.NOT_MATCHED, write(cluster, empty));
+            assertEquals(ApplyStatus.BATCH_TOO_LARGE, write(cluster, tooLarge));
             cluster.awaitEqualStates();
         }
     }

@@ -2,10 +2,13 @@ package io.cairn.engine.sim;
 
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
+import io.cairn.fsm.command.RowDigest;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
@@ -20,12 +23,14 @@ record Accounts(SplittableRandom random, Coverage coverage) {
     private static final int HALF = COUNT / 2;
 
     void call(final KeyValueStore store) {
-        switch (random.nextInt(6)) {
+        switch (random.nextInt(8)) {
             case 0, 1 -> Application.transact(store, coverage, transaction -> transfer(store, transaction));
             case 2 -> Application.transact(store, coverage, transaction -> merge(store, transaction));
             case 3 -> check("a transaction", Application.transact(store, coverage, transaction -> audit(store, transaction)));
             case 4 -> check("multiGet", store.multiGet(IntStream.range(0, COUNT).mapToObj(Accounts::key).toList()).stream()
                 .mapToLong(Accounts::number).sum());
+            case 5 -> transferByDigest(store);
+            case 6 -> mergeByDigest(store);
             default -> check("an iterator", iterate(store));
         }
     }
@@ -48,6 +53,42 @@ record Accounts(SplittableRandom random, Coverage coverage) {
         IntStream.range(0, HALF).forEach(account -> transaction.delete(key(account)));
         add(transaction, key(HALF), sum);
         return true;
+    }
+
+    /** Empties an account by a batch of its own making. */
+    private void transferByDigest(final KeyValueStore store) {
+        final byte[] key = key(random.nextInt(COUNT));
+        final byte[] value = store.get(key);
+        if (value != null) {
+            final RowDigest digests = new RowDigest().seed(random.nextLong(), random.nextLong());
+            final long expiryMs = random.nextBoolean() ? RowDigest.ANY_EXPIRY : Long.MAX_VALUE;
+            final WriteBatch batch = new WriteBatch()
+                .ifDigest(0, new UnsafeBuffer(key), 0, key.length, digests, digests.ofValue(value, 0, value.length), value.length, expiryMs)
+                .delete(key).increment(key(random.nextInt(COUNT)), number(value));
+            write(store, batch, Coverage.Event.VALUE_DIGEST_MATCHED, Coverage.Event.VALUE_DIGEST_DIFFERED);
+        }
+    }
+
+    /** Does what {@link #merge} does, by a batch of its own making. */
+    private void mergeByDigest(final KeyValueStore store) {
+        final RowDigest digests = new RowDigest().seed(random.nextLong(), random.nextLong());
+        final RowDigest.Range rows = new RowDigest.Range().clear(random.nextBoolean());
+        long sum = 0;
+        for (final KeyValueTable.Row row : store.scan(KeyRange.between(key(0), key(HALF)))) {
+            final byte[] value = row.value();
+            rows.add(digests, row.key(), 0, row.key().length, digests.ofValue(value, 0, value.length), value.length, row.expiryMs());
+            sum += number(value);
+        }
+        final UnsafeBuffer from = new UnsafeBuffer(key(0));
+        final UnsafeBuffer to = new UnsafeBuffer(key(HALF));
+        final WriteBatch batch = new WriteBatch()
+            .ifRange(0, from, 0, from.capacity(), to, 0, to.capacity(), digests, rows).deleteRange(key(0), key(HALF)).increment(key(HALF), sum);
+        write(store, batch, Coverage.Event.RANGE_DIGEST_MATCHED, Coverage.Event.RANGE_DIGEST_DIFFERED);
+    }
+
+    private void write(final KeyValueStore store, final WriteBatch batch, final Coverage.Event applied, final Coverage.Event failed) {
+        writeConcurrently(store);
+        coverage.add(store.write(batch).isApplied() ? applied : failed);
     }
 
     private Long audit(final KeyValueStore store, final Transaction transaction) {

@@ -85,7 +85,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
 
     /** Returns every defect that the simulator must detect. */
     static List<Defect> all() {
-        return Stream.of(common(), ofVariants(), ofDiskSpace(), ofLeaseClients(), ofTimers(), ofSlowPaths(), ofRemoteWatches(), rare())
+        return Stream.of(common(), ofVariants(), ofDiskSpace(), ofLeaseClients(), ofTimers(), ofSlowPaths(), ofRemoteWatches(), ofDigests(), rare())
             .flatMap(List::stream).toList();
     }
 
@@ -349,6 +349,17 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("push-to-a-client-that-does-not-read", rpc + "server/LiveWatches.java", " && watch.replies.isReady()", "", 20, hasMirrors),
             new Defect("push-a-command-that-had-no-effect", PIPELINE + "applier/ApplierAgent.java",
                 "type == RecordDescriptor.COMMAND && application.tookEffect()", "type == RecordDescriptor.COMMAND", 20, hasMirrors))
+            .map(Defect::withVariants).toList();
+    }
+
+    private static List<Defect> ofDigests() {
+        final String conditions = "fsm:io/cairn/fsm/kv/Conditions.java";
+        final Predicate<FaultMix> hasAccounts = mix -> mix.variant().isSingleNode() && !mix.variant().isLargeState() && !mix.variant().hasVolume();
+        return Stream.of(
+            new Defect("miss-a-changed-value", conditions, " && digestOfValue(batch) == expected.valueDigest()", "", 20, hasAccounts),
+            new Defect("miss-a-changed-value-in-a-range", conditions, "found.matches(expected)", "found.rows() == expected.rows()", 20, hasAccounts),
+            new Defect("miss-a-phantom-at-the-end-of-a-range", conditions,
+                "if (found.rows() == expected.rows() || ", "if (found.rows() == expected.rows()) { break; } else if (", 20, hasAccounts))
             .map(Defect::withVariants).toList();
     }
 

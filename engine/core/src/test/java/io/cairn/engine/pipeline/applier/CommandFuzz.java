@@ -10,6 +10,7 @@ import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.MachineFixture;
 import io.cairn.fsm.Reply;
 import io.cairn.fsm.ScanRange;
+import io.cairn.fsm.command.RowDigest;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.fsm.session.SessionTable;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -103,7 +104,23 @@ public final class CommandFuzz implements FuzzTarget {
         entry(expiries, 0, to, commands.encodeDropTable(to, 0, key, 0, 3));
         entry(expiries, 7, to, 0);
         entry(expiries, 6, to, 2);
-        return List.of(commandsOnly.toByteArray(), queries.toByteArray(), sessions.toByteArray(), expiries.toByteArray());
+        return List.of(commandsOnly.toByteArray(), queries.toByteArray(), sessions.toByteArray(), expiries.toByteArray(), digestsSeed(to, key));
+    }
+
+    /** The value takes two pages of one replica, and one of the other. */
+    private static byte[] digestsSeed(final UnsafeBuffer to, final UnsafeBuffer key) {
+        final UnsafeBuffer value = new UnsafeBuffer("v".repeat(600).getBytes(StandardCharsets.US_ASCII));
+        final RowDigest digests = new RowDigest().seed(1, 2);
+        final long digest = digests.ofValue(value, 0, 600);
+        final RowDigest.Range rows = new RowDigest.Range().clear(true);
+        rows.add(digests, key, 0, 3, digest, 600, Long.MAX_VALUE);
+        final ByteArrayOutputStream entries = new ByteArrayOutputStream();
+        entry(entries, 0, to, new KeyValueCommands().encodePut(to, 0, 0, key, 0, 3, value, 0, 600, 0));
+        final KeyValueBatch batch = new KeyValueBatch().begin(to, 0).ifDigest(0, key, 0, 3, digests, digest, 600, RowDigest.ANY_EXPIRY)
+            .ifDigest(0, key, 0, 3, digests, digest, 600, Long.MAX_VALUE).ifRange(0, key, 0, 1, value, 0, 1, digests, rows);
+        entry(entries, 5, to, batch.length());
+        entry(entries, 0, to, batch.delete(0, key, 0, 3).length());
+        return entries.toByteArray();
     }
 
     private static void entry(final ByteArrayOutputStream to, final int kind, final UnsafeBuffer payload, final int length) {
