@@ -6,6 +6,7 @@ import io.cairn.engine.ChangeStream;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
+import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -71,6 +72,7 @@ final class RollingUpgradeTest {
     private static final int SENDER_OF_INCREMENTS = 1;
     private static final int FIRST_WRITES = 400;
     private static final int WRITES_PER_STEP = 20;
+    private static final int UNWRITTEN_ROW = 8_000_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(120);
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -151,7 +153,7 @@ final class RollingUpgradeTest {
         watchers.addAll(List.of(inThread(this::watch), inThread(this::watchAsReleased)));
         await("the first writes", () -> acknowledged >= FIRST_WRITES);
         checkQueries();
-        checkDigestsRefused(ApplyStatus.MALFORMED);
+        checkDigests(ApplyStatus.MALFORMED, ApplyStatus.MALFORMED);
 
         assertTrue(restartBehindTheLog(2, current, 0).snapshotsInstalled() > 0, "files from the old program to the new one");
         assertTrue(restartBehindTheLog(1, released, 2).snapshotsInstalled() > 0, "files from the new program to the old one");
@@ -164,7 +166,7 @@ final class RollingUpgradeTest {
         cli(asClient("cluster", "digest"));
 
         lead(0);
-        checkDigestsRefused(ReplyStatus.UNSUPPORTED);
+        checkDigests(ApplyStatus.OK, ReplyStatus.UNSUPPORTED);
         terminate(1);
         start(1, current);
         assertNotNull(processes[1].readLine(), processes[1].errors());
@@ -193,10 +195,15 @@ final class RollingUpgradeTest {
     }
 
     /** The watchers would report the put if it took effect, and a member of the previous release would answer BAD_COMMAND if it were logged. */
-    private void checkDigestsRefused(final int status) {
-        try (KeyValueStore store = client.keyValueStore()) {
-            final WriteBatch batch = checkedByDigests(Integer.MAX_VALUE / 4).put(bytes("refused"), value(0));
-            assertEquals(status, assertThrows(KeyValueException.class, () -> store.write(batch)).status());
+    private void checkDigests(final int queryStatus, final int commandStatus) {
+        try (KeyValueStore store = client.keyValueStore(); AsyncKeyValue queries = client.newClient()) {
+            final WriteBatch query = checkedByDigests(UNWRITTEN_ROW);
+            await("room for a query", () -> queries.query(query.buffer(), 0, query.lengthBytes()) >= 0);
+            final List<Integer> statuses = new ArrayList<>();
+            await("its answer", () -> queries.poll((id, status, index, body, offset, length) -> statuses.add(status), 1) > 0);
+            assertEquals(List.of(queryStatus), statuses);
+            final WriteBatch batch = checkedByDigests(UNWRITTEN_ROW).put(bytes("refused"), value(0));
+            assertEquals(commandStatus, assertThrows(KeyValueException.class, () -> store.write(batch)).status());
         }
     }
 
@@ -271,10 +278,10 @@ final class RollingUpgradeTest {
     private void write() {
         try (KeyValueStore store = client.keyValueStore()) {
             for (int i = 0; isWriting; i++) {
-                if (!hasDigests) {
-                    store.put(key(i), value(i));
-                } else {
+                if (hasDigests) {
                     assertTrue(store.write(checkedByDigests(i).put(key(i), value(i))).isApplied());
+                } else {
+                    store.put(key(i), value(i));
                 }
                 assertEquals(i + 1, store.increment(bytes("count"), 1));
                 acknowledged = i + 1;

@@ -4,6 +4,8 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.fsm.command.RowDigest;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -106,6 +108,7 @@ final class ModelledStore {
         final byte[] value = value();
         final byte[] expected = random.nextBoolean() ? rows.getOrDefault(key, value) : value;
         final boolean isEqual = Arrays.equals(expected, rows.get(key));
+        final boolean hasDigests = Arrays.hashCode(value) % 2 == 0;
         switch (random.nextInt(11)) {
             case 0 -> assertEquals(rows.remove(key) != null, table.delete(key));
             case 1 -> assertEquals(rows.putIfAbsent(key, value) == null, table.putIfAbsent(key, value));
@@ -122,8 +125,9 @@ final class ModelledStore {
                 final byte[] counter = Arrays.copyOf(key, 7);
                 rows.put(counter, Long.toString(table.increment(counter, 3)).getBytes(US_ASCII));
             }
-            case 6 -> writeIf(new WriteBatch().ifEqual(table.id(), key, expected), isEqual);
-            case 7 -> writeIf(new WriteBatch().ifCount(table.id(), key, end, rows.subMap(key, end).size() + (isEqual ? 0 : 1)), isEqual);
+            case 6 -> writeIf(hasDigests ? ifDigest(table, key, expected) : new WriteBatch().ifEqual(table.id(), key, expected), isEqual);
+            case 7 -> writeIf(hasDigests ? ifRange(table, key, end, rows.subMap(key, end), isEqual) :
+                new WriteBatch().ifCount(table.id(), key, end, rows.subMap(key, end).size() + (isEqual ? 0 : 1)), isEqual);
             case 8 -> {
                 table.put(key, value, Duration.ofDays(1));
                 rows.put(key, value);
@@ -137,6 +141,24 @@ final class ModelledStore {
                 rows.put(key, value);
             }
         }
+    }
+
+    private static WriteBatch ifDigest(final KeyValueTable table, final byte[] key, final byte[] value) {
+        final RowDigest digests = new RowDigest();
+        return new WriteBatch().ifDigest(
+            table.id(), new UnsafeBuffer(key), 0, key.length, digests, digests.ofValue(value, 0, value.length), value.length, RowDigest.ANY_EXPIRY);
+    }
+
+    /** @param holds if false, the condition expects one more row. */
+    private static WriteBatch ifRange(
+        final KeyValueTable table, final byte[] from, final byte[] to, final Map<byte[], byte[]> rows, final boolean holds) {
+        final RowDigest digests = new RowDigest();
+        final RowDigest.Range range = new RowDigest.Range();
+        rows.forEach((key, value) -> range.add(digests, key, 0, key.length, digests.ofValue(value, 0, value.length), value.length, 0));
+        if (!holds) {
+            range.add(digests, from, 0, from.length, 0, 0, 0);
+        }
+        return new WriteBatch().ifRange(table.id(), new UnsafeBuffer(from), 0, from.length, new UnsafeBuffer(to), 0, to.length, digests, range);
     }
 
     private void writeIf(final WriteBatch batch, final boolean holds) {

@@ -10,6 +10,7 @@ import io.cairn.engine.embedded.EmbeddedKeyValueStore;
 import io.cairn.fsm.command.RowDigest;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
@@ -19,11 +20,13 @@ import java.util.stream.IntStream;
  */
 record Accounts(SplittableRandom random, Coverage coverage) {
     private static final String PREFIX = "b";
-    private static final int COUNT = 6;
+    private static final int COUNT = 7;
     private static final int HALF = COUNT / 2;
+    /** The last account. Its value is so long that a transaction checks it by a digest, and that it cannot be incremented. */
+    private static final int PADDED = COUNT - 1;
 
     void call(final KeyValueStore store) {
-        switch (random.nextInt(8)) {
+        switch (random.nextInt(9)) {
             case 0, 1 -> Application.transact(store, coverage, transaction -> transfer(store, transaction));
             case 2 -> Application.transact(store, coverage, transaction -> merge(store, transaction));
             case 3 -> check("a transaction", Application.transact(store, coverage, transaction -> audit(store, transaction)));
@@ -31,15 +34,16 @@ record Accounts(SplittableRandom random, Coverage coverage) {
                 .mapToLong(Accounts::number).sum());
             case 5 -> transferByDigest(store);
             case 6 -> mergeByDigest(store);
+            case 7 -> Application.transact(store, coverage, transaction -> deposit(store, transaction));
             default -> check("an iterator", iterate(store));
         }
     }
 
     private Boolean transfer(final KeyValueStore store, final Transaction transaction) {
         final long amount = 1 + random.nextInt(9);
-        add(transaction, key(random.nextInt(COUNT)), -amount);
+        add(transaction, key(random.nextInt(PADDED)), -amount);
         writeConcurrently(store);
-        add(transaction, key(random.nextInt(COUNT)), amount);
+        add(transaction, key(random.nextInt(PADDED)), amount);
         return true;
     }
 
@@ -55,16 +59,34 @@ record Accounts(SplittableRandom random, Coverage coverage) {
         return true;
     }
 
+    /** Moves money into the padded account, sometimes while another caller does the same. */
+    private Boolean deposit(final KeyValueStore store, final Transaction transaction) {
+        final long balance = number(transaction.get(key(PADDED)));
+        if (random.nextInt(3) == 0) {
+            EmbeddedKeyValueStore.asAnotherCaller(() -> {
+                final byte[] stored = store.get(key(PADDED));
+                store.write(new WriteBatch().ifEqual(key(PADDED), stored).put(key(PADDED), padded(number(stored) + 1)).increment(key(0), -1));
+            });
+        }
+        transaction.put(key(PADDED), padded(balance + 2));
+        add(transaction, key(HALF), -2);
+        return true;
+    }
+
+    private static byte[] padded(final long balance) {
+        return Rows.bytes(String.format(Locale.ROOT, "%064d", balance));
+    }
+
     /** Empties an account by a batch of its own making. */
     private void transferByDigest(final KeyValueStore store) {
-        final byte[] key = key(random.nextInt(COUNT));
+        final byte[] key = key(random.nextInt(PADDED));
         final byte[] value = store.get(key);
         if (value != null) {
             final RowDigest digests = new RowDigest().seed(random.nextLong(), random.nextLong());
             final long expiryMs = random.nextBoolean() ? RowDigest.ANY_EXPIRY : Long.MAX_VALUE;
             final WriteBatch batch = new WriteBatch()
                 .ifDigest(0, new UnsafeBuffer(key), 0, key.length, digests, digests.ofValue(value, 0, value.length), value.length, expiryMs)
-                .delete(key).increment(key(random.nextInt(COUNT)), number(value));
+                .delete(key).increment(key(random.nextInt(PADDED)), number(value));
             write(store, batch, Coverage.Event.VALUE_DIGEST_MATCHED, Coverage.Event.VALUE_DIGEST_DIFFERED);
         }
     }
@@ -111,7 +133,7 @@ record Accounts(SplittableRandom random, Coverage coverage) {
     private void writeConcurrently(final KeyValueStore store) {
         if (random.nextInt(3) == 0) {
             final long amount = 1 + random.nextInt(9);
-            final WriteBatch batch = new WriteBatch().increment(key(random.nextInt(COUNT)), -amount).increment(key(random.nextInt(COUNT)), amount);
+            final WriteBatch batch = new WriteBatch().increment(key(random.nextInt(PADDED)), -amount).increment(key(random.nextInt(PADDED)), amount);
             EmbeddedKeyValueStore.asAnotherCaller(() -> store.write(batch));
         }
     }
