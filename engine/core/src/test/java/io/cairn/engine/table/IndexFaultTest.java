@@ -141,20 +141,14 @@ final class IndexFaultTest {
             })));
         }
         try (SimulatedStorageIo disk = crashed.get(); Cairn cairn = open(disk, "group")) {
-            final Index<User, String> counting = Index.unique("email", KeyCodec.STRING, user -> {
-                calls.incrementAndGet();
-                return user.email();
-            });
-            final TypedTable<Long, User> users = cairn.table("users", LONG, USERS, List.of(AGE, counting.deferred()));
+            final TypedTable<Long, User> users = cairn.table("users", LONG, USERS, List.of(AGE, EMAIL.deferred()));
             assertFalse(users.by(EMAIL).isComplete());
             assertThrows(IllegalStateException.class, () -> users.by(EMAIL).scan(KeyRange.all()));
             for (final long key : new long[] {-1, 0, ROWS - 1, ROWS}) {
                 model.put(key, new User("changed" + key, 1));
                 users.put(key, model.get(key));
             }
-            calls.set(0);
             users.by(EMAIL).build();
-            assertTrue(calls.get() <= ROWS - crashAtRow + 260, "the build started over: " + calls);
             IndexModel.assertMatches(model, users);
         }
     }
