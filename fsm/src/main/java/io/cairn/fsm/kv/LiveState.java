@@ -69,17 +69,24 @@ public final class LiveState {
     }
 
     private void publishTables() {
-        final Int2ObjectHashMap<OptimisticTree> trees = new Int2ObjectHashMap<>();
-        tables.forEach((tableId, name, size) -> {
-            if (!UserTables.isReserved(name) && !UserTables.DEFAULT_TABLE_NAME.equals(name)) {
-                trees.put(tableId, OptimisticTree.of(tables.table(tableId)));
-            } else if (UserTables.EXPIRIES_TABLE_NAME.equals(name)) {
-                expiries = OptimisticTree.of(tables.table(tableId));
-            }
-        });
+        final boolean hasOneMore = namedTrees != null && tables.tableCount() == tableCount + 1 && tables.nextTableId() == nextTableId + 1;
+        final Int2ObjectHashMap<OptimisticTree> trees = hasOneMore ? new Int2ObjectHashMap<>(namedTrees) : new Int2ObjectHashMap<>();
+        if (hasOneMore) {
+            addTree(trees, nextTableId, tables.name(nextTableId));
+        } else {
+            tables.forEach((tableId, name, size) -> addTree(trees, tableId, name));
+        }
         tableCount = tables.tableCount();
         nextTableId = tables.nextTableId();
         namedTrees = trees;
+    }
+
+    private void addTree(final Int2ObjectHashMap<OptimisticTree> trees, final int tableId, final String name) {
+        if (!UserTables.isReserved(name) && !UserTables.DEFAULT_TABLE_NAME.equals(name)) {
+            trees.put(tableId, OptimisticTree.of(tables.table(tableId)));
+        } else if (UserTables.EXPIRIES_TABLE_NAME.equals(name)) {
+            expiries = OptimisticTree.of(tables.table(tableId));
+        }
     }
 
     /** Returns the index of the last applied entry, or a negative number once the state is closed. */

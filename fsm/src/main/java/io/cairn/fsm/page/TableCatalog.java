@@ -7,6 +7,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
@@ -31,6 +33,8 @@ final class TableCatalog {
     private final PageArena arena;
     private final BTree tree;
     private final UnsafeBuffer key = new UnsafeBuffer(new byte[KEY_LENGTH]);
+    /** Never iterated, because its order is not deterministic. */
+    private final Map<String, Integer> idsByName = new HashMap<>();
     /** The ids of the existing tables, in ascending order. {@link #tables} has the same order. */
     private int[] ids = new int[8];
     private Table[] tables = new Table[8];
@@ -134,6 +138,7 @@ final class TableCatalog {
         tables[at].tree.clear();
         key.putInt(0, tableId, ByteOrder.BIG_ENDIAN);
         PageStateException.check(tree.remove(key, 0, KEY_LENGTH), "a table is missing in the catalog");
+        idsByName.remove(name);
         tableCount--;
         System.arraycopy(ids, at + 1, ids, at, tableCount - at);
         System.arraycopy(tables, at + 1, tables, at, tableCount - at);
@@ -142,12 +147,7 @@ final class TableCatalog {
     }
 
     int tableId(final String name) {
-        for (int at = 0; at < tableCount; at++) {
-            if (name.equals(tables[at].name)) {
-                return ids[at];
-            }
-        }
-        return -1;
+        return idsByName.getOrDefault(name, -1);
     }
 
     String name(final int tableId) {
@@ -195,6 +195,7 @@ final class TableCatalog {
         }
         ids[tableCount] = tableId;
         tables[tableCount] = new Table(new BTree(arena, this, tableId, value.getInt(ROOT_OFFSET, ByteOrder.LITTLE_ENDIAN)), name(value), value);
+        idsByName.putIfAbsent(tables[tableCount].name, tableId);
         tableCount++;
     }
 
