@@ -7,11 +7,14 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.TimeToLive;
+import io.cairn.engine.client.typed.SpillSource;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import io.cairn.snapshot.sort.ExternalSort;
+import io.cairn.snapshot.sort.SpillSpace;
 import io.cairn.wal.io.StorageException;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +30,7 @@ import java.util.function.Consumer;
  * <p>Crash safety: the loader keeps no state that outlives it. The store only gets plain puts, those of one key in the order of the calls, and each
  * batch after the previous one was acknowledged. A load that is repeated therefore ends with the last put of every key, whatever was stored before.
  */
-public final class StoreLoader implements BulkLoader {
+public final class StoreLoader implements BulkLoader, SpillSource {
     private static final long REPORT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final KeyValueStore store;
@@ -37,6 +40,7 @@ public final class StoreLoader implements BulkLoader {
     /** The tables that have rows in this load, by id. */
     private final Map<Integer, KeyValueTable> tables = new ConcurrentHashMap<>();
     private final BatchWriter writer;
+    private final SpillSpace space;
     private final ExternalSort sort;
     /** Orders the puts. It guards {@link #sort}, the writes of {@link #putRows}, and the fields after that. */
     private final ReentrantLock lock = new ReentrantLock();
@@ -64,7 +68,23 @@ public final class StoreLoader implements BulkLoader {
         this.beforeWrite = beforeWrite;
         this.onClosed = onClosed;
         writer = new BatchWriter(store, tables, this::checkAndReport);
-        sort = new ExternalSort(options.memoryBytes(), target.spillSpace(options.spillDirectory()), writer::write, !isInvoker);
+        space = target.spillSpace(options.spillDirectory());
+        sort = new ExternalSort(options.memoryBytes(), space, writer::write, !isInvoker);
+    }
+
+    @Override
+    public Path spillDirectory() {
+        return space.directory();
+    }
+
+    @Override
+    public void reserveSpill(final Path file, final long bytes) {
+        space.reserve(file, bytes);
+    }
+
+    @Override
+    public void releaseSpill(final long bytes) {
+        space.release(bytes);
     }
 
     @Override

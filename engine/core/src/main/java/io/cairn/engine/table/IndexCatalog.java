@@ -18,6 +18,7 @@ import io.cairn.engine.table.IndexRecord.Recorded;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.key.RangeBounds;
+import org.agrona.collections.Hashing;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -33,6 +34,7 @@ import java.util.function.UnaryOperator;
 final class IndexCatalog<V> {
     /** Each further attempt means that another client changed the record meanwhile. */
     static final int ATTEMPTS_MAX = 64;
+    private static final int ORPHAN_CHECKS_MIN = 8;
 
     private final KeyValueStore store;
     private final TypedRows<?, V> rows;
@@ -226,7 +228,7 @@ final class IndexCatalog<V> {
         return keys;
     }
 
-    private byte[] indexKeyIfAny(final String name, final V value) {
+    byte[] indexKeyIfAny(final String name, final V value) {
         try {
             return value == null ? null : declared.get(name).keyOf(value);
         } catch (final RuntimeException neverIndexed) {
@@ -312,17 +314,39 @@ final class IndexCatalog<V> {
         return new KeyValueException(ApplyStatus.NOT_MATCHED, "table '" + table().name() + "': other clients keep changing its indexes; try again");
     }
 
-    /** Deletes the indexes of tables that were dropped without them. Table ids are never used again, so no table can need these entries. */
-    void removeOrphans() {
-        List<Row> next = entries.page(KeyRange.all().atMost(1)).rows();
-        while (!next.isEmpty() && next.get(0).key().length == Integer.BYTES) {
+    /**
+     * Deletes the indexes of tables that were dropped without them. Table ids are never used again, so no table can need these entries. It examines a
+     * few records, and one more for each row of this table, so that adding an index takes no longer in a store with many tables. Where it starts
+     * differs from one new index to the next.
+     */
+    void removeOrphans(final IndexRecord record) {
+        final List<Row> last = entries.pageKeys(KeyRange.all().reversed().atMost(1)).rows();
+        if (last.isEmpty()) {
+            return;
+        }
+        final int lastId = ByteBuffer.wrap(Arrays.copyOf(last.get(0).key(), Integer.BYTES)).getInt();
+        final long firstId = Math.floorMod(Hashing.hash(Hashing.compoundKey(record.tableId(), record.nextNumber())), Math.max(0, lastId) + 1L);
+        final byte[] start = IndexRecord.key((int)firstId);
+        final long rest = removeOrphans(KeyRange.all().from(start), ORPHAN_CHECKS_MIN + table().count());
+        removeOrphans(KeyRange.all().below(start, false), rest);
+    }
+
+    /** Examines up to so many records of a range, and returns how many more it could have. */
+    private long removeOrphans(final KeyRange range, final long checksMax) {
+        KeyRange rest = range.atMost(1);
+        for (long checks = checksMax; checks > 0; checks--) {
+            final List<Row> next = entries.page(rest).rows();
+            if (next.isEmpty() || next.get(0).key().length != Integer.BYTES) {
+                return checks;
+            }
             final byte[] key = next.get(0).key();
             final int tableId = ByteBuffer.wrap(key).getInt();
             final KeyValueTable owner = CodecRecord.find(store, IndexRecord.parse(tableId, "#" + tableId, next.get(0).value()).tableName());
             if (owner == null || owner.id() != tableId) {
                 entries.deleteRange(key, RangeBounds.prefixEnd(key));
             }
-            next = entries.page(KeyRange.all().from(RangeBounds.prefixEnd(key)).atMost(1)).rows();
+            rest = rest.from(RangeBounds.prefixEnd(key));
         }
+        return 0;
     }
 }

@@ -9,7 +9,6 @@ import io.cairn.engine.client.typed.PagedIterator;
 import io.cairn.engine.client.typed.PagedIterator.Part;
 import io.cairn.engine.table.IndexCatchUp.Goal;
 import io.cairn.engine.table.IndexRecord.Recorded;
-import io.cairn.fsm.ApplyStatus;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -19,26 +18,9 @@ import java.util.function.Consumer;
 record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
     private static final int ROWS_MAX = 256;
 
-    /**
-     * Returns once the index is complete. Starts over if another client replaces it meanwhile.
-     *
-     * <p>A raw write may store a duplicate after the catch-up has passed. So a new unique index first begins to refuse such writes, and becomes
-     * complete only after a second round has checked the last of them.
-     *
-     * @param isAlwaysStrict false to give a duplicate, or another row that cannot have an entry, a note if the index has been complete before. In an
-     *     index that never was, such a row throws.
-     */
+    /** See {@link IndexBuild#run}. */
     void build(final boolean isAlwaysStrict) {
-        for (IndexRecord now = catalog.read(); !catalog.require(now, name).isComplete(); now = catalog.read()) {
-            final Recorded building = now.find(name);
-            final boolean throwsIfUnfit = isAlwaysStrict || !now.isSuspended(building);
-            catalog.findings().adopt(building);
-            if (addRows(building, throwsIfUnfit)) {
-                new IndexCatchUp<>(catalog, building, Goal.of(throwsIfUnfit)).run();
-                final boolean mayLackChecks = building.isUnique() && !now.isEnforced(building);
-                catalog.change(record -> mayLackChecks ? record.checking(building) : record.completing(building));
-            }
-        }
+        new IndexBuild<>(catalog).run(List.of(name), isAlwaysStrict);
     }
 
     /** Repairs the index in place. The entries of another function are of no use, so in that case it starts from an empty index. */
@@ -46,7 +28,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
         final Recorded index = catalog.store().transaction(catalog::read).find(name);
         if (index == null || !catalog.hasFunction(index)) {
             catalog.change(record -> record.without(name).with(catalog.declared().get(name)));
-        } else if (addRows(index, false)) {
+        } else if (new RowIndexing<>(catalog, index, false).addAll()) {
             new KeyPass(catalog.store(), catalog.entries(), index.entries(KeyRange.all())).run((transaction, keys) -> {
                 final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
                 return state.forEachStale(index, keys, state.entries()::delete);
@@ -109,7 +91,7 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             if (NoteLists.isVerified(catalog.entries().get(index.notesHeader()), setting)) {
                 return;
             }
-            catalog.findings().compareOnce(index, setting, () -> addRows(index, false));
+            catalog.findings().compareOnce(index, setting, new RowIndexing<>(catalog, index, false)::addAll);
             if (setting == null) {
                 notes.request(stored);
             } else {
@@ -132,46 +114,6 @@ record IndexMaintenance<V>(IndexCatalog<V> catalog, String name) {
             CodecRecord.tryWrite(() -> notes.request(storedRecord));
         }
         return notes.setting();
-    }
-
-    /** Gives each row its entry or a note. Returns false if the index's record has changed. */
-    private boolean addRows(final Recorded index, final boolean throwsIfUnfit) {
-        final byte[] progress = index.isComplete() ? null : catalog.entries().get(index.progressKey());
-        final KeyRange rest = progress == null ? KeyRange.all() : KeyRange.all().above(progress, false);
-        return new KeyPass(catalog.store(), catalog.table(), rest).run((transaction, keys) -> addBatch(transaction, index, keys, throwsIfUnfit),
-            (key, reason) -> {
-                if (throwsIfUnfit && reason.status() != ApplyStatus.NOT_MATCHED) {
-                    throw reason;
-                }
-                catalog.store().runTransaction(transaction -> {
-                    if (isUnchanged(transaction, index)) {
-                        new IndexEntries<>(catalog, transaction).noteUnread(index, key);
-                    }
-                });
-            });
-    }
-
-    /** Writes nothing if the record has changed, because nobody would delete the entries of an index that is gone. */
-    private int addBatch(final Transaction transaction, final Recorded index, final List<byte[]> listed, final boolean throwsIfUnfit) {
-        if (!isUnchanged(transaction, index)) {
-            return 0;
-        }
-        final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
-        final List<byte[]> keys = state.readLeading(listed);
-        state.add(index, keys, (key, reason) -> {
-            if (throwsIfUnfit) {
-                throw reason;
-            }
-            state.note(index, key);
-        });
-        if (!index.isComplete()) {
-            state.entries().put(index.progressKey(), keys.get(keys.size() - 1));
-        }
-        return keys.size();
-    }
-
-    private boolean isUnchanged(final Transaction transaction, final Recorded index) {
-        return index.equals(catalog.read(transaction).find(name));
     }
 
     /** Compares one page at a time, each in a transaction that only reads, so that concurrent writes show no false differences. */

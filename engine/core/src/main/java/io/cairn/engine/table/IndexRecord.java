@@ -6,7 +6,6 @@ import io.cairn.engine.client.typed.KeyParts;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.key.RangeBounds;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,13 +55,9 @@ record IndexRecord(int tableId, String tableName, int nextNumber, List<Recorded>
 
         /** Returns the key of a row's entry. The row's key is ignored if the index is unique. */
         byte[] entryKey(final byte[] indexKey, final byte[] rowKey) {
-            final ByteArrayOutputStream out = new ByteArrayOutputStream();
-            out.writeBytes(progressKey());
-            KeyParts.writeBytes(indexKey, out);
-            if (!isUnique) {
-                out.writeBytes(rowKey);
-            }
-            return out.toByteArray();
+            final ByteBuffer entry = ByteBuffer.allocate(PREFIX_BYTES + KeyParts.lengthOfBytes(indexKey) + (isUnique ? 0 : rowKey.length));
+            KeyParts.writeBytes(indexKey, entry.putInt(tableId).putInt(number));
+            return (isUnique ? entry : entry.put(rowKey)).array();
         }
 
         /** Converts a range of index keys to the range of their entries, with the same direction and limit. */

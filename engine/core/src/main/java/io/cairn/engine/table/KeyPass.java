@@ -22,7 +22,7 @@ import java.util.function.ToIntBiFunction;
  * single such key is skipped. So a pass ends, whatever others write.
  */
 record KeyPass(KeyValueStore store, KeyValueTable table, KeyRange range) {
-    private static final int KEYS_MAX = 256;
+    static final int KEYS_MAX = 256;
     /** Enough for an attempt on the live state, and one after waiting for its turn or on a pinned version. */
     private static final int ATTEMPTS_MAX = 2;
     private static final Set<Integer> SKIPPED = Set.of(ApplyStatus.NOT_MATCHED, ApplyStatus.BATCH_TOO_LARGE, ReplyStatus.TOO_LARGE);
@@ -51,26 +51,52 @@ record KeyPass(KeyValueStore store, KeyValueTable table, KeyRange range) {
             if (keys.isEmpty()) {
                 break;
             }
-            final MutableInteger handled = new MutableInteger(1);
-            try {
-                if (!size.tryWrite(keys.size(), true, () -> handled.set(runBatch(body, keys)))) {
-                    continue;
-                }
-            } catch (final KeyValueException ex) {
-                if (!SKIPPED.contains(ex.status())) {
-                    throw ex;
-                }
-                onSkipped.accept(keys.get(0), ex);
-            }
-            if (handled.get() == 0 || !goesOn.getAsBoolean()) {
+            final int handled = runLeading(store, size, keys, body, onSkipped);
+            if (handled == 0 || !goesOn.getAsBoolean()) {
                 return false;
             }
-            rest = page.hasMore() || handled.get() < keys.size() ? rest.after(keys.get(handled.get() - 1)) : null;
+            rest = page.hasMore() || handled < keys.size() ? rest.after(keys.get(handled - 1)) : null;
         }
         return true;
     }
 
-    private int runBatch(final ToIntBiFunction<Transaction, List<byte[]>> body, final List<byte[]> keys) {
+    /** Like {@link #run}, for a list of keys. */
+    static boolean runOn(
+        final KeyValueStore store, final List<byte[]> keys, final ToIntBiFunction<Transaction, List<byte[]>> body,
+        final BiConsumer<byte[], KeyValueException> onSkipped) {
+        final BatchSize size = new BatchSize(KEYS_MAX);
+        int from = 0;
+        while (from < keys.size()) {
+            final int handled = runLeading(store, size, keys.subList(from, keys.size()), body, onSkipped);
+            if (handled == 0) {
+                return false;
+            }
+            from += handled;
+        }
+        return true;
+    }
+
+    /** Returns how many leading keys were handled or skipped, or 0 if the body has ended the pass. */
+    private static int runLeading(
+        final KeyValueStore store, final BatchSize size, final List<byte[]> keys, final ToIntBiFunction<Transaction, List<byte[]>> body,
+        final BiConsumer<byte[], KeyValueException> onSkipped) {
+        final MutableInteger handled = new MutableInteger(1);
+        try {
+            boolean isWritten = false;
+            while (!isWritten) {
+                final List<byte[]> batch = keys.subList(0, Math.min(keys.size(), size.rows()));
+                isWritten = size.tryWrite(batch.size(), true, () -> handled.set(runBatch(store, body, batch)));
+            }
+        } catch (final KeyValueException ex) {
+            if (!SKIPPED.contains(ex.status())) {
+                throw ex;
+            }
+            onSkipped.accept(keys.get(0), ex);
+        }
+        return handled.get();
+    }
+
+    private static int runBatch(final KeyValueStore store, final ToIntBiFunction<Transaction, List<byte[]>> body, final List<byte[]> keys) {
         final MutableInteger attempts = new MutableInteger();
         return BatchSize.transaction(store, keys.size(), transaction -> {
             if (attempts.incrementAndGet() > ATTEMPTS_MAX) {

@@ -9,7 +9,6 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.typed.IndexDefinition;
 import io.cairn.engine.client.typed.TypedRows;
 import io.cairn.engine.client.typed.TypedTables.Opened;
-import io.cairn.engine.table.IndexRecord.Recorded;
 import io.cairn.fsm.ApplyStatus;
 
 import java.util.LinkedHashMap;
@@ -76,7 +75,7 @@ final class TableOpening {
     private static <V> void addAndBuild(final IndexCatalog<V> catalog) {
         final IndexRecord first = catalog.read();
         if (catalog.declared().keySet().stream().anyMatch(name -> first.find(name) == null)) {
-            catalog.removeOrphans();
+            catalog.removeOrphans(first);
         }
         final IndexRecord before = catalog.change(record -> {
             IndexRecord extended = record;
@@ -92,12 +91,8 @@ final class TableOpening {
         catalog.read().indexes().forEach(catalog.findings()::adopt);
         final List<String> added = catalog.declared().keySet().stream().filter(name -> before.find(name) == null).toList();
         try {
-            for (final IndexDefinition<V, ?> index : catalog.declared().values()) {
-                final Recorded recorded = before.find(index.name());
-                if (!index.isDeferred() && (recorded == null || !recorded.isComplete())) {
-                    new IndexMaintenance<>(catalog, index.name()).build(false);
-                }
-            }
+            new IndexBuild<>(catalog).run(catalog.declared().values().stream().filter(index -> !index.isDeferred()).map(IndexDefinition::name)
+                .filter(name -> added.contains(name) || !before.find(name).isComplete()).toList(), false);
         } catch (final RuntimeException ex) {
             if (!(ex instanceof KeyValueException refusal) || LASTING_REFUSALS.contains(refusal.status())) {
                 withdraw(catalog, added, ex);

@@ -25,15 +25,29 @@ public final class KeyParts {
         }
     }
 
-    public static void writeBytes(final byte[] bytes, final ByteArrayOutputStream out) {
+    /** Returns the length of an array once it is escaped and terminated. */
+    public static int lengthOfBytes(final byte[] bytes) {
+        int length = bytes.length + END_BYTES;
         for (final byte each : bytes) {
-            out.write(each);
+            length += each == 0 ? 1 : 0;
+        }
+        return length;
+    }
+
+    public static void writeBytes(final byte[] bytes, final ByteArrayOutputStream out) {
+        final ByteBuffer part = ByteBuffer.allocate(lengthOfBytes(bytes));
+        writeBytes(bytes, part);
+        out.writeBytes(part.array());
+    }
+
+    public static void writeBytes(final byte[] bytes, final ByteBuffer out) {
+        for (final byte each : bytes) {
+            out.put(each);
             if (each == 0) {
-                out.write(ZERO);
+                out.put(ZERO);
             }
         }
-        out.write(0);
-        out.write(END);
+        out.put((byte)0).put(END);
     }
 
     public static boolean readBoolean(final ByteBuffer in) {
