@@ -356,10 +356,12 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
         final String conditions = "fsm:io/cairn/fsm/kv/Conditions.java";
         final Predicate<FaultMix> hasAccounts = mix -> mix.variant().isSingleNode() && !mix.variant().isLargeState() && !mix.variant().hasVolume();
         return Stream.of(
-            new Defect("miss-a-changed-value", conditions, " && digestOfValue(batch) == expected.valueDigest()", "", 20, hasAccounts),
+            new Defect("miss-a-changed-value", conditions, " && digestOfValue(batch) == expected.valueDigest()", "", 20, hasAccounts)
+                .startingAt(12),
             new Defect("miss-a-changed-value-in-a-range", conditions, "found.matches(expected)", "found.rows() == expected.rows()", 20, hasAccounts),
             new Defect("miss-a-phantom-at-the-end-of-a-range", conditions,
-                "if (found.rows() == expected.rows() || ", "if (found.rows() == expected.rows()) { break; } else if (", 20, hasAccounts))
+                "if (found.rows() == expected.rows() || ", "if (found.rows() == expected.rows()) { break; } else if (", 20, hasAccounts)
+                .startingAt(17))
             .map(Defect::withVariants).toList();
     }
 
