@@ -11,6 +11,12 @@ public final class IndexKeys {
 
     /** A table's record has its id as the key. */
     public static final int RECORD_BYTES = Integer.BYTES;
+    /** A table's certificate has its id and a zero byte as the key. */
+    public static final int CERTIFICATE_BYTES = RECORD_BYTES + 1;
+    /** A certificate starts with its stamp. A client writes zeros, and a state machine that guards certificates replaces them. */
+    public static final int STAMP_BYTES = 2 * Long.BYTES;
+    /** The exact marker is the table's id and two zero bytes. No row has it, and a batch that requires its absence outdates no entry. */
+    public static final int EXACT_MARKER_BYTES = RECORD_BYTES + 2;
     /** The marker is the table's id and a zero. No row has it, and a batch that requires its absence maintains the indexes itself. */
     public static final int MARKER_BYTES = 2 * Integer.BYTES;
     /** The header of a list of notes is the marker and the list's number. A note's key is the header and the row's key. */
@@ -33,6 +39,14 @@ public final class IndexKeys {
     public static boolean enforcesUniqueness(final String record) {
         return record.lines().skip(1).map(line -> line.split(" "))
             .anyMatch(fields -> fields.length == 5 && "unique".equals(fields[2]) && !"building".equals(fields[4]));
+    }
+
+    public static byte[] certificate(final int tableId) {
+        return ByteBuffer.allocate(CERTIFICATE_BYTES).putInt(tableId).array();
+    }
+
+    public static byte[] exactMarker(final int tableId) {
+        return ByteBuffer.allocate(EXACT_MARKER_BYTES).putInt(tableId).array();
     }
 
     public static byte[] marker(final int tableId) {

@@ -100,6 +100,11 @@ public final class ReplayRules {
         return level >= FeatureLevel.CHECKED_WRITES;
     }
 
+    /** If false, the certificate of a table's indexes is an ordinary row: it gets no stamp, and no write to the table deletes it. */
+    public static boolean guardsIndexCertificates(final int level) {
+        return level >= FeatureLevel.CHECKED_WRITES;
+    }
+
     /** If false, a name starts again at sequence number 1 after its session has ended, and a retry is not compared with the original command. */
     public static boolean checksNamedSessions(final int level) {
         return level >= FeatureLevel.CHECKED_WRITES;
