@@ -381,7 +381,7 @@ public final class KeyValueStateMachine implements StateMachine {
                 if (!operations.delete(tree, reader.key(), entry)) {
                     reply.only(ApplyStatus.NOT_FOUND);
                 }
-                notes.onDeleted(reader.tableId(), reader.key());
+                notes.onDeleted(reader.tableId(), reader.key(), entry);
             }
             case IncrementDecoder.TEMPLATE_ID -> {
                 operations.increment(tree, reader.key(), reader.number(), entry, reply);
@@ -408,7 +408,7 @@ public final class KeyValueStateMachine implements StateMachine {
     private void deleteRange(final BTree tree, final LogEntry entry, final Reply reply) {
         final long removed = operations.deleteRange(
             tree, tables.readTable(reader.tableId()).cursor(), reader.key(), reader.second(), reader.number(), entry.timestampMs());
-        notes.onRangeDeleted(reader.tableId());
+        notes.onRangeDeleted(reader.tableId(), reader.key(), reader.second(), entry);
         if (reader.number() > 0) {
             final Bytes end = operations.removeHasMore() ? operations.stopKey() : reader.second();
             entry.details().add(ChangeDetails.RANGE_END, reader.tableId(), end.buffer(), end.offset(), end.length());
@@ -427,7 +427,7 @@ public final class KeyValueStateMachine implements StateMachine {
             reply.only(ApplyStatus.TABLES_FULL);
         } else {
             final int tableId = tables.create(name, entry);
-            notes.onTableCreatedOrDropped();
+            notes.onTableCreated(tableId);
             entry.details().addTable(tableId);
             reply.appendInt(tableId);
         }
@@ -443,7 +443,7 @@ public final class KeyValueStateMachine implements StateMachine {
         } else {
             expiries.sweep().onKeysDeleted(tables.tree(existing).size());
             tables.drop(name);
-            notes.onTableCreatedOrDropped();
+            notes.onTableDropped(existing, entry);
             entry.details().addTable(existing);
         }
     }

@@ -234,6 +234,8 @@ final class PartialReplay {
                 maybeUniqueIds.add(ByteBuffer.wrap(changes.key().toArray()).getInt());
             }
             replace(changes.tableId(), changedKeys(), Coverage.Kind.LOST);
+            final boolean isInIndexes = changes.tableId() == indexesId() && changes.key().length() >= IndexKeys.RECORD_BYTES;
+            replaceCertificate(isInIndexes ? ByteBuffer.wrap(changes.key().toArray()).getInt() : changes.tableId(), Coverage.Kind.LOST);
             if (machine.mayNote(changes.tableId())) {
                 final byte[] note = IndexKeys.note(IndexKeys.header(changes.tableId(), 0), changes.key().toArray());
                 replace(indexesId(), KeySpan.of(note), Coverage.Kind.LOST);
@@ -250,6 +252,9 @@ final class PartialReplay {
         final Reach reach = new Reach(KeySpan.between(reader.key().toArray(), reader.second().toArray()), reader.number());
         rows.visit(reader.tableId(), reach.keys, false, timeMs, reach);
         replace(reader.tableId(), reach.keys, Coverage.Kind.DELETED);
+        if (ReplayRules.guardsIndexCertificates(entry.featureLevel())) {
+            replaceCertificate(reader.tableId(), Coverage.Kind.DELETED);
+        }
         if (reach.firstLost != null) {
             replace(reader.tableId(), reach.keys.startingAt(reach.firstLost), Coverage.Kind.LOST);
             onSkipped(entry.index());
@@ -272,6 +277,23 @@ final class PartialReplay {
         if (indexesId >= 0 && !indexableIds().stream().allMatch(
             id -> load(indexesId, KeySpan.of(IndexKeys.record(id)), 1) && load(indexesId, KeySpan.of(IndexKeys.header(id, 0)), 1))) {
             loseTable(indexesId);
+        } else if (indexesId >= 0) {
+            indexableIds().forEachInt(this::moveCertificateToOverlay);
+        }
+    }
+
+    /** The machine deletes it there, which must not uncover the snapshot's. */
+    private void moveCertificateToOverlay(final int tableId) {
+        final KeySpan key = KeySpan.of(IndexKeys.certificate(tableId));
+        if (load(indexesId(), key, 1)) {
+            coverage(indexesId()).set(key, Coverage.Kind.DELETED);
+        }
+    }
+
+    private void replaceCertificate(final int tableId, final Coverage.Kind kind) {
+        final KeySpan key = KeySpan.of(IndexKeys.certificate(tableId));
+        if (indexesId() >= 0 && !rows.first(indexesId(), key, 1, timeMs).keys.isEmpty()) {
+            replace(indexesId(), key, kind);
         }
     }
 
@@ -288,6 +310,7 @@ final class PartialReplay {
     }
 
     private void loseTable(final int tableId) {
+        replaceCertificate(tableId, Coverage.Kind.LOST);
         if (unknownTables.add(tableId) && tableId >= 0 && tableId == indexesId()) {
             indexableIds().stream().filter(this::mayBeUnique).forEach(maybeUniqueIds::add);
         }

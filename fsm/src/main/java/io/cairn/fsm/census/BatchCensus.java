@@ -9,6 +9,9 @@ public final class BatchCensus {
     public long rows;
     public long rowBytes;
     public long largeRows;
+    /** At least the number of index certificates that the batch may delete, and the table of the last that was counted. */
+    public long certificates;
+    public int lastNotedTableId;
     /** The longest key or range bound. */
     public int keyBytesMax;
 
@@ -16,6 +19,8 @@ public final class BatchCensus {
         operations = operationCount;
         deletes = 0;
         rangeDeletes = 0;
+        certificates = 0;
+        lastNotedTableId = -1;
         rows = 0;
         rowBytes = 0;
         largeRows = 0;

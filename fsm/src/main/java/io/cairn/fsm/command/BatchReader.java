@@ -184,6 +184,10 @@ public final class BatchReader {
 
     /** Adds the current operation to a census. A row of more than {@code inlineLengthMax} bytes is large. */
     public void countOperation(final int inlineLengthMax, final boolean isNoted, final BatchCensus census) {
+        if (isNoted && tableId != census.lastNotedTableId || isPutUntil() && LeaseRules.isId(number)) {
+            census.lastNotedTableId = tableId;
+            census.certificates++;
+        }
         if (kind == DELETE_RANGE) {
             census.rangeDeletes++;
         } else if (kind == DELETE) {

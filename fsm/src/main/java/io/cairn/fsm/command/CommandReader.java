@@ -124,7 +124,7 @@ public final class CommandReader {
         batch.finishCount(census);
     }
 
-    /** Returns the table of a command that sets one key, without decoding it: each has the id first. For any other the result is meaningless. */
+    /** Returns the table of a command for one key or range, without decoding it: each has the id first. For any other it is meaningless. */
     public static int tableOfSetKey(final DirectBuffer command, final int offset, final int length) {
         final int header = MessageHeaderDecoder.ENCODED_LENGTH;
         return length < header + Integer.BYTES ? -1 : command.getInt(offset + header, LITTLE_ENDIAN);

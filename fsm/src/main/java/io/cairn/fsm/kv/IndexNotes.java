@@ -1,208 +1,263 @@
 package io.cairn.fsm.kv;
 
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.LogEntry;
+import io.cairn.fsm.codec.BatchDecoder;
+import io.cairn.fsm.codec.CompareAndSetDecoder;
 import io.cairn.fsm.codec.ConditionType;
+import io.cairn.fsm.codec.IncrementDecoder;
+import io.cairn.fsm.codec.PutDecoder;
+import io.cairn.fsm.codec.PutIfAbsentDecoder;
 import io.cairn.fsm.command.BatchReader;
 import io.cairn.fsm.command.CommandReader;
 import io.cairn.fsm.command.StoredValue;
 import io.cairn.fsm.key.IndexKeys;
+import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.page.BTree;
-import io.cairn.fsm.page.ValueView;
 import io.cairn.fsm.rules.ReplayRules;
-import org.agrona.collections.IntArrayList;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.Arrays;
 
 import static java.nio.ByteOrder.BIG_ENDIAN;
-import static java.nio.charset.StandardCharsets.US_ASCII;
 
 /**
- * Notes the keys of indexed tables that are set without their index entries, and knows which tables refuse such writes (docs/decisions/indexes.md).
- * Its fields only cache rows of the state, so a restored replica decides as the others do. Owned by the Applier thread, except for {@link #mayNote}.
+ * Applies the rules for writes that bypass secondary indexes (docs/formats/indexes.md). Only a client has the function of an index, so it says with
+ * markers among a batch's conditions what it has done. Without the marker, a put is refused if it could store a duplicate, and otherwise leaves a
+ * note. Without the exact marker, any write deletes the table's certificate, in the same entry, so that no version has both the certificate and an
+ * outdated entry. Owned by the Applier thread, except for {@link #mayNote}.
  */
 public final class IndexNotes {
     private static final int ABSENT = ConditionType.ABSENT.value();
-    private static final int[] NONE = new int[0];
+    private static final int STORED_STAMP_BYTES = StoredValue.PLAIN_HEADER + IndexKeys.STAMP_BYTES;
 
-    private final UserTables tables;
-    private final ValueView view = new ValueView();
+    private final IndexedTables tables;
+    /** Starts with a table's id and zeros, and so also holds the keys of its certificate and its header. */
     private final UnsafeBuffer noteKey = new UnsafeBuffer(new byte[Limits.KEY_BYTES_MAX]);
     /** The stored value of a confirmed header. Its first byte alone is the empty value of a note. */
     private final UnsafeBuffer confirmed = new UnsafeBuffer(new byte[] {StoredValue.PLAIN, IndexKeys.CONFIRMED});
-    /** The table of the indexes, or null if there is none. */
-    private BTree indexes;
-    /** The ids of the tables that get notes, ascending. They change only between commands. */
-    private int[] noted = NONE;
-    /** For each of {@link #noted}, the log index of the last batch that had its marker. */
-    private long[] markedAt = new long[0];
-    /** The ids of the tables that get notes or have a record, ascending; null until the first command. Any thread reads it. */
-    private volatile int[] reserved;
-    private UniqueTables unique = UniqueTables.NONE;
-    /** True if the state may differ from the fields above. */
-    private boolean isOutdated;
+    private final UnsafeBuffer stamp = new UnsafeBuffer(new byte[STORED_STAMP_BYTES]);
+    /** Counts the passes over the conditions of batches. */
+    private long pass;
+    /** True while {@link #onBatch} runs, because the exact marker covers no other command. */
+    private boolean isInBatch;
 
     public IndexNotes(final UserTables tables) {
-        this.tables = tables;
-        findIndexes();
-        isOutdated = indexes != null;
-        reserved = isOutdated ? null : NONE;
-    }
-
-    private void findIndexes() {
-        final int tableId = tables.userTableId(IndexKeys.TABLE_NAME);
-        indexes = tableId < 0 ? null : tables.tree(tableId);
+        this.tables = new IndexedTables(tables);
     }
 
     public boolean mayNoteAny() {
-        final int[] ids = reserved;
+        final int[] ids = tables.reservedIds();
         return ids == null || ids.length > 0;
     }
 
-    /** Returns true if a put that is logged now needs space for a note. */
+    /** Returns true if a put that is logged now needs space for a note, and any write for deleting a certificate. */
     public boolean mayNote(final int tableId) {
-        final int[] ids = reserved;
+        final int[] ids = tables.reservedIds();
         return ids == null || Arrays.binarySearch(ids, tableId) >= 0;
     }
 
     /** Returns false if {@link #onSet} does nothing for this table. */
     public boolean watches(final int tableId) {
-        return isIndexes(tableId) || Arrays.binarySearch(noted, tableId) >= 0;
+        return isIndexes(tableId) || noted(tableId) != null;
     }
 
     private boolean isIndexes(final int tableId) {
+        final BTree indexes = tables.indexes();
         return indexes != null && tableId == indexes.tableId();
     }
 
-    /** Returns true if a command must be refused, because it bypasses a unique index. */
+    /** Returns null unless the table gets notes. */
+    private IndexedTable noted(final int tableId) {
+        final IndexedTable table = tables.find(tableId);
+        return table != null && table.isNoted ? table : null;
+    }
+
+    /** Returns true if a command must be refused, because it may set a key past a unique index. */
     public boolean refuses(final int templateId, final CommandReader command, final LogEntry entry) {
-        return indexes != null && ReplayRules.refusesUncheckedPuts(entry.featureLevel()) &&
-            unique.isBypassedBy(templateId, command, indexes.tableId());
+        return tables.hasUnique() && ReplayRules.refusesUncheckedPuts(entry.featureLevel()) && switch (templateId) {
+            case PutDecoder.TEMPLATE_ID, PutIfAbsentDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID, IncrementDecoder.TEMPLATE_ID -> {
+                final IndexedTable table = tables.find(command.tableId());
+                yield table != null && table.isUnique;
+            }
+            case BatchDecoder.TEMPLATE_ID -> refuses(command.batch());
+            default -> false;
+        };
+    }
+
+    private boolean refuses(final BatchReader batch) {
+        findMarkers(batch, null);
+        batch.firstOperation();
+        for (int i = 0; i < batch.operations(); i++) {
+            batch.nextOperation();
+            final IndexedTable table = setsKey(batch) ? tables.find(batch.tableId()) : null;
+            if (table != null && table.isUnique && table.markerPass != pass) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean setsKey(final BatchReader batch) {
+        return batch.kind() == BatchReader.PUT || batch.kind() == BatchReader.INCREMENT;
+    }
+
+    /** @param applied the batch's entry, or null if it has not taken effect. */
+    private void findMarkers(final BatchReader batch, final LogEntry applied) {
+        pass++;
+        batch.firstCondition();
+        for (int i = 0; i < batch.conditions(); i++) {
+            batch.nextCondition();
+            final Bytes key = batch.key();
+            if (batch.kind() != ABSENT || !isIndexes(batch.tableId())) {
+                continue;
+            }
+            final IndexedTable marked = isIdAndZeros(key, IndexKeys.MARKER_BYTES) ? tables.find(tableIdOf(key)) : null;
+            if (marked != null) {
+                marked.markerPass = pass;
+                if (applied != null) {
+                    marked.markedAt = applied.index();
+                    marked.markedAfterRefreshes = tables.refreshCount();
+                }
+            }
+            final IndexedTable exact = isIdAndZeros(key, IndexKeys.EXACT_MARKER_BYTES) ? tables.find(tableIdOf(key)) : null;
+            if (exact != null) {
+                exact.exactMarkerPass = pass;
+            }
+        }
     }
 
     /** Call it after all operations of a batch. Any earlier, a note could replace a number that an increment of the batch was checked against. */
     public void onBatch(final BatchReader batch, final LogEntry entry) {
-        if (indexes == null) {
+        if (tables.indexes() == null) {
             return;
         }
         findMarkers(batch, entry);
+        isInBatch = true;
         batch.firstOperation();
         for (int i = 0; i < batch.operations(); i++) {
             batch.nextOperation();
-            if (batch.kind() == BatchReader.PUT || batch.kind() == BatchReader.INCREMENT) {
+            if (setsKey(batch)) {
                 onSet(batch.tableId(), batch.key(), entry);
+                onPutUntil(batch, entry);
             } else if (batch.kind() == BatchReader.DELETE) {
-                onDeleted(batch.tableId(), batch.key());
+                onDeleted(batch.tableId(), batch.key(), entry);
             } else {
-                onRangeDeleted(batch.tableId());
+                onRangeDeleted(batch.tableId(), batch.key(), batch.value(), entry);
             }
         }
+        isInBatch = false;
     }
 
-    private void findMarkers(final BatchReader batch, final LogEntry entry) {
-        batch.firstCondition();
-        for (int i = 0; i < batch.conditions(); i++) {
-            batch.nextCondition();
-            final int slot = Arrays.binarySearch(noted, markedTableId(batch, indexes.tableId()));
-            if (slot >= 0) {
-                markedAt[slot] = entry.index();
-            }
+    /** The keys of a lease are removed over several entries, so its index entries may outlast their rows. */
+    private void onPutUntil(final BatchReader batch, final LogEntry entry) {
+        if (batch.isPutUntil() && LeaseRules.isId(batch.number()) && isIndexes(batch.tableId()) && batch.key().length() >= IndexKeys.RECORD_BYTES) {
+            deleteCertificate(noted(tableIdOf(batch.key())), entry);
         }
-    }
-
-    /** Returns the id of the table whose marker is the current condition of a batch, or -1. */
-    static int markedTableId(final BatchReader batch, final int indexesId) {
-        final Bytes key = batch.key();
-        return batch.kind() == ABSENT && batch.tableId() == indexesId && isMarker(key) ? key.buffer().getInt(key.offset(), BIG_ENDIAN) : -1;
     }
 
     /** Call it after a key got a value. */
     public void onSet(final int tableId, final Bytes key, final LogEntry entry) {
-        if (!watches(tableId)) {
-            return;
-        }
-        isOutdated |= isCached(tableId, key);
-        if (!ReplayRules.notesUnindexedWrites(entry.featureLevel())) {
-            return;
-        }
         if (isIndexes(tableId)) {
-            if (isFirstHeader(key)) {
-                indexes.put(key.buffer(), key.offset(), key.length(), confirmed, 0, confirmed.capacity());
-            }
-        } else if (markedAt[Arrays.binarySearch(noted, tableId)] != entry.index()) {
+            onSetInIndexes(key, entry);
+            return;
+        }
+        final IndexedTable table = noted(tableId);
+        if (table == null) {
+            return;
+        }
+        onWritten(table, entry);
+        final boolean isMarked = table.markedAt == entry.index() && table.markedAfterRefreshes == tables.refreshCount();
+        if (!isMarked && ReplayRules.notesUnindexedWrites(entry.featureLevel())) {
             final int length = Math.min(key.length(), IndexKeys.NOTED_KEY_BYTES_MAX);
             noteKey.putInt(0, tableId, BIG_ENDIAN);
             noteKey.putBytes(IndexKeys.HEADER_BYTES, key.buffer(), key.offset(), length);
-            indexes.put(noteKey, 0, IndexKeys.HEADER_BYTES + length, confirmed, 0, StoredValue.PLAIN_HEADER);
+            tables.indexes().put(noteKey, 0, IndexKeys.HEADER_BYTES + length, confirmed, 0, StoredValue.PLAIN_HEADER);
         }
     }
 
-    public void onDeleted(final int tableId, final Bytes key) {
-        isOutdated |= isCached(tableId, key);
+    private void onSetInIndexes(final Bytes key, final LogEntry entry) {
+        onChangedInIndexes(key);
+        if (isIdAndZeros(key, IndexKeys.HEADER_BYTES) && ReplayRules.notesUnindexedWrites(entry.featureLevel())) {
+            tables.indexes().put(key.buffer(), key.offset(), key.length(), confirmed, 0, confirmed.capacity());
+        }
+        if (isIdAndZeros(key, IndexKeys.CERTIFICATE_BYTES) && ReplayRules.guardsIndexCertificates(entry.featureLevel()) &&
+            noted(tableIdOf(key)) != null && isUnstamped(key)) {
+            stamp.putLong(StoredValue.PLAIN_HEADER, entry.timestampMs(), BIG_ENDIAN);
+            stamp.putLong(StoredValue.PLAIN_HEADER + Long.BYTES, entry.index(), BIG_ENDIAN);
+            tables.indexes().put(key.buffer(), key.offset(), key.length(), stamp, 0, STORED_STAMP_BYTES);
+        }
     }
 
-    public void onRangeDeleted(final int tableId) {
-        isOutdated |= isIndexes(tableId);
+    private boolean isUnstamped(final Bytes key) {
+        return tables.indexes().get(key.buffer(), key.offset(), key.length(), stamp, 0, STORED_STAMP_BYTES) == STORED_STAMP_BYTES &&
+            stamp.getByte(0) == StoredValue.PLAIN && stamp.getLong(StoredValue.PLAIN_HEADER) == 0 &&
+            stamp.getLong(StoredValue.PLAIN_HEADER + Long.BYTES) == 0;
     }
 
-    private boolean isCached(final int tableId, final Bytes key) {
-        return isIndexes(tableId) && (key.length() == IndexKeys.RECORD_BYTES || isFirstHeader(key));
+    public void onDeleted(final int tableId, final Bytes key, final LogEntry entry) {
+        if (isIndexes(tableId)) {
+            onChangedInIndexes(key);
+        } else {
+            onWritten(noted(tableId), entry);
+        }
     }
 
-    public void onTableCreatedOrDropped() {
-        isOutdated |= indexes != null;
-        findIndexes();
+    public void onRangeDeleted(final int tableId, final Bytes from, final Bytes to, final LogEntry entry) {
+        if (isIndexes(tableId)) {
+            tables.onRangeDeleted(from, to);
+        } else {
+            onWritten(noted(tableId), entry);
+        }
+    }
+
+    private void onChangedInIndexes(final Bytes key) {
+        if (key.length() == IndexKeys.RECORD_BYTES || isIdAndZeros(key, IndexKeys.HEADER_BYTES)) {
+            tables.onChanged(tableIdOf(key));
+        }
+    }
+
+    /** @param table may be null. */
+    private void onWritten(final IndexedTable table, final LogEntry entry) {
+        if (table != null && !(isInBatch && table.exactMarkerPass == pass)) {
+            deleteCertificate(table, entry);
+        }
+    }
+
+    /** @param table may be null. */
+    private void deleteCertificate(final IndexedTable table, final LogEntry entry) {
+        if (table != null && ReplayRules.guardsIndexCertificates(entry.featureLevel())) {
+            noteKey.putInt(0, table.id, BIG_ENDIAN);
+            tables.indexes().remove(noteKey, 0, IndexKeys.CERTIFICATE_BYTES);
+            // The batch's other writes need not look for it again.
+            table.exactMarkerPass = pass;
+        }
+    }
+
+    public void onTableCreated(final int tableId) {
+        tables.onCreatedOrDropped(tableId);
+    }
+
+    public void onTableDropped(final int tableId, final LogEntry entry) {
+        deleteCertificate(noted(tableId), entry);
+        tables.onCreatedOrDropped(tableId);
     }
 
     /** Call it before and after each command. */
     public void refresh() {
-        if (isOutdated) {
-            readTables();
+        tables.refresh();
+    }
+
+    private static int tableIdOf(final Bytes key) {
+        return key.buffer().getInt(key.offset(), BIG_ENDIAN);
+    }
+
+    private static boolean isIdAndZeros(final Bytes key, final int length) {
+        boolean isSo = key.length() == length;
+        for (int i = IndexKeys.RECORD_BYTES; isSo && i < length; i++) {
+            isSo = key.buffer().getByte(key.offset() + i) == 0;
         }
-    }
-
-    private void readTables() {
-        final IntArrayList all = new IntArrayList();
-        if (indexes != null) {
-            all.addInt(KeyValueCommands.DEFAULT_TABLE);
-            tables.forEachNamed((tableId, name, size) -> all.addInt(tableId));
-            all.removeInt(indexes.tableId());
-        }
-        final int[] ids = all.toIntArray();
-        Arrays.sort(ids);
-        noted = Arrays.stream(ids).filter(id -> hasLastingRow(id, IndexKeys.HEADER_BYTES)).toArray();
-        markedAt = new long[noted.length];
-        reserved = Arrays.stream(ids).filter(id -> Arrays.binarySearch(noted, id) >= 0 || hasLastingRow(id, IndexKeys.RECORD_BYTES)).toArray();
-        unique = new UniqueTables(Arrays.stream(reserved).filter(this::enforcesUniqueness).toArray());
-        isOutdated = false;
-    }
-
-    /** A record counts only if it names its table, because an import of an old export may have stored it under the id of another. */
-    private boolean enforcesUniqueness(final int tableId) {
-        if (!hasLastingRow(tableId, IndexKeys.RECORD_BYTES)) {
-            return false;
-        }
-        final byte[] text = new byte[view.length() - StoredValue.PLAIN_HEADER];
-        view.copyTo(StoredValue.PLAIN_HEADER, new UnsafeBuffer(text), 0, text.length);
-        final String record = new String(text, US_ASCII);
-        final String[] head = record.split(" ", 3);
-        return head.length == 3 && "1".equals(head[0]) && tables.userTableId(head[1]) == tableId && IndexKeys.enforcesUniqueness(record);
-    }
-
-    /** A row with an expiry does not count, so that evictions cannot outdate the cached tables. */
-    private boolean hasLastingRow(final int tableId, final int keyLength) {
-        noteKey.putInt(0, tableId, BIG_ENDIAN);
-        return indexes.find(noteKey, 0, keyLength, view) && view.head().getByte(0) == StoredValue.PLAIN;
-    }
-
-    private static boolean isMarker(final Bytes key) {
-        return key.length() == IndexKeys.MARKER_BYTES && key.buffer().getInt(key.offset() + IndexKeys.RECORD_BYTES) == 0;
-    }
-
-    private static boolean isFirstHeader(final Bytes key) {
-        return key.length() == IndexKeys.HEADER_BYTES && key.buffer().getLong(key.offset() + IndexKeys.RECORD_BYTES) == 0;
+        return isSo;
     }
 }

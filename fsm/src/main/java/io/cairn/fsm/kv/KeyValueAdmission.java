@@ -44,6 +44,8 @@ public final class KeyValueAdmission {
     private static final int OVERHEAD_PAGES = 6;
     /** Pages reserved for removing an expiry index row: copies of its leaf and a sibling. */
     private static final int PAGES_PER_REMOVED_EXPIRY = 2;
+    /** The same for deleting the certificate of a table's indexes. */
+    private static final int PAGES_PER_CERTIFICATE = 2;
     /** An upper bound on the bytes that an entry's slot and headers take in a leaf. */
     private static final int ENTRY_OVERHEAD_BYTES = 48;
     /** Pages reserved per range delete: copies of the root-to-leaf paths at both ends of the range, and of expiry index pages. */
@@ -92,7 +94,8 @@ public final class KeyValueAdmission {
     public int pagesBound(final DirectBuffer command, final int offset, final int length) {
         final int templateId = command.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN) & 0xFFFF;
         return switch (templateId) {
-            case DeleteDecoder.TEMPLATE_ID -> -(leafPages(firstLength(command, offset)) + OVERHEAD_PAGES);
+            case DeleteDecoder.TEMPLATE_ID -> -(leafPages(firstLength(command, offset)) + OVERHEAD_PAGES +
+                (mayNote.test(CommandReader.tableOfSetKey(command, offset, length)) ? PAGES_PER_CERTIFICATE : 0));
             case DeleteRangeDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID, RevokeLeaseDecoder.TEMPLATE_ID -> -PAGES_PER_RANGE;
             case GrantLeaseDecoder.TEMPLATE_ID -> PAGES_PER_LEASE;
             // A renewal adds nothing. It counts as a delete, so that leases outlast a full state or disk.
@@ -174,7 +177,7 @@ public final class KeyValueAdmission {
     private void finishSummary(final BatchReader batch, final BatchCensus census) {
         batch.finishCount(census);
         final long growth = PAGES_PER_KEY + OVERHEAD_PAGES + longKeys + 2 * (census.rowBytes + census.rows * ENTRY_OVERHEAD_BYTES) / pageSize;
-        int pages = OVERHEAD_PAGES + operationPages;
+        int pages = OVERHEAD_PAGES + operationPages + PAGES_PER_CERTIFICATE * (int)census.certificates;
         if (batch.isLarge()) {
             // Its rows share pages. However many they are, a page in use is copied once and split once, and further splits need new bytes.
             final long usedPages = arena.pagesMax() - arena.availablePages();
@@ -206,7 +209,7 @@ public final class KeyValueAdmission {
     }
 
     private int notePages(final int tableId, final int keyBytes) {
-        return mayNote.test(tableId) ? keyPages(IndexKeys.HEADER_BYTES + keyBytes) : 0;
+        return mayNote.test(tableId) ? keyPages(IndexKeys.HEADER_BYTES + keyBytes) + PAGES_PER_CERTIFICATE : 0;
     }
 
     private static int firstLength(final DirectBuffer command, final int offset) {

@@ -92,11 +92,14 @@ public final class DirtyPageBound {
     public long command(final DirectBuffer command, final int offset, final int length) {
         final int templateId = length < MessageHeaderDecoder.ENCODED_LENGTH ? 0 :
             command.getShort(offset + MessageHeaderDecoder.templateIdEncodingOffset(), LITTLE_ENDIAN) & 0xFFFF;
+        // A write to a table with indexes may delete its certificate.
+        final boolean isNoted = mayNote.test(CommandReader.tableOfSetKey(command, offset, length));
+        final int certificates = isNoted || templateId == DropTableDecoder.TEMPLATE_ID ? 1 : 0;
         if (templateId == DeleteDecoder.TEMPLATE_ID) {
-            return deletes(1);
+            return changedPages(1 + certificates, 0, 1);
         }
         if (templateId == DeleteRangeDecoder.TEMPLATE_ID || templateId == DropTableDecoder.TEMPLATE_ID) {
-            return changedPages(KEYS_PER_RANGE, 0, ReplayRules.EXPIRIES_PER_RANGE_MAX);
+            return changedPages(KEYS_PER_RANGE + certificates, 0, ReplayRules.EXPIRIES_PER_RANGE_MAX);
         }
         if (templateId == BatchDecoder.TEMPLATE_ID && count(command, offset, length) != null) {
             return batch(counted, null);
@@ -107,8 +110,8 @@ public final class DirtyPageBound {
         }
         // The second put is the row of the expiry index, and a third is the note.
         final long rowPages = newPages(length, length > inlineLengthMax ? 1 : 0);
-        if (mayNote.test(CommandReader.tableOfSetKey(command, offset, length))) {
-            return changedPages(0, 3, 1) + rowPages + Math.min(rowPages, newPages(Limits.KEY_BYTES_MAX, 1));
+        if (isNoted) {
+            return changedPages(certificates, 3, 1) + rowPages + Math.min(rowPages, newPages(Limits.KEY_BYTES_MAX, 1));
         }
         return changedPages(0, 2, 1) + rowPages;
     }
@@ -156,13 +159,13 @@ public final class DirtyPageBound {
         final long childrenMin = Math.max(2, pageSize / 2 / (ROW_OVERHEAD_BYTES + batch.keyBytesMax));
         final long branches = 2 * footprint.branches() + newPages / (childrenMin - 1);
         final long unlocatedPages =
-            changedPages(KEYS_PER_RANGE * batch.rangeDeletes, PUTS_PER_RUN * footprint.expiryRuns(),
+            changedPages(KEYS_PER_RANGE * batch.rangeDeletes + batch.certificates, PUTS_PER_RUN * footprint.expiryRuns(),
                 ReplayRules.EXPIRIES_PER_RANGE_MAX * batch.rangeDeletes);
         return leaves + sharedPages + newPages + branches + unlocatedPages;
     }
 
     private long byRows(final BatchCensus batch) {
-        final long deletes = batch.deletes + KEYS_PER_RANGE * batch.rangeDeletes;
+        final long deletes = batch.deletes + KEYS_PER_RANGE * batch.rangeDeletes + batch.certificates;
         final long expiryRows = batch.operations - batch.rangeDeletes + ReplayRules.EXPIRIES_PER_RANGE_MAX * batch.rangeDeletes;
         return changedPages(deletes, batch.rows, expiryRows) + newPages(batch);
     }

@@ -92,7 +92,10 @@ public final class TableIndex<K, V, I> {
         return access.scan(range);
     }
 
-    /** Counts the rows of a range in one consistent state. It decodes each of them, because an entry may be outdated, but keeps none. */
+    /**
+     * Counts the rows of a range in one consistent state. It reads none of them while the index is known to have no outdated entry. After a write
+     * without the index, and within a transaction, it decodes each, but keeps none.
+     */
     public long count(final KeyRange range) {
         requireOwnKeys(range);
         return access.count(range);
@@ -139,7 +142,7 @@ public final class TableIndex<K, V, I> {
 
     /**
      * Reads the rows of a range on demand, one consistent page at a time. The stream needs no closing. A row whose key in the index changes meanwhile
-     * may appear twice or not at all.
+     * may appear twice or not at all. A {@code skip} that is its first operation reads the skipped rows only if {@link #count} would.
      */
     public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
         requireOwnKeys(range);

@@ -21,6 +21,7 @@ final class IndexFindings {
     /** The table's setting under which each index was compared with all rows. It stands in for the header on a store that takes no writes. */
     private final Map<Integer, Optional<byte[]>> comparedUnder = new ConcurrentHashMap<>();
     private final Map<Integer, byte[]> sweptUpTo = new ConcurrentHashMap<>();
+    private final Map<Integer, CertifyingSweep> certifyingSweeps = new ConcurrentHashMap<>();
     private final NavigableMap<Integer, DueSweep> dueSweeps = new ConcurrentSkipListMap<>();
 
     /** The arguments of {@link IndexSweep#advance}. */
@@ -73,6 +74,10 @@ final class IndexFindings {
     /** Returns the entry after which the {@link IndexSweep} of each index continues. The caller updates the map. */
     Map<Integer, byte[]> sweptUpTo() {
         return sweptUpTo;
+    }
+
+    CertifyingSweep certifyingSweep(final Recorded index) {
+        return certifyingSweeps.computeIfAbsent(index.number(), number -> new CertifyingSweep());
     }
 
     void addSweep(final Recorded index, final long noteCount, final byte[] start) {

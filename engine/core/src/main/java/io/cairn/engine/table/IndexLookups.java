@@ -11,11 +11,14 @@ import io.cairn.engine.client.typed.DecodingList;
 import io.cairn.engine.client.typed.IndexAccess;
 import io.cairn.engine.client.typed.PagedIterator;
 import io.cairn.engine.client.typed.PagedIterator.Part;
+import io.cairn.engine.client.typed.SkippingStream;
 import io.cairn.engine.client.typed.TypedRows;
 import io.cairn.engine.table.IndexReader.Match;
 import io.cairn.engine.table.IndexRecord.Recorded;
 import io.cairn.fsm.ApplyStatus;
 import org.agrona.collections.MutableBoolean;
+import org.agrona.collections.MutableLong;
+import org.agrona.collections.MutableReference;
 
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -87,7 +90,35 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
 
     @Override
     public long count(final KeyRange range) {
-        return read(range, reader -> reader.all().count());
+        final MutableReference<Recorded> uncertified = new MutableReference<>();
+        final long count = read(range, reader -> {
+            final ExactEntries exact = transaction == null ? reader.exactEntries() : null;
+            uncertified.set(exact == null && transaction == null ? reader.index() : null);
+            return exact == null ? reader.all().count() : exact.count(range);
+        });
+        onRowsCounted(uncertified.get(), count);
+        return count;
+    }
+
+    /** @param uncertified null if no row was read, or within the application's transaction. */
+    private void onRowsCounted(final Recorded uncertified, final long rowCount) {
+        if (uncertified != null) {
+            catalog.findings().certifyingSweep(uncertified).advance(catalog, uncertified, rowCount);
+        }
+    }
+
+    /** Returns the position after some rows of a range, in one state, or null if it has fewer. The range's limit does not count. */
+    private byte[] skip(final KeyRange range, final long rowCount) {
+        final MutableReference<Recorded> uncertified = new MutableReference<>();
+        final MutableLong readCount = new MutableLong();
+        final byte[] position = read(range, reader -> {
+            final ExactEntries exact = reader.exactEntries();
+            uncertified.set(exact == null ? reader.index() : null);
+            readCount.set(0);
+            return exact == null ? reader.skip(rowCount, readCount) : exact.positionAfter(range, rowCount);
+        });
+        onRowsCounted(uncertified.get(), readCount.get());
+        return position;
     }
 
     @Override
@@ -127,7 +158,19 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
 
     @Override
     public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
-        return completePages(range, part -> page(range, part.after(), part.limit()));
+        requireComplete();
+        return transaction != null ? streamAfter(range, 0) : new SkippingStream<>(skipped -> streamAfter(range, skipped));
+    }
+
+    private Stream<Map.Entry<K, V>> streamAfter(final KeyRange range, final long skipped) {
+        final boolean isLimited = range.limit() != KeyRange.UNLIMITED;
+        if (isLimited && skipped >= range.limit()) {
+            return Stream.empty();
+        }
+        return new PagedIterator<Map.Entry<K, V>>(IndexReader.paging(isLimited ? range.withLimit((int)(range.limit() - skipped)) : range), part -> {
+            final byte[] after = skipped > 0 && part.after().length == 0 ? skip(range, skipped) : part.after();
+            return after == null ? new Part<>(List.of(), null) : page(range, after, part.limit());
+        }).stream();
     }
 
     @Override
@@ -159,11 +202,15 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
     }
 
     private <T> Stream<T> completePages(final KeyRange range, final Function<KeyRange, Part<T>> pages) {
+        requireComplete();
+        return new PagedIterator<>(IndexReader.paging(range), pages).stream();
+    }
+
+    private void requireComplete() {
         final Recorded recorded = maintenance.recorded();
         if (!recorded.isComplete()) {
             throw catalog.incomplete(recorded);
         }
-        return new PagedIterator<>(IndexReader.paging(range), pages).stream();
     }
 
     @Override
@@ -180,6 +227,7 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
     @Override
     public void rebuild() {
         maintenance.rebuild();
+        CodecRecord.tryWrite(() -> CertifyingSweep.runRound(catalog, maintenance.recorded()));
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.cairn.engine.table.IndexRecord.Recorded;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.key.RangeBounds;
+import org.agrona.collections.MutableLong;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -95,7 +96,7 @@ final class IndexReader<K, V> {
         order = range.isReversed() ? ascending.reversed() : ascending;
         written = state.rows() instanceof AttemptTable attempt ? attempt.writtenSoFar() : key -> false;
         maySweep = state.rows() instanceof AttemptTable;
-        // The record lies just before the table's list, so one query reads both.
+        // The record and the certificate lie just before the table's list, so one query reads all three.
         tableNotes = scanNotes(IndexRecord.key(table.raw().id()), catalog.notes().tableHeader());
         index = catalog.requireComplete(state.entries(), name);
         indexNotes = scanNotes(index.notesHeader(), index.notesHeader());
@@ -129,6 +130,18 @@ final class IndexReader<K, V> {
     /** Returns true if a catch-up has work to do. */
     boolean isBehind() {
         return !isVerified() || Stream.concat(tableNotes.stream(), indexNotes.stream()).anyMatch(IndexReader::isNote);
+    }
+
+    Recorded index() {
+        return index;
+    }
+
+    /** Returns null unless the entries alone tell the rows. Call it only in the lookup's own transaction, which has written nothing. */
+    ExactEntries exactEntries() {
+        catalog.findings().requireNoMismatch(index);
+        final boolean isCertified =
+            tableNotes.stream().anyMatch(row -> row.key().length == IndexKeys.CERTIFICATE_BYTES && IndexCertificate.lists(row.value(), index));
+        return isCertified && !isBehind() ? new ExactEntries(index, state.entries()::count, state.entries()::scan) : null;
     }
 
     /** Returns true if a row within the range may lack its entry. */
@@ -174,6 +187,13 @@ final class IndexReader<K, V> {
 
     Stream<Match<K, V>> all() {
         return new PagedIterator<>(paging(range), part -> page(part.after(), part.limit())).stream();
+    }
+
+    /** Returns the position of the last of so many rows, or null if there are fewer. Adds those that it has read to a counter. */
+    byte[] skip(final long rowCount, final MutableLong readCount) {
+        final Match<K, V> last = new PagedIterator<>(KeyRange.all(), part -> page(part.after(), part.limit())).stream()
+            .filter(match -> readCount.incrementAndGet() == rowCount).findFirst().orElse(null);
+        return last == null ? null : position(index.entryKey(last.row().indexKeys().get(index.name()), last.row().key()), last.row().key());
     }
 
     /** Like {@link #page}, but goes on until it has the number of rows, about a mebibyte of them, or the end of the range. */
@@ -262,6 +282,11 @@ final class IndexReader<K, V> {
     }
 
     private KeyRange entriesFrom(final byte[] position) {
+        return entriesFrom(index, range, position);
+    }
+
+    /** Returns the entries of a range from that of a position on. An empty position is the start of the range. */
+    static KeyRange entriesFrom(final Recorded index, final KeyRange range, final byte[] position) {
         final KeyRange entries = index.entries(range);
         if (position.length == 0) {
             return entries;
@@ -272,6 +297,10 @@ final class IndexReader<K, V> {
     }
 
     private byte[] position(final byte[] entry, final byte[] key) {
+        return position(index, entry, key);
+    }
+
+    static byte[] position(final Recorded index, final byte[] entry, final byte[] key) {
         final int length = entry.length - Recorded.PREFIX_BYTES;
         final int keyLength = index.isUnique() ? key.length : 0;
         return ByteBuffer.allocate(length + keyLength).put(entry, Recorded.PREFIX_BYTES, length).put(key, 0, keyLength).array();

@@ -62,8 +62,9 @@ record NoteLists(KeyValueTable entries, int tableId) {
         return new WriteBatch().ifEqual(entries.id(), IndexRecord.key(tableId), storedRecord);
     }
 
+    /** The certificate lies just before the lists, and goes with them. */
     void deleteAll(final WriteBatch batch) {
-        batch.deleteRange(entries.id(), tableHeader(), RangeBounds.prefixEnd(IndexKeys.marker(tableId)));
+        batch.deleteRange(entries.id(), IndexKeys.certificate(tableId), RangeBounds.prefixEnd(IndexKeys.marker(tableId)));
     }
 
     /** Deletes the lists of indexes that are not recorded. A program that knows no notes leaves them behind when it drops an index. */
