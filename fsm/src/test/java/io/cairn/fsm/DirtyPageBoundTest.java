@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Random;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -64,6 +65,32 @@ final class DirtyPageBoundTest {
                 applyWithinBound(fixture, batchBytes, batch.length());
                 assertEquals(ApplyStatus.OK, reply.status());
             }
+        }
+    }
+
+    @Test
+    void shouldBoundADeleteThatDeletesTheCertificatesOfManyTables() {
+        final int tableCount = 100;
+        final KeyValueCommands commands = new KeyValueCommands();
+        final UnsafeBuffer zeros = new UnsafeBuffer(new byte[PAGE_BYTES / 8]);
+        try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
+            final int indexes = fixture.tables().create(IndexKeys.TABLE_NAME).tableId();
+            final int[] ids = IntStream.range(0, tableCount).map(i -> fixture.tables().create("t" + i).tableId()).toArray();
+            fixture.restart();
+            fixture.nextEntry(null, 0, 0).rules(FeatureLevel.CURRENT, 0);
+            for (final int id : ids) {
+                // The rows after the header give each certificate a leaf of its own.
+                for (int list = -1; list < 20; list++) {
+                    final UnsafeBuffer key = new UnsafeBuffer(list < 0 ? IndexKeys.certificate(id) : IndexKeys.header(id, list));
+                    final int length = commands.encodePut(batchBytes, 0, indexes, key, 0, key.capacity(), zeros, 0, zeros.capacity(), 0);
+                    fixture.apply(batchBytes, 0, length, reply);
+                }
+            }
+            final long before = fixture.tables().table(indexes).size();
+            batch.begin(batchBytes, 0);
+            IntStream.of(ids).forEach(id -> batch.delete(id, zeros, 0, 1));
+            applyWithinBound(fixture, batchBytes, batch.length());
+            assertEquals(before - tableCount, fixture.tables().table(indexes).size());
         }
     }
 

@@ -48,6 +48,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class IndexTest {
     /** The record, the import flag, and the headers of the table's notes and of those of two indexes. */
     private static final int ROWS_WITHOUT_ENTRIES = 5;
+    private static final int CERTIFICATE_ROWS = 1;
     private static final User ADA = new User("ada", 36);
     private static final User BOB = new User("bob", 36);
 
@@ -193,7 +194,7 @@ final class IndexTest {
         assertEquals(List.of(), plain().indexNames());
         plain().put(2L, BOB);
         IndexModel.assertMatches(new TreeMap<>(Map.of(2L, BOB)), IndexModel.open(cairn));
-        assertEquals(ROWS_WITHOUT_ENTRIES + 2, cairn.table(KeyValueStore.INDEXES_TABLE).count());
+        assertEquals(ROWS_WITHOUT_ENTRIES + CERTIFICATE_ROWS + 2, cairn.table(KeyValueStore.INDEXES_TABLE).count());
     }
 
     /** An older release exports the indexes like any table, and the import gives their table's id to another. */
@@ -209,7 +210,7 @@ final class IndexTest {
                 .forEach(row -> imported.put(ByteBuffer.wrap(row.key().clone()).putInt(0, others.raw().id()).array(), row.value()));
             assertEquals(List.of(), others.indexNames());
             IndexModel.assertMatches(new TreeMap<>(Map.of(2L, BOB)), copy.table("others", LONG, USERS, List.of(EMAIL, AGE)));
-            assertEquals(ROWS_WITHOUT_ENTRIES + 2, copy.table(KeyValueStore.INDEXES_TABLE).count());
+            assertEquals(ROWS_WITHOUT_ENTRIES + CERTIFICATE_ROWS + 2, copy.table(KeyValueStore.INDEXES_TABLE).count());
         }
     }
 

@@ -43,6 +43,7 @@ final class ReplayRulesTest {
         TIMER_IN_OPEN("0.3.0", "allowsTimersInOpen"),
         CONSECUTIVE_TABLE_IDS("0.6.0", "derivesTableIdsFromNames"),
         UNCHECKED_PUT("0.6.0", "refusesUncheckedPuts"),
+        UNGUARDED_CERTIFICATE("0.6.0", "guardsIndexCertificates"),
         REUSED_SEQUENCE_NUMBER("0.6.0", "checksNamedSessions");
 
         private final String release;
