@@ -1,6 +1,9 @@
 package io.cairn.engine.client;
 
+import io.cairn.engine.client.buffer.BufferParts;
 import io.cairn.engine.client.typed.Increments;
+import org.agrona.DirectBuffer;
+import org.agrona.MutableDirectBuffer;
 
 import java.time.Duration;
 import java.util.Arrays;
@@ -37,6 +40,15 @@ public interface Transaction {
 
     /** Returns the value of a key, or null if the key is absent. */
     byte[] get(byte[] key);
+
+    /** Like {@link #get}, but copies the value into a part of a buffer, as {@link KeyValueTable#getInto} does. Returns its length, or -1. */
+    default int getInto(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final MutableDirectBuffer value, final int valueOffset,
+        final int valueCapacity) {
+        final byte[] keyBytes = BufferParts.copy("key", key, keyOffset, keyLength);
+        BufferParts.check("value", value, valueOffset, valueCapacity);
+        return BufferParts.fill(value, valueOffset, valueCapacity, get(keyBytes));
+    }
 
     /**
      * Returns the value and expiry of a key, or null if the key is absent. The transaction then also conflicts with a change to the expiry alone.
@@ -92,6 +104,23 @@ public interface Transaction {
      */
     void put(byte[] key, byte[] value, Duration timeToLive);
 
+    /**
+     * Like {@link #put(byte[], byte[])}, for parts of buffers. Both are copied at once.
+     *
+     * @throws IndexOutOfBoundsException if a part is outside its buffer.
+     */
+    default void put(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength) {
+        put(key, keyOffset, keyLength, value, valueOffset, valueLength, Duration.ZERO);
+    }
+
+    /** Like {@link #put(byte[], byte[], Duration)}, for parts of buffers. */
+    default void put(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength,
+        final Duration timeToLive) {
+        put(BufferParts.copy("key", key, keyOffset, keyLength), BufferParts.copy("value", value, valueOffset, valueLength), timeToLive);
+    }
+
     /** Sets the value of a key and keeps its expiry. An absent key gets no expiry. This counts as a read of the key, like {@link #getRow}. */
     void putKeepingExpiry(byte[] key, byte[] value);
 
@@ -124,6 +153,41 @@ public interface Transaction {
 
     /** Deletes a key, which may be absent. */
     void delete(byte[] key);
+
+    /** Like {@link #delete}, for a part of a buffer. */
+    default void deleteKey(final DirectBuffer key, final int keyOffset, final int keyLength) {
+        delete(BufferParts.copy("key", key, keyOffset, keyLength));
+    }
+
+    /**
+     * Deletes the keys that a range holds at the commit, and those that the transaction has set in it so far. It reads nothing, and so causes no
+     * conflict.
+     *
+     * @param from the inclusive lower bound; empty for none.
+     * @param to the exclusive upper bound; empty for none.
+     */
+    default void deleteRange(final byte[] from, final byte[] to) {
+        deleteEach(KeyRange.between(from, to));
+    }
+
+    /**
+     * Like {@link #deleteRange(byte[], byte[])}. A range with a limit is read as by {@link #iterate}, and its rows are deleted one by one.
+     *
+     * @throws IllegalArgumentException if the range is from an {@link Index}.
+     */
+    default void deleteRange(final KeyRange range) {
+        if (RangeEncoding.requireNotOfIndex(range, "tx").limit() == KeyRange.UNLIMITED) {
+            deleteRange(range.lowerBound(), range.end());
+        } else {
+            deleteEach(range);
+        }
+    }
+
+    private void deleteEach(final KeyRange range) {
+        try (RowIterator rows = iterate(range)) {
+            rows.forEachRemaining(row -> delete(row.key()));
+        }
+    }
 
     /** Returns the log index at which this attempt's writes were committed, or −1 if they were not. It is the one method to call after the end. */
     default long commitIndex() {

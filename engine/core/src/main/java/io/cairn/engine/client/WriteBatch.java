@@ -176,6 +176,27 @@ public final class WriteBatch {
     }
 
     /**
+     * Adds the condition on a digest for a key in an array.
+     *
+     * @hidden
+     */
+    public WriteBatch ifDigest(
+        final int tableId, final byte[] key, final RowDigest digests, final long valueDigest, final int valueLength, final long expiryMs) {
+        keyBuffer.wrap(key);
+        return ifDigest(tableId, keyBuffer, 0, key.length, digests, valueDigest, valueLength, expiryMs);
+    }
+
+    /**
+     * Adds the condition on a range for bounds in arrays.
+     *
+     * @hidden
+     */
+    public WriteBatch ifRange(final int tableId, final byte[] from, final byte[] to, final RowDigest digests, final RowDigest.Range rows) {
+        wrapRange(from, to);
+        return ifRange(tableId, keyBuffer, 0, from.length, valueBuffer, 0, to.length, digests, rows);
+    }
+
+    /**
      * Adds the condition that a lease is alive, so that the batch is refused once the lease has ended. It may be added after operations.
      *
      * @param leaseId the lease's {@code id()}.

@@ -26,7 +26,7 @@ record StoreAdapter(EmbeddedKeyValueStore store, StoreCalls calls) implements St
     @Override
     public Table unwrap(final KeyValueTable table) {
         // A store or an application's wrapper passes its underlying table to call().
-        final KeyValueTable inner = table.call(CompletableFuture::completedFuture);
+        final KeyValueTable inner = table instanceof EmbeddedTable ? table : table.call(CompletableFuture::completedFuture);
         if (inner instanceof ReadOnlyTable readOnly && readOnly.versions instanceof SharedVersion) {
             throw foreignTable(table, "a pinned version");
         }

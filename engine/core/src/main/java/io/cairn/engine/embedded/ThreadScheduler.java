@@ -2,6 +2,7 @@ package io.cairn.engine.embedded;
 
 import io.cairn.engine.transaction.port.Scheduler;
 
+import java.security.SecureRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
@@ -20,6 +21,16 @@ final class ThreadScheduler implements Scheduler {
     @Override
     public long randomLong(final long bound) {
         return ThreadLocalRandom.current().nextLong(bound);
+    }
+
+    @Override
+    public long secretLong() {
+        return Secret.VALUE ^ ThreadLocalRandom.current().nextLong();
+    }
+
+    /** Loaded by the first transaction that needs it. A secure number for each would cost as much as a commit. */
+    private static final class Secret {
+        private static final long VALUE = new SecureRandom().nextLong();
     }
 
     @Override

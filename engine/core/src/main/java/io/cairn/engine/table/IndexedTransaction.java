@@ -126,6 +126,14 @@ final class IndexedTransaction<V> implements Transaction {
         write(key, null, null, () -> rows.delete(key));
     }
 
+    /** Each row is read, because its entries follow from its value. If this throws, the rows before it stay deleted. */
+    @Override
+    public void deleteRange(final byte[] from, final byte[] to) {
+        try (RowIterator stored = rows.iterate(KeyRange.between(from, to))) {
+            stored.forEachRemaining(row -> delete(row.key()));
+        }
+    }
+
     void delete(final DecodedRow row) {
         write(row.key(), null, row, () -> rows.delete(row.key()));
     }

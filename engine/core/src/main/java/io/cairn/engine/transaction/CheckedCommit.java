@@ -2,11 +2,10 @@ package io.cairn.engine.transaction;
 
 import io.cairn.engine.client.BatchResult;
 import io.cairn.engine.client.KeyValueException;
-import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.attempt.CommitCheck;
-import io.cairn.fsm.ApplyStatus;
 
+import java.util.List;
 import java.util.function.Function;
 
 /**
@@ -22,18 +21,13 @@ final class CheckedCommit {
     }
 
     /**
-     * Returns null if a check does not hold, or other writes came between the checks and the batch every time.
+     * Returns null if a read or a check is known not to hold, or other writes came between the checks and the batch every time.
      *
-     * @param plain the batch without the checks.
-     * @param checked makes the same batch with the conditions of an attempt that has run the checks.
+     * @param isCommit false to send only the conditions.
      */
-    static BatchResult write(
-        final Function<WriteBatch, BatchResult> send,
-        final OptimisticTransaction attempt,
-        final WriteBatch plain,
-        final Function<OptimisticTransaction, WriteBatch> checked) {
+    static BatchResult write(final Function<WriteBatch, BatchResult> send, final OptimisticTransaction attempt, final boolean isCommit) {
         if (attempt.checks().isEmpty()) {
-            return send.apply(plain);
+            return new AttemptBatch(attempt, List.of(), isCommit, send).send();
         }
         int oversizedTries = 0;
         for (int tries = 0; tries < TRIES_MAX; tries++) {
@@ -43,14 +37,14 @@ final class CheckedCommit {
                     return null;
                 }
                 if (!checking.hasInconsistentReads()) {
-                    final BatchResult result = send.apply(checked.apply(checking));
-                    if (result.isApplied() || result.failedCondition() < plain.conditions()) {
+                    final AttemptBatch batch = new AttemptBatch(attempt, checking.readSets().toList(), isCommit, send);
+                    final BatchResult result = batch.send();
+                    if (result == null || result.isApplied() || batch.isOwnRead(result.failedCondition())) {
                         return result;
                     }
                 }
             } catch (final KeyValueException ex) {
-                final boolean isOversized = ex.status() == ApplyStatus.BATCH_TOO_LARGE || ex.status() == ReplyStatus.TOO_LARGE;
-                if (!isOversized || ++oversizedTries == OVERSIZED_TRIES_MAX) {
+                if (!AttemptBatch.isOversized(ex) || ++oversizedTries == OVERSIZED_TRIES_MAX) {
                     throw ex;
                 }
             }

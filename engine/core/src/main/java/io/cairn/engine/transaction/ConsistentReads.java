@@ -70,27 +70,27 @@ final class ConsistentReads implements ReadSource {
 
     @Override
     public Row row(final Table table, final byte[] key) {
-        return read(state -> state.row(table, key), row -> ReadSet.of(table, List.of(key), Collections.singletonList(row)));
+        return read(state -> state.row(table, key), row -> ReadSet.of(transaction, table, List.of(key), Collections.singletonList(row)));
     }
 
     @Override
     public List<Row> rows(final Table table, final List<byte[]> keys) {
-        return read(state -> state.rows(table, keys), rows -> ReadSet.of(table, keys, rows));
+        return read(state -> state.rows(table, keys), rows -> ReadSet.of(transaction, table, keys, rows));
     }
 
     @Override
     public List<Row> leadingRows(final Table table, final List<byte[]> keys) {
-        return read(state -> state.leadingRows(table, keys), rows -> ReadSet.of(table, keys, rows));
+        return read(state -> state.leadingRows(table, keys), rows -> ReadSet.of(transaction, table, keys, rows));
     }
 
     @Override
     public long count(final Table table, final KeyRange range) {
-        return read(state -> state.count(table, range), count -> ReadSet.of(table, KeyBounds.of(range), count));
+        return read(state -> state.count(table, range), count -> ReadSet.of(transaction, table, KeyBounds.of(range), count));
     }
 
     @Override
     public Page page(final Table table, final KeyRange range) {
-        return read(state -> state.page(table, range), page -> ReadSet.of(table, range, page));
+        return read(state -> state.page(table, range), page -> ReadSet.of(transaction, table, range, page));
     }
 
     /** @param describe gives the conditions under which the read has the same result. */

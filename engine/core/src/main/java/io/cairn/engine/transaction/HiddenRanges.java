@@ -1,6 +1,7 @@
 package io.cairn.engine.transaction;
 
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -11,7 +12,7 @@ import java.util.TreeMap;
  */
 final class HiddenRanges {
     /** The lowest and the highest key of each range. They do not overlap. */
-    private final NavigableMap<byte[], byte[]> ranges = new TreeMap<>(Arrays::compareUnsigned);
+    private NavigableMap<byte[], byte[]> ranges = Collections.emptyNavigableMap();
     /** The ranges that reads skip. */
     private final HiddenRanges skipped;
 
@@ -30,6 +31,9 @@ final class HiddenRanges {
     }
 
     void add(final byte[] lowest, final byte[] highest) {
+        if (ranges.isEmpty()) {
+            ranges = new TreeMap<>(KeyBounds.ORDER);
+        }
         final Map.Entry<byte[], byte[]> first = containing(lowest);
         final Map.Entry<byte[], byte[]> last = containing(highest);
         ranges.subMap(lowest, true, highest, true).clear();
@@ -46,6 +50,9 @@ final class HiddenRanges {
         if (skipped != this) {
             return skipped.first(bounds, isReversed);
         }
+        if (ranges.isEmpty()) {
+            return null;
+        }
         Map.Entry<byte[], byte[]> range = isReversed ? bounds.lastBelowHigh(ranges) : containing(bounds.low());
         if (range == null) {
             range = ranges.ceilingEntry(bounds.low());
@@ -57,6 +64,6 @@ final class HiddenRanges {
     }
 
     void clear() {
-        ranges.clear();
+        ranges = Collections.emptyNavigableMap();
     }
 }

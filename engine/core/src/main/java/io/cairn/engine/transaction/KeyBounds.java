@@ -4,7 +4,11 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.key.RangeBounds;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.NavigableMap;
 
@@ -16,6 +20,16 @@ import java.util.NavigableMap;
  */
 public record KeyBounds(byte[] low, byte[] high) {
     static final KeyBounds NONE = new KeyBounds(new byte[1], new byte[1]);
+    static final Comparator<byte[]> ORDER = KeyBounds::compare;
+
+    private static final VarHandle WORDS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
+    /** Most keys differ in their first eight bytes, which one comparison covers. */
+    private static int compare(final byte[] left, final byte[] right) {
+        final boolean hasWords = left.length >= Long.BYTES && right.length >= Long.BYTES;
+        final int order = hasWords ? Long.compareUnsigned((long)WORDS.get(left, 0), (long)WORDS.get(right, 0)) : 0;
+        return order != 0 ? order : Arrays.compareUnsigned(left, right);
+    }
 
     public static KeyBounds of(final KeyRange range) {
         final byte[] prefix = range.prefix();
@@ -39,6 +53,11 @@ public record KeyBounds(byte[] low, byte[] high) {
             return from(bound);
         }
         return bound.length == 0 ? NONE : to(bound);
+    }
+
+    /** Returns the part below another range if {@code isBelow}, and otherwise the part above it. */
+    KeyBounds beyond(final KeyBounds other, final boolean isBelow) {
+        return isBelow ? beside(other.low, true, false) : other.high.length == 0 ? NONE : from(other.high);
     }
 
     public boolean isEmpty() {

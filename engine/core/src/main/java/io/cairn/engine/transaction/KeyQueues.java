@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /**
  * Advisory locks that queue the transactions of one engine or client on contended keys. They only reduce retries: the conditions of a commit make it
@@ -44,6 +45,9 @@ final class KeyQueues {
     private final long turnFirstNs;
     private final long waitMaxNs;
     private long lastTicket;
+    /** A holder that has met no other transaction, and what names its keys. They enter the queues only if one comes. Both are null if none. */
+    private Locker soleHolder;
+    private Supplier<Map<Key, Access>> keysOfSoleHolder;
 
     /** How a transaction uses a key. */
     enum Access {
@@ -99,6 +103,20 @@ final class KeyQueues {
         return new KeyQueues(scheduler, 0, WAIT_MAX_NS);
     }
 
+    private void enterSoleHolder() {
+        if (soleHolder != null) {
+            final Map<Key, Access> keys = keysOfSoleHolder.get();
+            final Locker holder = soleHolder;
+            soleHolder = null;
+            keysOfSoleHolder = null;
+            keys.forEach((key, use) -> {
+                if (use == Access.READ) {
+                    holder.joinQueue(key, use).holder = holder;
+                }
+            });
+        }
+    }
+
     Locker newLocker() {
         return new Locker();
     }
@@ -136,6 +154,27 @@ final class KeyQueues {
         /** Lets this transaction yield a few times before it queues. That pays only where a commit costs no round trip. */
         void allowYielding() {
             mayYield = true;
+        }
+
+        /**
+         * Takes the keys without naming them, if no transaction holds or awaits any.
+         *
+         * @param keys may run on the thread of any transaction, until this one's next call here.
+         */
+        boolean tryAcquireAlone(final Supplier<Map<Key, Access>> keys) {
+            lock.lock();
+            try {
+                if (ticket != 0 || soleHolder != null || !queues.isEmpty()) {
+                    return false;
+                }
+                ticket = ++lastTicket;
+                soleHolder = this;
+                keysOfSoleHolder = keys;
+                startTurn();
+                return true;
+            } finally {
+                lock.unlock();
+            }
         }
 
         /** Returns true if the attempt may commit: either it now holds the keys, or it lost its turn and would probably lose it again on a retry. */
@@ -187,6 +226,7 @@ final class KeyQueues {
         }
 
         private Map<Key, Access> keysToLock(final Map<Key, Access> keys) {
+            enterSoleHolder();
             if (!keys.containsValue(Access.BLIND_WRITE)) {
                 return keys;
             }
@@ -283,6 +323,10 @@ final class KeyQueues {
         }
 
         private void releaseAll() {
+            if (soleHolder == this) {
+                soleHolder = null;
+                keysOfSoleHolder = null;
+            }
             requestedKeys.forEach((key, use) -> {
                 final Queue queue = queues.get(key);
                 queue.readers -= use == Access.READ ? 1 : 0;

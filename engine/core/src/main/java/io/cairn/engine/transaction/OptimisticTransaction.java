@@ -4,16 +4,16 @@ import io.cairn.engine.client.BatchResult;
 import io.cairn.engine.client.DuplicateKeyException;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
-import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TransactionConflictException;
-import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.attempt.CommitCheck;
 import io.cairn.engine.client.attempt.CurrentAttempt;
 import io.cairn.engine.transaction.port.Store;
 import io.cairn.engine.transaction.port.Table;
 import io.cairn.fsm.Limits;
+import io.cairn.fsm.command.RowDigest;
 import io.cairn.fsm.lease.LeaseRules;
+import org.agrona.CloseHelper;
 import org.agrona.collections.MutableReference;
 
 import java.util.ArrayList;
@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -41,13 +40,20 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
     private final TransactionGroup shared;
     private final Store store;
     private final ReadSource source;
-    private final Map<Integer, TransactionTable> tables = new TreeMap<>();
-    private final Map<String, Table> tablesByName = new HashMap<>();
+    /** In the order of their ids. */
+    private final List<TransactionTable> tables = new ArrayList<>(4);
+    /** Null until a wrapper needs it. */
+    private Map<String, Table> tablesByName;
+    /** Null before its first use, and after its release. */
+    private TransactionMemory memory;
+    /** Null until it is needed. */
+    private RowDigest digests;
     /** The leases that must be alive. Their conditions follow those of the reads, in this order. */
-    private final Set<Long> leaseIds = new LinkedHashSet<>();
+    private Set<Long> leaseIds = Set.of();
+    /** Null for an open transaction. */
     private final KeyQueues.Locker locker;
-    private final List<Runnable> beforeCommit = new ArrayList<>();
-    private final List<CommitCheck> checks = new ArrayList<>();
+    private List<Runnable> beforeCommit = List.of();
+    private List<CommitCheck> checks = List.of();
     private final boolean defersDuplicates;
     /** The attempt within whose body this one's runs, or null. */
     private OptimisticTransaction outer;
@@ -60,6 +66,8 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
     /** True while the body is inside {@link #repeatably}. */
     private boolean hasRepeatableWrites;
     private boolean isSpeculative;
+    /** True if it only runs the checks of another. Nothing releases its memory, so it takes none from the pool. */
+    private boolean isAuxiliary;
     /** What undoes the reads of the innermost tentative task; null outside such tasks. */
     private List<Runnable> discards;
     private boolean hasInconsistentReads;
@@ -80,7 +88,7 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
         this.shared = shared;
         this.store = store;
         source = new ConsistentReads(store, shared.scheduler, this);
-        locker = shared.queues.newLocker();
+        locker = null;
         defersDuplicates = false;
     }
 
@@ -90,6 +98,40 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
 
     ReadSource source() {
         return source;
+    }
+
+    TransactionMemory memory() {
+        if (memory == null) {
+            memory = isAuxiliary ? new TransactionMemory() : shared.memories.take();
+        }
+        return memory;
+    }
+
+    /** Returns what computes this attempt's digests, all under the same fresh seeds. */
+    RowDigest digests() {
+        if (digests == null) {
+            digests = memory().digests.seed(shared.scheduler.secretLong(), shared.scheduler.secretLong());
+        }
+        return digests;
+    }
+
+    /** Call it after the attempt's end and its last batch. What it has kept may then be overwritten. */
+    void releaseMemory() {
+        isEnded = true;
+        if (memory != null) {
+            final TransactionMemory released = memory;
+            memory = null;
+            digests = null;
+            released.release(shared.memories);
+        }
+    }
+
+    List<TransactionTable> tables() {
+        return tables;
+    }
+
+    Set<Long> leaseIds() {
+        return leaseIds;
     }
 
     OptimisticTransaction outer() {
@@ -143,9 +185,10 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
     void discard() {
         isEnded = true;
         source.releaseVersion();
-        tables.values().forEach(TransactionTable::clear);
-        checks.clear();
-        beforeCommit.clear();
+        tables.forEach(TransactionTable::clear);
+        checks = List.of();
+        beforeCommit = List.of();
+        releaseMemory();
     }
 
     /** Ends an open transaction, so that it cannot commit even if the exception is caught. Returns the exception. */
@@ -174,7 +217,7 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
                 return reads.apply(reader.defaultTable());
             }, false);
             if (maySkipLater.getAsBoolean()) {
-                lastReader.get().tables.values().forEach(TransactionTable::shareHiddenRanges);
+                lastReader.get().tables.forEach(TransactionTable::shareHiddenRanges);
             }
             return result;
         });
@@ -192,17 +235,29 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
 
     TransactionTable use(final Table table) {
         checkActive();
-        TransactionTable used = tables.get(table.id());
-        if (used == null) {
-            source.onFirstUse(table);
-            used = writer == null ? new TransactionTable(this, table, new WriteSet()) : writer.use(table).forReader(this);
-            tables.put(table.id(), used);
+        int position = 0;
+        for (int end = tables.size(); position < end; ) {
+            final int middle = position + end >>> 1;
+            final int id = tables.get(middle).id();
+            if (id == table.id()) {
+                return tables.get(middle);
+            } else if (id < table.id()) {
+                position = middle + 1;
+            } else {
+                end = middle;
+            }
         }
+        source.onFirstUse(table);
+        final TransactionTable used = writer == null ? new TransactionTable(this, table, new WriteSet()) : writer.use(table).forReader(this);
+        tables.add(position, used);
         return used;
     }
 
     /** Finds the table by name and id, for a wrapper that does not delegate {@code call} and so hides its engine. */
     private Table findWrappedTable(final KeyValueTable wrapper) {
+        if (tablesByName == null) {
+            tablesByName = new HashMap<>();
+        }
         final Table own = tablesByName.computeIfAbsent(wrapper.name(), store::findTable);
         if (own == null || own.id() != wrapper.id()) {
             throw new IllegalArgumentException(
@@ -216,14 +271,19 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
         if (!LeaseRules.isId(leaseId)) {
             throw new IllegalArgumentException(leaseId + " is no lease id; use Lease.id()");
         }
+        if (leaseIds.isEmpty()) {
+            leaseIds = new LinkedHashSet<>();
+        }
         leaseIds.add(leaseId);
     }
 
     void beforeCommit(final Runnable task) {
+        beforeCommit = beforeCommit.isEmpty() ? new ArrayList<>() : beforeCommit;
         beforeCommit.add(task);
     }
 
     void addCheck(final CommitCheck check) {
+        checks = checks.isEmpty() ? new ArrayList<>() : checks;
         checks.add(check);
     }
 
@@ -233,17 +293,23 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
 
     /** Runs the checks in a new attempt, and returns that. Returns null if one of them does not hold. */
     OptimisticTransaction runChecks() {
-        final OptimisticTransaction checking = new OptimisticTransaction(shared, store, new LiveReads(), locker, false);
+        final OptimisticTransaction checking = newAuxiliary(new LiveReads());
         return checking.run(table -> checks.stream().allMatch(check -> check.holds((TransactionTable)table)), false) ? checking : null;
     }
 
     /** Repeats all reads and checks, and returns true if they have the same results. */
     boolean holdsIn(final ReadSource state) {
-        return tables.values().stream().allMatch(table -> table.reads().holdsIn(state)) && checksHoldIn(state);
+        return tables.stream().allMatch(table -> table.reads().holdsIn(state)) && checksHoldIn(state);
     }
 
     boolean checksHoldIn(final ReadSource state) {
-        return checks.stream().allMatch(check -> check.holds(new OptimisticTransaction(shared, store, state, locker, false).defaultTable()));
+        return checks.stream().allMatch(check -> check.holds(newAuxiliary(state).defaultTable()));
+    }
+
+    private OptimisticTransaction newAuxiliary(final ReadSource state) {
+        final OptimisticTransaction auxiliary = new OptimisticTransaction(shared, store, state, locker, false);
+        auxiliary.isAuxiliary = true;
+        return auxiliary;
     }
 
     int writeCount() {
@@ -291,7 +357,7 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
     void yieldKeys() {
         // Others would change the keys before a later confirmation.
         source.confirm();
-        locker.close();
+        CloseHelper.close(locker);
         if (writer != null) {
             writer.yieldKeys();
         }
@@ -299,8 +365,12 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
 
     /** Reads that are forgotten cannot be validated, just like those that contradict each other. */
     void forgetReads() {
-        tables.values().forEach(TransactionTable::clearReads);
+        tables.forEach(TransactionTable::clearReads);
         hasInconsistentReads = true;
+    }
+
+    boolean isEnded() {
+        return isEnded;
     }
 
     void checkActive() {
@@ -312,10 +382,6 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
 
     /** Notes the outcome of this attempt's batch, and returns true if it was applied. */
     boolean onWritten(final BatchResult result) {
-        final int failedLease = result.isApplied() ? -1 : result.failedCondition() - sumOverTables(TransactionTable::conditionCount);
-        if (failedLease >= 0) {
-            throw new LeaseLostException(List.copyOf(leaseIds).get(failedLease));
-        }
         commitIndex = result.isApplied() ? result.index() : -1;
         return result.isApplied();
     }
@@ -339,83 +405,48 @@ final class OptimisticTransaction implements CurrentAttempt.Attempt {
     }
 
     Stream<ReadSet> readSets() {
-        return tables.values().stream().map(TransactionTable::reads);
+        return tables.stream().map(TransactionTable::reads);
     }
 
-    /** Returns the conditional batch to commit, or null if the body wrote nothing and required no lease. */
-    WriteBatch toBatch() {
-        return toBatch(null);
+    /** Returns false if the body wrote nothing and required no lease. */
+    boolean needsCommit() {
+        return writer == null && writeCount() > 0 || !leaseIds.isEmpty();
     }
 
-    /** @param checking the result of {@link #runChecks}, whose reads become the last conditions; null for none. */
-    WriteBatch toBatch(final OptimisticTransaction checking) {
-        final int writes = writer == null ? writeCount() : 0;
-        if (writes == 0 && leaseIds.isEmpty()) {
-            return null;
-        }
-        final WriteBatch batch = addConditionsOf(this, new WriteBatch());
-        leaseIds.forEach(batch::ifLeaseAlive);
-        if (checking != null) {
-            addConditionsOf(checking, batch);
-        }
-        // The keys of a lease are removed in the order of their writes, and a row must not outlast its index entries.
-        TransactionTable indexes = null;
-        for (final TransactionTable table : tables.values()) {
-            if (table.holdsIndexes()) {
-                indexes = table;
-            } else {
-                table.addWrites(batch);
-            }
-        }
-        if (indexes != null) {
-            indexes.addWrites(batch);
-        }
-        return batch;
+    /** Returns false if the reads are too many for one query. */
+    boolean fitsQuery() {
+        final int scanCount = sumOverTables(table -> table.reads().scanCount());
+        return scanCount <= Limits.BATCH_RANGES_MAX && scanCount + sumOverTables(table -> table.reads().keyCount()) <= Limits.BATCH_OPERATIONS_MAX;
     }
 
-    /** Appends the reads of this attempt or of its {@link #runChecks} to a batch that has only conditions, and returns it. */
-    WriteBatch addConditionsOf(final OptimisticTransaction checking, final WriteBatch batch) {
-        checking.tables.values().forEach(table -> table.addConditions(batch));
-        return batch;
-    }
-
-    /** Returns a batch with a condition for each read, or null if the reads are too many for one query. */
-    WriteBatch toConditions() {
-        if (sumOverTables(TransactionTable::conditionCount) > Limits.BATCH_OPERATIONS_MAX || sumOverTables(
-            TransactionTable::scanCount) > Limits.BATCH_RANGES_MAX) {
-            return null;
-        }
-        return addConditionsOf(this, new WriteBatch());
-    }
-
-    /** Returns the keys that the attempt wrote, and the scanned ranges that contain any of them. */
+    /** Returns the keys that the attempt wrote, and the scanned ranges that contain any of them. After the body, any thread may ask. */
     Map<KeyQueues.Key, KeyQueues.Access> writtenKeys() {
         final Map<KeyQueues.Key, KeyQueues.Access> keys = new HashMap<>();
-        tables.values().forEach(table -> table.addWrittenKeys(keys));
+        tables.forEach(table -> table.addWrittenKeys(keys));
         return keys;
     }
 
     /** Returns the rows as they will be after the commit, and null for a delete. */
     Map<KeyQueues.Key, Row> writtenRows() {
         final Map<KeyQueues.Key, Row> rows = new HashMap<>();
-        tables.forEach((id, table) -> table.writes().forEach((key, write) -> rows.put(new KeyQueues.Key(id, key, null), write.toRow(key))));
+        tables.forEach(table -> table.writes().forEach((key, write) -> rows.put(new KeyQueues.Key(table.id(), key, null), write.toRow(key))));
         return rows;
     }
 
     Map<KeyQueues.Key, Row> readRows() {
         final Map<KeyQueues.Key, Row> rows = new HashMap<>();
-        tables.values().forEach(table -> table.reads().addRows(rows));
+        tables.forEach(table -> table.reads().addRows(rows));
         return rows;
     }
 
     void addReadKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
-        tables.values().forEach(table -> table.addReadKeys(keys));
+        tables.forEach(table -> table.addReadKeys(keys));
     }
 
     private int sumOverTables(final ToIntFunction<TransactionTable> count) {
         int sum = 0;
-        for (final TransactionTable table : tables.values()) {
-            sum += count.applyAsInt(table);
+        for (int i = 0; i < tables.size(); i++) {
+            sum += count.applyAsInt(tables.get(i));
         }
         return sum;
     }

@@ -7,6 +7,8 @@ import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.transaction.port.Store;
 import io.cairn.engine.transaction.port.Table;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -77,23 +79,19 @@ final class ReadValidation {
 
     /** Returns null if an index lookup has missed a row, or has too many to check. */
     private static BatchResult checkSmall(final OptimisticTransaction attempt, final ReadSet newRead) {
-        final WriteBatch conditions = new WriteBatch();
-        attempt.readSets().forEach(reads -> reads.addConditions(conditions));
-        newRead.addConditions(conditions);
+        final List<ReadSet> further = new ArrayList<>(List.of(newRead));
         if (!attempt.checks().isEmpty()) {
             final OptimisticTransaction checking = attempt.runChecks();
             if (checking == null || !isSmall(checking, ReadSet.EMPTY)) {
                 return null;
             }
-            attempt.addConditionsOf(checking, conditions);
+            checking.readSets().forEach(further::add);
         }
-        return attempt.store().check(conditions);
+        return new AttemptBatch(attempt, further, false, attempt.store()::check).send();
     }
 
     private static BatchResult checkAll(final Store store, final OptimisticTransaction attempt) {
-        final WriteBatch conditions = attempt.toConditions();
-        return conditions == null ? null : CheckedCommit.write(
-            batch -> checkOrLog(store, batch), attempt, conditions, checking -> attempt.addConditionsOf(checking, attempt.toConditions()));
+        return attempt.fitsQuery() ? CheckedCommit.write(batch -> checkOrLog(store, batch), attempt, false) : null;
     }
 
     private static BatchResult checkOrLog(final Store store, final WriteBatch conditions) {

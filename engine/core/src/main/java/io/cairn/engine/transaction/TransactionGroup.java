@@ -15,6 +15,8 @@ public final class TransactionGroup {
     /** Null if commits are not chained, because they wait for nothing or one thread makes all. */
     final CommitChains chains;
     final LongSupplier historyId;
+    final DigestSupport digests;
+    final TransactionMemory.Pool memories = new TransactionMemory.Pool();
 
     /**
      * Creates empty queues and chains.
@@ -33,6 +35,7 @@ public final class TransactionGroup {
         this.historyId = historyId;
         this.queues = queues;
         this.chains = chains;
+        digests = new DigestSupport(scheduler);
     }
 
     public <T> T run(final Store store, final Function<Transaction, T> body, final boolean isSpeculative) {

@@ -18,9 +18,12 @@ import java.util.Objects;
 
 /**
  * Merges the stored rows of a range with the writes of a transaction. It looks the writes up at each step, and so sees those made meanwhile. Stored
- * rows are fetched in pages, but a row and the gap before it become conditions only when the merge reaches them.
+ * rows are fetched in pages, but a row and the gap before it become conditions only when the merge reaches them. The application gets
+ * the arrays of the page, so nothing here refers to those of a row that was returned.
  */
 final class TransactionRows implements RowIterator {
+    /** Many iterators take only a row or a few, and a local page costs little beyond its rows. */
+    private static final int FIRST_LOCAL_PAGE_ROWS = 4;
     private static final int FIRST_PAGE_ROWS = 16;
     private static final int PAGE_ROWS_MAX = 1_024;
     private static final int PAGE_GROWTH = 4;
@@ -54,7 +57,7 @@ final class TransactionRows implements RowIterator {
     /** The first and last key of the hidden range that ends the section, or null. */
     private Map.Entry<byte[], byte[]> nextHidden;
     /** Null until a part of the section is read. */
-    private ReadSet.ScannedRange scanned;
+    private ScannedRange scanned;
 
     /** Null until the section's first fetch. */
     private Page page;
@@ -91,13 +94,39 @@ final class TransactionRows implements RowIterator {
     /** Reads all rows, and closes the iterator. */
     List<Transaction.Entry> toEntries() {
         isScan = true;
-        final List<Transaction.Entry> entries = new ArrayList<>();
-        for (Row row = peek(); row != null; row = peek()) {
-            pass(row);
-            entries.add(new Transaction.Entry(row.key().clone(), row.value().clone()));
+        final ArrayList<Transaction.Entry> entries = new ArrayList<>();
+        Page tried = null;
+        for (byte[] key = peek(); key != null; key = peek()) {
+            final boolean isStored = isReached(key);
+            final Row row = take(key);
+            entries.add(new Transaction.Entry(row.key(), row.value()));
+            if (isStored && page != tried) {
+                tried = page;
+                takeRestOfPage(entries);
+            }
         }
         close();
         return Collections.unmodifiableList(entries);
+    }
+
+    /** Takes the rows that follow a stored one without merging them, unless the transaction has written among them. */
+    private void takeRestOfPage(final ArrayList<Transaction.Entry> entries) {
+        final List<Row> rows = page.rows();
+        final int count = (int)Math.min(rows.size() - pageOffset, rowsLeft);
+        if (count == 0 || writes.mayChange(before(unread, rows.get(pageOffset + count - 1).key(), true))) {
+            return;
+        }
+        readThrough(rows.get(pageOffset + count - 1).key());
+        unreturned = unread;
+        rowsLeft -= count;
+        entries.ensureCapacity(entries.size() + count);
+        for (int i = 0; i < count; i++) {
+            final Row row = rows.get(pageOffset++);
+            if (reads != null) {
+                reads.addScanned(scanned, row);
+            }
+            entries.add(new Transaction.Entry(row.key(), row.value()));
+        }
     }
 
     @Override
@@ -107,18 +136,28 @@ final class TransactionRows implements RowIterator {
 
     @Override
     public Row next() {
-        final Row row = peek();
-        if (row == null) {
+        final byte[] key = peek();
+        if (key == null) {
             throw new NoSuchElementException("there are no more rows");
         }
-        pass(row);
-        return new Row(row.key().clone(), row.value().clone(), row.expiryMs());
+        return take(key);
     }
 
-    private void pass(final Row row) {
-        unreturned = row == reached ? unread : after(unreturned, row.key(), false);
-        reached = row == reached ? null : reached;
+    private boolean isReached(final byte[] key) {
+        return reached != null && key == reached.key();
+    }
+
+    /** Returns the row of the key that {@link #peek} has just returned, and moves past it. */
+    private Row take(final byte[] key) {
         rowsLeft--;
+        if (!isReached(key)) {
+            unreturned = after(unreturned, key, false);
+            return writes.get(key).toRow(key.clone());
+        }
+        final Row row = reached;
+        reached = null;
+        unreturned = unread;
+        return row;
     }
 
     private void requireOpen() {
@@ -128,39 +167,44 @@ final class TransactionRows implements RowIterator {
         transaction.checkActive();
     }
 
-    private Row peek() {
+    /** Returns the key of the next row, or null at the end. */
+    private byte[] peek() {
         requireOpen();
         if (rowsLeft == 0) {
             return null;
         }
-        final Row own = writes.firstPut(unreturned, isReversed);
+        final byte[] own = writes.firstPut(unreturned, isReversed);
         if (reached == null || writes.contains(reached.key())) {
             reached = reachStoredBefore(own);
         }
-        return reached != null && precedes(reached.key(), own) ? reached : own;
+        return reached != null && precedes(reached.key(), own) ? reached.key() : own;
     }
 
     /** Reads up to the first stored row that no write hides, and returns it. Returns null if the own put, or the end, comes first. */
-    private Row reachStoredBefore(final Row own) {
+    private Row reachStoredBefore(final byte[] own) {
         byte[] firstHidden = null;
         byte[] lastHidden = null;
         long hiddenCount = 0;
         Row found = null;
-        while (found == null && !(own == null ? unread : before(unread, own.key(), false)).isEmpty()) {
+        while (found == null && hasUnreadBefore(own)) {
             final Row row = peekStored();
             if (row != null && precedes(row.key(), own)) {
-                if (readStored(row)) {
+                final KeyBounds deleted = writes.deletedRangeOf(row.key());
+                if (deleted != null) {
+                    cover(before(section, row.key(), false));
+                    beginSection(unread.beyond(deleted, isReversed));
+                } else if (readStored(row)) {
                     found = row;
                 } else {
                     firstHidden = firstHidden == null ? row.key() : firstHidden;
                     lastHidden = row.key();
                     hiddenCount++;
                 }
-            } else if (own != null && section.contains(own.key())) {
-                cover(before(section, own.key(), false), 0);
-                unread = after(unread, own.key(), true);
+            } else if (own != null && section.contains(own)) {
+                cover(before(section, own, false));
+                unread = after(unread, own, true);
             } else {
-                cover(section, 0);
+                cover(section);
                 if (nextHidden != null) {
                     firstHidden = firstHidden == null ? nextHidden.getKey() : firstHidden;
                     lastHidden = nextHidden.getValue();
@@ -178,16 +222,29 @@ final class TransactionRows implements RowIterator {
         return found;
     }
 
+    private boolean hasUnreadBefore(final byte[] own) {
+        if (own == null || isReversed) {
+            return !(own == null ? unread : before(unread, own, false)).isEmpty();
+        }
+        return !unread.isEmpty() && KeyBounds.ORDER.compare(unread.low(), own) < 0;
+    }
+
     /** Takes the next row of the page, and returns true if it is visible. A hidden one is a condition too, because the range's count includes it. */
     private boolean readStored(final Row row) {
-        final boolean isVisible = !writes.contains(row.key());
         pageOffset++;
-        unread = after(unread, row.key(), false);
+        readThrough(row.key());
         if (reads != null) {
-            reads.add(row.key(), row, isVisible && !isScan);
-            cover(isReversed ? new KeyBounds(unread.high(), section.high()) : new KeyBounds(section.low(), unread.low()), 1);
+            reads.addScanned(scanned, row);
         }
-        return isVisible;
+        return !writes.contains(row.key());
+    }
+
+    /** Extends the part of the section that has been read to a key of the page. */
+    private void readThrough(final byte[] key) {
+        unread = after(unread, isReversed ? key.clone() : key, false);
+        if (reads != null) {
+            cover(isReversed ? new KeyBounds(unread.high(), section.high()) : new KeyBounds(section.low(), unread.low()));
+        }
     }
 
     /** Returns the first unread row of the section, or null. A page is void once the transaction has moved to a later version. */
@@ -199,7 +256,8 @@ final class TransactionRows implements RowIterator {
             if (rest.isEmpty()) {
                 return null;
             }
-            final long grown = isVoid ? Math.min(rowsLeft, FIRST_PAGE_ROWS) : Math.min((long)PAGE_GROWTH * pageRows, PAGE_ROWS_MAX);
+            final int firstRows = isScan || table.isRemote() ? FIRST_PAGE_ROWS : FIRST_LOCAL_PAGE_ROWS;
+            final long grown = isVoid ? Math.min(rowsLeft, firstRows) : Math.min((long)PAGE_GROWTH * pageRows, PAGE_ROWS_MAX);
             pageRows = (int)Math.min(isScan ? Math.max(grown, rowsLeft) : grown, Integer.MAX_VALUE);
             final KeyRange part = rest.toRange(isReversed).atMost(pageRows);
             page = source().page(table, part);
@@ -220,12 +278,12 @@ final class TransactionRows implements RowIterator {
         return reads == null ? 0 : transaction.source().moveCount();
     }
 
-    private void cover(final KeyBounds covered, final int moreRows) {
+    private void cover(final KeyBounds covered) {
         if (reads != null && !covered.isEmpty()) {
             if (scanned == null) {
-                scanned = reads.beginScan(requested);
+                scanned = reads.beginScan(requested, !isScan);
             }
-            scanned.extend(covered, moreRows);
+            scanned.cover(covered);
         }
     }
 
@@ -241,8 +299,8 @@ final class TransactionRows implements RowIterator {
         section = nextHidden == null ? rest : before(rest, nextHidden.getKey(), false);
     }
 
-    private boolean precedes(final byte[] key, final Row own) {
-        return own == null || (isReversed ? Arrays.compareUnsigned(own.key(), key) : Arrays.compareUnsigned(key, own.key())) < 0;
+    private boolean precedes(final byte[] key, final byte[] own) {
+        return own == null || (isReversed ? Arrays.compareUnsigned(own, key) : Arrays.compareUnsigned(key, own)) < 0;
     }
 
     private KeyBounds before(final KeyBounds bounds, final byte[] key, final boolean isInclusive) {
@@ -268,6 +326,8 @@ final class TransactionRows implements RowIterator {
     @Override
     public void close() {
         isClosed = true;
-        beginSection(KeyBounds.NONE);
+        if (!transaction.isEnded()) {
+            beginSection(KeyBounds.NONE);
+        }
     }
 }

@@ -4,13 +4,17 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.attempt.AttemptTable;
 import io.cairn.engine.client.attempt.CommitCheck;
+import io.cairn.engine.client.buffer.BufferParts;
 import io.cairn.engine.transaction.WriteSet.Write;
+import io.cairn.engine.transaction.port.Reads;
 import io.cairn.engine.transaction.port.Table;
 import io.cairn.fsm.key.IndexKeys;
+import org.agrona.DirectBuffer;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,11 +24,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
-import static io.cairn.engine.transaction.ReadSet.valueOf;
-import static io.cairn.engine.transaction.WriteSet.NEVER;
+import static io.cairn.engine.transaction.KeptRow.NEVER;
 
 /** The read set and write set of one transaction attempt on one table. */
 final class TransactionTable implements Transaction, AttemptTable {
@@ -67,6 +72,10 @@ final class TransactionTable implements Transaction, AttemptTable {
         return transaction;
     }
 
+    int id() {
+        return table.id();
+    }
+
     ReadSet reads() {
         return reads;
     }
@@ -90,10 +99,9 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     @Override
     public byte[] get(final byte[] key) {
-        final byte[] own = copy(key, "key");
-        final Write write = writes.get(own);
-        final byte[] value = write == null ? valueOf(reads.read(own, false)) : write.value();
-        return value == null ? null : value.clone();
+        transaction.checkActive();
+        final Write write = writes.get(Objects.requireNonNull(key, "key"));
+        return write == null ? reads.value(key) : write.row.copyValue();
     }
 
     @Override
@@ -115,20 +123,16 @@ final class TransactionTable implements Transaction, AttemptTable {
     public Row getRow(final byte[] key) {
         final byte[] own = copy(key, "key");
         final Write current = visibleRow(own);
-        if (!current.timeToLive().isZero()) {
+        if (current.ttlMs != 0) {
             throw new IllegalStateException("this transaction gave the key a time to live, so its expiry is unknown until the commit; use get");
         }
-        return current.value() == null ? null : new Row(own.clone(), current.value().clone(), current.expiryMs());
+        return current.toRow(own.clone());
     }
 
     /** Returns the transaction's own write of the key if there is one, and otherwise the stored row as a {@code Write}. */
     private Write visibleRow(final byte[] key) {
         final Write write = writes.get(key);
-        if (write != null) {
-            return write;
-        }
-        final Row row = reads.read(key, true);
-        return new Write(valueOf(row), Duration.ZERO, row == null ? NEVER : row.expiryMs());
+        return write != null ? write : new Write(reads.read(key, true), 0);
     }
 
     @Override
@@ -139,22 +143,32 @@ final class TransactionTable implements Transaction, AttemptTable {
     @Override
     public long count(final KeyRange range) {
         transaction.checkActive();
-        final KeyBounds bounds = KeyBounds.of(Objects.requireNonNull(range, "range"));
+        return count(Objects.requireNonNull(range, "range"), transaction.source(), reads::addCount, keys -> {
+            readTogether(keys);
+            return keys.stream().filter(key -> !reads.read(key, false).isAbsent()).count();
+        });
+    }
+
+    /**
+     * Counts the stored keys of a range, and corrects that for the transaction's writes.
+     *
+     * @param onCounted gets each part of the range that was counted, and its number of stored keys.
+     * @param countStored returns how many of some keys are stored.
+     */
+    long count(final KeyRange range, final Reads state, final ObjLongConsumer<KeyBounds> onCounted, final ToLongFunction<List<byte[]>> countStored) {
+        final KeyBounds bounds = KeyBounds.of(range);
         if (bounds.isEmpty()) {
             return 0;
         }
         final List<byte[]> written = writes.keysIn(bounds);
-        readTogether(written);
-        final long stored = transaction.source().count(table, bounds.toRange(false));
-        reads.addCount(bounds, stored);
-        return withWrites(stored, written.stream().map(key -> reads.read(key, false)).toList(), written, range);
-    }
-
-    /** Corrects the number of a range's stored keys for those that the transaction has written, given the stored row or null for each. */
-    long withWrites(final long stored, final List<Row> replaced, final List<byte[]> written, final KeyRange range) {
-        final long puts = written.stream().filter(key -> writes.get(key).value() != null).count();
+        long stored = -countStored.applyAsLong(written.stream().filter(key -> writes.deletedRangeOf(key) == null).toList());
+        for (final KeyBounds part : writes.undeletedParts(bounds)) {
+            final long partCount = state.count(table, part.toRange(false));
+            onCounted.accept(part, partCount);
+            stored += partCount;
+        }
         // Reads of different states may give less than zero. Their result is then discarded, but the body sees it first.
-        final long count = Math.max(0, stored - replaced.stream().filter(Objects::nonNull).count()) + puts;
+        final long count = Math.max(0, stored) + written.stream().filter(key -> !writes.get(key).isDelete()).count();
         return range.limit() == KeyRange.UNLIMITED ? count : Math.min(count, range.limit());
     }
 
@@ -168,7 +182,24 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     @Override
     public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        writes.add(copy(key, "key"), new Write(copy(value, "value"), Objects.requireNonNull(timeToLive, "timeToLive"), NEVER));
+        final long ttlMs = TimeToLive.ms(Objects.requireNonNull(timeToLive, "timeToLive"));
+        writes.add(copy(key, "key"), keep(value, NEVER), ttlMs);
+    }
+
+    @Override
+    public void put(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength,
+        final Duration timeToLive) {
+        transaction.checkActive();
+        final byte[] ownKey = BufferParts.copy("key", key, keyOffset, keyLength);
+        BufferParts.check("value", value, valueOffset, valueLength);
+        final long ttlMs = TimeToLive.ms(Objects.requireNonNull(timeToLive, "timeToLive"));
+        writes.add(ownKey, transaction.memory().keepValue(value, valueOffset, valueLength, NEVER), ttlMs);
+    }
+
+    /** The attempt must be active. */
+    private KeptRow keep(final byte[] value, final long expiryMs) {
+        return transaction.memory().keepValue(Objects.requireNonNull(value, "value"), expiryMs);
     }
 
     @Override
@@ -179,13 +210,13 @@ final class TransactionTable implements Transaction, AttemptTable {
     @Override
     public void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
         final byte[] ownKey = copy(key, "key");
-        final byte[] ownValue = copy(value, "value");
+        Objects.requireNonNull(value, "value");
         final Transaction unwrapped = source instanceof TransactionView view ? view.checked() : source;
         if (!(unwrapped instanceof TransactionTable sourceTable) || sourceTable.transaction != transaction) {
             throw new IllegalArgumentException("the source of the expiry belongs to another transaction; get it with table(...) of this one");
         }
         final Write current = sourceTable.visibleRow(copy(sourceKey, "sourceKey"));
-        writes.add(ownKey, new Write(ownValue, current.timeToLive(), current.expiryMs()));
+        writes.add(ownKey, keep(value, current.row.expiryMs), current.ttlMs);
     }
 
     @Override
@@ -201,12 +232,20 @@ final class TransactionTable implements Transaction, AttemptTable {
     @Override
     public void putLeased(final byte[] key, final byte[] value, final long leaseId) {
         transaction.requireLease(leaseId);
-        writes.add(copy(key, "key"), new Write(copy(value, "value"), Duration.ZERO, leaseId));
+        writes.add(copy(key, "key"), keep(value, leaseId), 0);
     }
 
     @Override
     public void delete(final byte[] key) {
-        writes.add(copy(key, "key"), new Write(null, Duration.ZERO, NEVER));
+        writes.add(copy(key, "key"), KeptRow.ABSENT, 0);
+    }
+
+    @Override
+    public void deleteRange(final byte[] from, final byte[] to) {
+        final KeyBounds bounds = new KeyBounds(copy(from, "from"), copy(to, "to")).shortened();
+        if (!bounds.isEmpty()) {
+            writes.deleteRange(bounds);
+        }
     }
 
     @Override
@@ -339,33 +378,22 @@ final class TransactionTable implements Transaction, AttemptTable {
         return reads.conditionCount();
     }
 
-    int scanCount() {
-        return reads.scanCount();
-    }
-
     int writeCount() {
         return writes.size();
     }
 
-    void addConditions(final WriteBatch batch) {
-        reads.addConditions(batch);
-    }
-
     void addWrites(final WriteBatch batch) {
-        writes.forEach((key, write) -> {
-            if (write.value() == null) {
-                batch.delete(table.id(), key);
-            } else if (write.expiryMs() == NEVER) {
-                batch.put(table.id(), key, write.value(), write.timeToLive());
-            } else {
-                batch.putUntil(table.id(), key, write.value(), write.expiryMs());
-            }
-        });
+        writes.addTo(batch, table.id(), transaction.memory());
     }
 
     void addWrittenKeys(final Map<KeyQueues.Key, KeyQueues.Access> keys) {
         writes.forEach((key, write) ->
-            keys.put(new KeyQueues.Key(table.id(), key, null), reads.contains(key) ? KeyQueues.Access.READ : KeyQueues.Access.BLIND_WRITE));
+            keys.put(new KeyQueues.Key(table.id(), key, null), reads.hasKey(key) ? KeyQueues.Access.READ : KeyQueues.Access.BLIND_WRITE));
+        for (final ScannedRange scan : reads.scans()) {
+            if (!scan.isCounted()) {
+                writes.keysIn(scan.covered()).forEach(key -> keys.put(new KeyQueues.Key(table.id(), key, null), KeyQueues.Access.READ));
+            }
+        }
         reads.addRanges(keys, writes::hasKeyIn);
     }
 

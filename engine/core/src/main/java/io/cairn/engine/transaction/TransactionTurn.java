@@ -88,7 +88,11 @@ final class TransactionTurn {
     }
 
     /** Returns true if the attempt should send its batch: it has the turn, and is not known to be outdated. */
-    boolean tryTake(final OptimisticTransaction attempt, final Map<Key, Access> written) {
+    boolean tryTake(final OptimisticTransaction attempt) {
+        if (!isChaining() && locker.tryAcquireAlone(attempt::writtenKeys)) {
+            return true;
+        }
+        final Map<Key, Access> written = attempt.writtenKeys();
         if (isSpeculative && isChaining()) {
             locker.allowOvertaking();
             if (guesses == null && attempt.source().span().isLocal()) {
@@ -135,11 +139,13 @@ final class TransactionTurn {
     }
 
     /** Writes the attempt's batch. Under contention, a speculative transaction passes the turn on while it is in flight. */
-    BatchResult write(final OptimisticTransaction attempt, final Set<Key> keys, final WriteBatch batch) {
-        if (chains == null || keys.size() > CommitChains.KEYS_PER_COMMIT_MAX) {
+    BatchResult write(final OptimisticTransaction attempt, final WriteBatch batch) {
+        if (chains == null || attempt.writeCount() > CommitChains.KEYS_PER_COMMIT_MAX) {
             return store.write(batch);
         }
-        final Commit commit = isSpeculative && chains.isActive() ? chains.newCommit(keys, attempt.writtenRows()) : null;
+        final Set<Key> keys = isSpeculative && chains.isActive() ? attempt.writtenKeys().keySet() : null;
+        final boolean isChained = keys != null && keys.size() <= CommitChains.KEYS_PER_COMMIT_MAX;
+        final Commit commit = isChained ? chains.newCommit(keys, attempt.writtenRows()) : null;
         BatchResult result = null;
         isRecorded = false;
         try {
@@ -150,7 +156,7 @@ final class TransactionTurn {
                 chains.onAnswer(commit, result);
             } else if (chains.isActive()) {
                 // Those who have queued meanwhile must learn that their reads are outdated.
-                final Commit answered = chains.newCommit(keys, Map.of());
+                final Commit answered = chains.newCommit(attempt.writtenKeys().keySet(), Map.of());
                 record(answered);
                 chains.onAnswer(answered, result);
             }

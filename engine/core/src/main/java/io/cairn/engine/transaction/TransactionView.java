@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
+import org.agrona.DirectBuffer;
 
 import java.time.Duration;
 import java.util.List;
@@ -59,6 +60,13 @@ interface TransactionView extends Transaction {
     }
 
     @Override
+    default void put(
+        final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength,
+        final Duration timeToLive) {
+        checked().put(key, keyOffset, keyLength, value, valueOffset, valueLength, timeToLive);
+    }
+
+    @Override
     default void putKeepingExpiry(final byte[] key, final byte[] value) {
         checked().putKeepingExpiry(key, value);
     }
@@ -86,6 +94,11 @@ interface TransactionView extends Transaction {
     @Override
     default void delete(final byte[] key) {
         checked().delete(key);
+    }
+
+    @Override
+    default void deleteRange(final byte[] from, final byte[] to) {
+        checked().deleteRange(from, to);
     }
 
     @Override

@@ -82,10 +82,8 @@ final class UncheckedTable implements TransactionView, UncheckedView<Transaction
     }
 
     private long count(final Reads state, final KeyRange range) {
-        final KeyBounds bounds = KeyBounds.of(range);
-        final List<byte[]> written = checked.writes().keysIn(bounds);
-        final List<Row> replaced = written.isEmpty() ? List.of() : state.rows(table, written);
-        return checked.withWrites(state.count(table, bounds.toRange(false)), replaced, written, range);
+        return checked.count(
+            range, state, (part, count) -> { }, keys -> keys.isEmpty() ? 0 : state.rows(table, keys).stream().filter(Objects::nonNull).count());
     }
 
     /** If a write comes between the parts of a read, it is repeated in a transaction of its own. */

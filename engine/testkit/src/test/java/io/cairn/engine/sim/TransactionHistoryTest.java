@@ -55,7 +55,8 @@ final class TransactionHistoryTest {
 
     @Test
     void shouldCatchAPhantom() throws Exception {
-        expectCaught(new Defect("leave-ranges-out-of-the-conditions", SOURCES + "ReadSet.java", "batch.ifCount(", "new WriteBatch().ifCount(", 1));
+        expectCaught(new Defect("leave-ranges-out-of-the-conditions", SOURCES + "ReadSet.java",
+            "scans.get(i).addCondition(batch, ", "scans.get(i).addCondition(new WriteBatch(), ", 1));
     }
 
     private void expectCaught(final Defect defect) throws Exception {

@@ -254,5 +254,10 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
         public void delete(final byte[] key) {
             throw readOnlyError();
         }
+
+        @Override
+        public void deleteRange(final byte[] from, final byte[] to) {
+            throw readOnlyError();
+        }
     }
 }

@@ -6,7 +6,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 
 import java.util.List;
 
-/** Blocking reads of the rows of any table. For one thread at a time. */
+/** Blocking reads of the rows of any table. The caller owns the values, and the keys of a page. For one thread at a time. */
 public interface Reads {
     /** Returns null if the key is absent. The caller must not modify the key afterwards. */
     Row row(Table table, byte[] key);

@@ -12,6 +12,11 @@ public interface Scheduler {
     /** Returns a number from 0 to below the bound. */
     long randomLong(long bound);
 
+    /** Returns a random number that other programs cannot predict. */
+    default long secretLong() {
+        return randomLong(Long.MAX_VALUE);
+    }
+
     void park(long timeoutNs);
 
     /** Lets other threads run, as {@link Thread#yield} does. */

@@ -14,6 +14,11 @@ public interface Table {
 
     String name();
 
+    /** Returns true if a read costs a round trip over the network. */
+    default boolean isRemote() {
+        return false;
+    }
+
     /** See {@link Reads#row}. */
     Row row(byte[] key, ReadSpan span);
 
