@@ -195,9 +195,7 @@ final class ConsistentReadsTest {
             assertArrayEquals(first, rows.get(599).value());
             return rows.size();
         }));
-        assertEquals(ApplyStatus.BATCH_TOO_LARGE, assertThrows(KeyValueException.class, () -> store.transaction(tx -> {
-            tx.put(A, bytes(tx.table(table).scan(KeyRange.all()).size()));
-            return null;
-        })).status());
+        store.runTransaction(tx -> tx.put(bytes("count"), bytes(tx.table(table).scan(KeyRange.all()).size())));
+        assertEquals(keys.size(), number(store.get(bytes("count"))));
     }
 }
