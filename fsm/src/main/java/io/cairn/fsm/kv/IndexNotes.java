@@ -152,7 +152,9 @@ public final class IndexNotes {
 
     /** The keys of a lease are removed over several entries, so its index entries may outlast their rows. */
     private void onPutUntil(final BatchReader batch, final LogEntry entry) {
-        if (batch.isPutUntil() && LeaseRules.isId(batch.number()) && isIndexes(batch.tableId()) && batch.key().length() >= IndexKeys.RECORD_BYTES) {
+        // The reader gives the time that is left at this entry.
+        final boolean isLeased = batch.isPutUntil() && LeaseRules.isId(batch.number() + entry.timestampMs());
+        if (isLeased && isIndexes(batch.tableId()) && batch.key().length() >= IndexKeys.RECORD_BYTES) {
             deleteCertificate(noted(tableIdOf(batch.key())), entry);
         }
     }
