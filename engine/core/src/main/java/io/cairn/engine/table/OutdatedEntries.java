@@ -6,6 +6,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.typed.PagedIterator;
 import io.cairn.engine.table.IndexRecord.Recorded;
+import io.cairn.fsm.lease.LeaseRules;
 import io.cairn.fsm.state.ContentHash;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -30,26 +31,41 @@ final class OutdatedEntries<V> {
     private final List<Recorded> indexes;
     private final ContentHash hash = new ContentHash();
     private final UnsafeBuffer bytes = new UnsafeBuffer(0, 0);
-    /** True if an entry of the current index could not be compared. */
-    private boolean hasSkipped;
+    /** True if the current index has an entry that could not be compared, or that belongs to a lease. */
+    private boolean isInDoubt;
 
     OutdatedEntries(final IndexCatalog<V> catalog, final List<Recorded> indexes) {
         this.catalog = catalog;
         this.indexes = indexes;
     }
 
-    /** Returns the indexes that have no entry left which was outdated throughout this call. */
-    List<Recorded> remove() {
+    /**
+     * Also lists the indexes in the {@link IndexCertificate}, if its stamp lasts. If no row has a note once the stamp exists, each row has its entry
+     * with its expiry. So an entry that a row is then found to need is current.
+     */
+    void remove() {
+        final IndexCertificate certificate = new IndexCertificate(catalog);
+        final byte[] stamp = certificate.begin();
+        final List<Recorded> caughtUp = stamp == null ? List.of() : indexes.stream().filter(this::isCaughtUp).toList();
         final int buckets = Integer.highestOneBit((int)Math.min(BUCKETS_MAX, 1 + catalog.table().count() / ROWS_PER_BUCKET));
         final long[][] sums = new long[indexes.size()][buckets];
         scan(catalog.table(), KeyRange.all()).forEachRemaining(row -> subtractEntries(row, sums));
-        final List<Recorded> cleared = new ArrayList<>();
         for (int i = 0; i < sums.length; i++) {
-            if (removeFrom(indexes.get(i), sums[i])) {
-                cleared.add(indexes.get(i));
+            if (removeFrom(indexes.get(i), sums[i]) && caughtUp.contains(indexes.get(i))) {
+                certificate.certify(indexes.get(i), stamp);
             }
         }
-        return cleared;
+    }
+
+    /** The table's list goes first, because notes move from it to the index's. */
+    private boolean isCaughtUp(final Recorded index) {
+        final NoteLists notes = catalog.notes();
+        return NoteLists.isVerified(catalog.entries().get(index.notesHeader()), notes.setting()) && isEmpty(notes.tableHeader()) &&
+            isEmpty(index.notesHeader());
+    }
+
+    private boolean isEmpty(final byte[] header) {
+        return catalog.entries().pageKeys(NoteLists.notesOf(header).atMost(1)).rows().isEmpty();
     }
 
     private void subtractEntries(final Row row, final long[][] sums) {
@@ -64,13 +80,15 @@ final class OutdatedEntries<V> {
         }
     }
 
+    /** Returns true if each entry that remains was current at some time. */
     private boolean removeFrom(final Recorded index, final long[] sums) {
         final KeyRange range = index.entries(KeyRange.all());
+        isInDoubt = false;
         scan(catalog.entries(), range).forEachRemaining(entry -> {
+            isInDoubt |= LeaseRules.isId(entry.expiryMs());
             final long entryHash = hashOf(entry.key(), entry.value());
             sums[bucketOf(entryHash, sums)] += entryHash;
         });
-        hasSkipped = false;
         final Iterator<Row> entries = isZero(sums) ? Collections.emptyIterator() : scan(catalog.entries(), range);
         while (entries.hasNext()) {
             final List<byte[]> suspects = new ArrayList<>();
@@ -80,11 +98,11 @@ final class OutdatedEntries<V> {
                     suspects.add(entry.key());
                 }
             }
-            if (!KeyPass.runOn(catalog.store(), suspects, (tx, keys) -> deleteStale(tx, index, keys), (key, reason) -> hasSkipped = true)) {
+            if (!KeyPass.runOn(catalog.store(), suspects, (tx, keys) -> deleteStale(tx, index, keys), (key, reason) -> isInDoubt = true)) {
                 return false;
             }
         }
-        return !hasSkipped;
+        return !isInDoubt;
     }
 
     private int deleteStale(final Transaction transaction, final Recorded index, final List<byte[]> keys) {
@@ -92,7 +110,12 @@ final class OutdatedEntries<V> {
             return 0;
         }
         final IndexEntries<V> state = new IndexEntries<>(catalog, transaction);
-        return state.forEachStale(index, keys, state.entries()::delete);
+        final int count = state.forEachStale(index, keys, state.entries()::delete);
+        for (final byte[] entry : keys.subList(0, count)) {
+            final byte[] key = state.entries().get(entry);
+            isInDoubt |= key != null && !state.matches(index, entry, key);
+        }
+        return count;
     }
 
     private static boolean isZero(final long[] sums) {

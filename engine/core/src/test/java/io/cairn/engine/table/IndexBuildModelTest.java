@@ -47,8 +47,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * Builds two indexes in small parts. Before each batch of a builder, others write, rows expire, a second builder runs, or the builder or its member
  * is killed. Lookups and counts must equal a filter over the table, or throw while the index is incomplete.
  *
- * <p>Even seeds have only writers with both functions, and must end without an outdated entry. Odd seeds add raw writers, leases and a program that
- * lacks a function. {@code -Dcairn.index.seeds=500} runs more seeds, and {@code -Dcairn.index.seed} names the first.
+ * <p>Even seeds have only writers with both functions, and must end without an outdated entry. Odd seeds add raw writers, leases and a
+ * program that lacks a function. The seeds are those of {@link IndexSimulationTest}.
  */
 @Tag("full")
 @Timeout(120)
@@ -252,7 +252,10 @@ final class IndexBuildModelTest {
         for (final Index<User, ?> index : List.of(EMAIL, AGE)) {
             final TableIndex.Check check = users.by(index).check();
             assertEquals(0, check.missing(), index.name());
-            assertTrue(check.stale() == 0 || hasRawWriters || mayBeUnswept, index.name() + " has outdated entries");
+            final IndexCatalog<User> catalog = catalog(store);
+            final boolean isCertified = IndexCertificate.lists(new IndexCertificate(catalog).read(), catalog.read().find(index.name()));
+            final boolean mayHaveOutdated = !isCertified && (hasRawWriters || mayBeUnswept);
+            assertTrue(check.stale() == 0 || mayHaveOutdated, index.name() + " has outdated entries");
         }
         final List<String> emails = rows().stream().map(row -> row.getValue().email()).filter(Objects::nonNull).toList();
         assertEquals(Set.copyOf(emails).size(), emails.size(), emails::toString);

@@ -87,6 +87,24 @@ final class IndexBuildTest {
     }
 
     @Test
+    void shouldCertifyAnIndexWhenATypedWriteOutdatesAnEntryBeforeItIsWritten() {
+        try (Cairn cairn = Cairn.temporary()) {
+            final TreeMap<Long, User> model = load(cairn, 20, "");
+            final TypedTable<Long, User> users = cairn.table("users", LONG, USERS, List.of(EMAIL, AGE.deferred()));
+            final User changed = new User("changed", 99);
+            buildInParts(cairn, user -> {
+                if (!changed.equals(model.put(0L, changed))) {
+                    users.put(0L, changed);
+                }
+            });
+            final IndexCatalog<?> catalog = IndexCatalog.find(users.raw());
+            assertTrue(IndexCertificate.lists(new IndexCertificate(catalog).read(), catalog.read().find("age")));
+            assertEquals(new TableIndex.Check(0, 0), users.by(AGE).check());
+            IndexModel.assertMatches(model, users);
+        }
+    }
+
+    @Test
     void shouldFindADuplicateWhenItsRowsAreInDifferentRunsOfTheSpillFile() {
         try (Cairn cairn = Cairn.temporary()) {
             final int count = 40_000;
