@@ -69,12 +69,12 @@ public final class LiveState {
     }
 
     private void publishTables() {
-        final boolean hasOneMore = namedTrees != null && tables.tableCount() == tableCount + 1 && tables.nextTableId() == nextTableId + 1;
-        final Int2ObjectHashMap<OptimisticTree> trees = hasOneMore ? new Int2ObjectHashMap<>(namedTrees) : new Int2ObjectHashMap<>();
-        if (hasOneMore) {
-            addTree(trees, nextTableId, tables.name(nextTableId));
-        } else {
-            tables.forEach((tableId, name, size) -> addTree(trees, tableId, name));
+        // New tables have higher ids than all old ones, so a drop would have moved one of them into the old positions, or shortened the list.
+        final boolean keepsAll = tableCount > 0 && tables.tableCount() >= tableCount && tables.tableIdAt(tableCount - 1) < nextTableId;
+        final Int2ObjectHashMap<OptimisticTree> trees = keepsAll ? new Int2ObjectHashMap<>(namedTrees) : new Int2ObjectHashMap<>();
+        for (int position = keepsAll ? tableCount : 0; position < tables.tableCount(); position++) {
+            final int tableId = tables.tableIdAt(position);
+            addTree(trees, tableId, tables.name(tableId));
         }
         tableCount = tables.tableCount();
         nextTableId = tables.nextTableId();

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
 
@@ -78,6 +79,10 @@ final class TableCatalog {
 
     int tableCount() {
         return tableCount;
+    }
+
+    int tableIdAt(final int position) {
+        return ids[Objects.checkIndex(position, tableCount)];
     }
 
     BTree create(final String name) {

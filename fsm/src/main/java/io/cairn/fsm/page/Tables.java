@@ -181,6 +181,11 @@ public final class Tables {
         return catalog.tableCount();
     }
 
+    /** Returns the id at a position among the ascending ids of all tables. */
+    public int tableIdAt(final int position) {
+        return catalog.tableIdAt(position);
+    }
+
     /** Passes each table to the consumer, in id order. */
     public void forEach(final TableConsumer consumer) {
         catalog.forEach(consumer);
