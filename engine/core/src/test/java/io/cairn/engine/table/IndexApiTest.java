@@ -180,12 +180,20 @@ final class IndexApiTest {
         assertEquals(11, blobs.by(bySize).page(bySize.equalTo(100_000), null).rows().size());
         assertTrue(largeRows.get() < 60, largeRows + " large rows were read");
         assertEquals(500, blobs.by(bySize).count(KeyRange.all()));
-        final KeyValueException refusal = assertThrows(KeyValueException.class, () -> blobs.by(bySize).deleteRange(KeyRange.all()));
-        assertTrue(refusal.getMessage().contains("atMost"), refusal.getMessage());
-        assertEquals(500, blobs.count());
         assertEquals(1, blobs.by(bySize).deleteRange(KeyRange.all().reversed().atMost(1)));
         assertEquals(2, blobs.by(bySize).deleteRange(KeyRange.all().atMost(2)));
-        assertEquals(497, blobs.deleteRange(KeyRange.all()));
+        assertEquals(50, blobs.by(bySize).deleteRange(KeyRange.all().reversed().atMost(50)));
+        assertEquals(447, blobs.deleteRange(KeyRange.all()));
+    }
+
+    @Test
+    void shouldRefuseToDeleteMoreRowsOfAnIndexThanACommitHolds() {
+        final Index<byte[], Integer> bySize = Index.of("size", KeyCodec.INT, value -> value.length);
+        final TypedTable<String, byte[]> rows = cairn.table("long-keys", KeyCodec.STRING, Codec.BYTES, List.of(bySize));
+        rows.putAll(LongStream.range(0, 200).mapToObj(key -> Map.entry(key + "x".repeat(10_000), new byte[1])).toList());
+        final KeyValueException refusal = assertThrows(KeyValueException.class, () -> rows.by(bySize).deleteRange(KeyRange.all()));
+        assertTrue(refusal.getMessage().contains("atMost"), refusal.getMessage());
+        assertEquals(200, rows.count());
     }
 
     @Test
