@@ -198,7 +198,8 @@ final class IndexProgressTest {
         jobs.put(-1L, "pending");
         jobs.by(byState).scan(firstPending);
         raw.putAll(rows(0, 600, "done"));
-        final List<FutureTask<Long>> lookups = Stream.generate(() -> new FutureTask<>(() -> jobs.by(byState).count(firstPending))).limit(8).toList();
+        final List<FutureTask<Integer>> lookups =
+            Stream.generate(() -> new FutureTask<>(() -> jobs.by(byState).scan(firstPending).size())).limit(8).toList();
         final List<Thread> threads = lookups.stream().map(Thread::new).toList();
         final Set<Thread> indexing = ConcurrentHashMap.newKeySet();
         onFunction = state -> {
@@ -208,7 +209,7 @@ final class IndexProgressTest {
             }
         };
         threads.forEach(Thread::start);
-        for (final FutureTask<Long> lookup : lookups) {
+        for (final FutureTask<Integer> lookup : lookups) {
             assertEquals(1, lookup.get());
         }
         assertEquals(1, indexing.size());
