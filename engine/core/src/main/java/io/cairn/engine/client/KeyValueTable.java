@@ -367,7 +367,10 @@ public interface KeyValueTable {
     /** Asynchronous form of {@link #putIfAbsent(byte[], byte[], Duration)}. */
     CompletableFuture<Boolean> putIfAbsentAsync(byte[] key, byte[] value, Duration timeToLive);
 
-    /** Asynchronous form of {@link #get}. */
+    /**
+     * Asynchronous form of {@link #get}. An embedded single node reads on the caller's thread, and so may read the disk before this returns, unless
+     * the store {@linkplain KeyValueStore#withTimeout has a timeout}.
+     */
     CompletableFuture<byte[]> getAsync(byte[] key);
 
     /** Asynchronous form of {@link #multiGet}. */
