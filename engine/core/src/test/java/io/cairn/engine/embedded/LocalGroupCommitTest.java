@@ -174,7 +174,7 @@ final class LocalGroupCommitTest {
         assertArrayEquals(key(2), batched.join().get(1));
         assertEquals(3, page.join().rows().size());
         assertEquals(3, count.join());
-        assertEquals(before + 8, localReads.sum(), "only the count leaves the pipeline again, once it has followed the writes");
+        assertEquals(before + 7, localReads.sum(), "none of them read the live state; the count pinned a version after the writes");
     }
 
     @ParameterizedTest
