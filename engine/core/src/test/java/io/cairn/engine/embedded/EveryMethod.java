@@ -3,6 +3,7 @@ package io.cairn.engine.embedded;
 import io.cairn.engine.Backup;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.CairnClient;
+import io.cairn.engine.Checkpoint;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.admin.AdminRequest;
@@ -286,6 +287,9 @@ final class EveryMethod {
         }
         if (WriteBatch.class == type) {
             return new WriteBatch().put(new byte[] {'k'}, new byte[1]);
+        }
+        if (Checkpoint.class == type) {
+            return new Checkpoint(Path.of("name"));
         }
         if (BulkLoader.Options.class == type) {
             return BulkLoader.Options.DEFAULT;
