@@ -71,8 +71,7 @@ public final class TableIndex<K, V, I> {
         if (!definition.isUnique()) {
             throw new UnsupportedOperationException(access.describe() + " is not unique; use findAll");
         }
-        final byte[] indexKey = definition.keys().encode(key);
-        return access.get(index.equalTo(key), indexKey);
+        return access.get(definition.keys().encode(key));
     }
 
     /** Returns all rows with a key, from one consistent state. */

@@ -140,6 +140,12 @@ final class IndexCatalog<V> {
         return record;
     }
 
+    /** Returns the record with these bytes, or null unless the functions were last tested under it. */
+    IndexRecord ifSampled(final byte[] stored) {
+        final Sampled last = sampled;
+        return last != null && Arrays.equals(last.stored(), stored) ? last.record() : null;
+    }
+
     /** Makes the next transaction test the functions again, if the table has got its first rows since the last test. */
     void discardEmptySample() {
         final Sampled last = sampled;

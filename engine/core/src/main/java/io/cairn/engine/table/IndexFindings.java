@@ -21,6 +21,7 @@ final class IndexFindings {
     /** The table's setting under which each index was compared with all rows. It stands in for the header on a store that takes no writes. */
     private final Map<Integer, Optional<byte[]>> comparedUnder = new ConcurrentHashMap<>();
     private final Map<Integer, byte[]> sweptUpTo = new ConcurrentHashMap<>();
+    private final Map<String, IndexHead> heads = new ConcurrentHashMap<>();
     private final Map<Integer, CertifyingSweep> certifyingSweeps = new ConcurrentHashMap<>();
     private final NavigableMap<Integer, DueSweep> dueSweeps = new ConcurrentSkipListMap<>();
 
@@ -74,6 +75,11 @@ final class IndexFindings {
     /** Returns the entry after which the {@link IndexSweep} of each index continues. The caller updates the map. */
     Map<Integer, byte[]> sweptUpTo() {
         return sweptUpTo;
+    }
+
+    /** Returns the last head that was found for the name of each index. The caller updates the map. */
+    Map<String, IndexHead> heads() {
+        return heads;
     }
 
     CertifyingSweep certifyingSweep(final Recorded index) {

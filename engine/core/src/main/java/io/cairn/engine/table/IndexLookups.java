@@ -6,9 +6,11 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.TableIndex;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.engine.client.attempt.CurrentAttempt;
 import io.cairn.engine.client.attempt.UncheckedView;
 import io.cairn.engine.client.typed.DecodingList;
 import io.cairn.engine.client.typed.IndexAccess;
+import io.cairn.engine.client.typed.OneVersion;
 import io.cairn.engine.client.typed.PagedIterator;
 import io.cairn.engine.client.typed.PagedIterator.Part;
 import io.cairn.engine.client.typed.SkippingStream;
@@ -16,6 +18,7 @@ import io.cairn.engine.client.typed.TypedRows;
 import io.cairn.engine.table.IndexReader.Match;
 import io.cairn.engine.table.IndexRecord.Recorded;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.key.RangeBounds;
 import org.agrona.collections.MutableBoolean;
 import org.agrona.collections.MutableLong;
 import org.agrona.collections.MutableReference;
@@ -30,7 +33,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Implements {@link TableIndex}: gives each lookup its transaction and its {@link IndexReader}, and catches up first if rows have notes. */
+/**
+ * Implements {@link TableIndex}: tries a {@link VersionLookup}, and otherwise an {@link IndexReader} in a transaction, after a catch-up if rows have
+ * notes.
+ */
 final class IndexLookups<K, V> implements IndexAccess<K, V> {
     private static final long DELETED_BYTES_MAX = 16 << 20;
 
@@ -60,8 +66,12 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
     }
 
     @Override
-    public Map.Entry<K, V> get(final KeyRange range, final byte[] indexKey) {
-        final Match<K, V> match = read(range, reader -> reader.get(indexKey));
+    public Map.Entry<K, V> get(final byte[] indexKey) {
+        final List<Map.Entry<K, V>> local = readLocally(lookup -> lookup.get(indexKey));
+        if (local != null) {
+            return local.isEmpty() ? null : local.get(0);
+        }
+        final Match<K, V> match = read(KeyRange.between(indexKey, RangeBounds.successor(indexKey)), reader -> reader.get(indexKey));
         return match == null ? null : decode(match);
     }
 
@@ -79,17 +89,27 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
 
     @Override
     public Part<Map.Entry<K, V>> page(final KeyRange range, final byte[] after, final int limit) {
-        final Part<Match<K, V>> page = read(range, reader -> reader.fullPage(after, limit));
+        final Part<Match<K, V>> page = matches(range, after, limit);
         return new Part<>(entries(page.elements()), page.lastKey());
+    }
+
+    private Part<Match<K, V>> matches(final KeyRange range, final byte[] after, final int limit) {
+        final Part<Match<K, V>> local = readLocally(lookup -> lookup.page(range, after, limit, Transactions.PAGE_BYTES));
+        return local != null ? local : read(range, reader -> reader.fullPage(after, limit));
     }
 
     @Override
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
-        return entries(read(range, reader -> reader.all().toList()));
+        final Part<Match<K, V>> local = readLocally(lookup -> lookup.page(range, new byte[0], range.rowsMax(), Long.MAX_VALUE));
+        return entries(local != null ? local.elements() : read(range, reader -> reader.all().toList()));
     }
 
     @Override
     public long count(final KeyRange range) {
+        final Long local = readLocally(lookup -> lookup.isCertified() ? (Long)lookup.exactEntries().count(range) : null);
+        if (local != null) {
+            return local;
+        }
         final MutableReference<Recorded> uncertified = new MutableReference<>();
         final long count = read(range, reader -> {
             final ExactEntries exact = transaction == null ? reader.exactEntries() : null;
@@ -109,6 +129,11 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
 
     /** Returns the position after some rows of a range, in one state, or null if it has fewer. The range's limit does not count. */
     private byte[] skip(final KeyRange range, final long rowCount) {
+        final List<byte[]> local =
+            readLocally(lookup -> lookup.isCertified() ? Collections.singletonList(lookup.exactEntries().positionAfter(range, rowCount)) : null);
+        if (local != null) {
+            return local.get(0);
+        }
         final MutableReference<Recorded> uncertified = new MutableReference<>();
         final MutableLong readCount = new MutableLong();
         final byte[] position = read(range, reader -> {
@@ -189,7 +214,7 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
 
         Part<byte[]> next(final KeyRange part) {
             final int limit = Math.min(rowsMax, part.limit());
-            final Part<Match<K, V>> page = read(rest, reader -> reader.fullPage(new byte[0], limit));
+            final Part<Match<K, V>> page = matches(rest, new byte[0], limit);
             final List<byte[]> keys = page.elements().stream()
                 .map(match -> ByteBuffer.wrap(match.row().indexKeys().get(name))).distinct().map(ByteBuffer::array).toList();
             if (page.lastKey() != null) {
@@ -233,6 +258,18 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
     @Override
     public TableIndex.Check check() {
         return maintenance.check();
+    }
+
+    /** Returns null if the lookup needs a transaction. Within the body of another, that is refused, because this read would be unchecked. */
+    private <T> T readLocally(final Function<VersionLookup<K, V>, T> lookup) {
+        if (transaction != null || CurrentAttempt.get() != null || !(table.raw() instanceof OneVersion.Source source)) {
+            return null;
+        }
+        catalog.discardEmptySample();
+        return source.tryReadLocalVersion(version -> {
+            final VersionLookup<K, V> opened = VersionLookup.open(table, catalog, name, version);
+            return opened == null ? null : lookup.apply(opened);
+        });
     }
 
     /** Runs a lookup, after a catch-up if there are notes. The result is exact either way. */

@@ -20,8 +20,7 @@ public interface IndexAccess<K, V> {
 
     IndexAccess<K, V> in(Transaction transaction);
 
-    /** @param range that of the key. */
-    Map.Entry<K, V> get(KeyRange range, byte[] indexKey);
+    Map.Entry<K, V> get(byte[] indexKey);
 
     List<Map.Entry<K, V>> scan(KeyRange range);
 
