@@ -183,8 +183,10 @@ final class IndexedTransaction<V> implements Transaction {
         final V value = catalog.rows().decodeValue(key, stored);
         final Map<String, byte[]> newEntries = entryKeys(indexes, key, value);
         final List<Runnable> changes = new ArrayList<>();
+        boolean isExact = before == null || isKnown || oldValue != null;
         for (final Recorded index : indexes) {
             if (!newEntries.containsKey(index.name())) {
+                isExact = false;
                 changes.add(() -> state.note(index, key));
                 continue;
             }
@@ -205,12 +207,16 @@ final class IndexedTransaction<V> implements Transaction {
                 changes.add(holder == null ? () -> state.putEntry(entry, key) : deferDuplicate(index, holder, key.clone()));
             }
             if (catalog.findings().isInDoubt(index)) {
+                isExact = false;
                 changes.add(() -> state.note(index, key));
             }
         }
         writeRow.run();
         changes.forEach(Runnable::run);
         state.rawKeys().remove(key);
+        if (isExact) {
+            ExactWrites.onWrite(state);
+        }
         final boolean mayReuseObject = oldValue == null || oldValue == value;
         if (mayReuseObject && catalog.declaresUnique()) {
             // The check for uniqueness may have decoded other rows.

@@ -294,6 +294,11 @@ final class TransactionTable implements Transaction, AttemptTable {
     }
 
     @Override
+    public long writeCallCount() {
+        return writes.callCount();
+    }
+
+    @Override
     public Predicate<byte[]> writtenSoFar() {
         return writes.writtenSoFar();
     }

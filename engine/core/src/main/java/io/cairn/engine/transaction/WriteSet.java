@@ -27,6 +27,7 @@ final class WriteSet {
     private NavigableSet<byte[]> putKeys;
     private Set<byte[]> unindexedKeys;
     private DeletedRanges deleted;
+    private long callCount;
 
     /** A put has a time to live, the expiry of its row, or neither. A delete has an absent row. */
     static final class Write {
@@ -54,6 +55,7 @@ final class WriteSet {
     }
 
     void add(final byte[] key, final KeptRow row, final long ttlMs) {
+        callCount++;
         final Write write = new Write(row, ttlMs);
         final Write before = writes.put(key, write);
         write.order = before == null ? writes.size() - 1 : before.order;
@@ -70,6 +72,7 @@ final class WriteSet {
     }
 
     void deleteRange(final KeyBounds bounds) {
+        callCount++;
         keysIn(bounds).forEach(key -> add(key, KeptRow.ABSENT, 0));
         deleteStoredRows(bounds);
     }
@@ -148,6 +151,10 @@ final class WriteSet {
             unindexedKeys = newSetOfPuts();
         }
         return unindexedKeys;
+    }
+
+    long callCount() {
+        return callCount;
     }
 
     Predicate<byte[]> writtenSoFar() {

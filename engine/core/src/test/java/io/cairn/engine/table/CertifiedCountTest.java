@@ -64,7 +64,7 @@ final class CertifiedCountTest {
     private enum Bypass {
         PUT, PUT_IF_EQUAL, DELETE, DELETE_RANGE, DELETE_FIRST, BATCH_DELETE, BATCH_DELETE_RANGE, IMPORT, PUT_WITHOUT_FUNCTION,
         DELETE_WITHOUT_FUNCTION, PUT_WITH_OTHER_FUNCTION, PUT_THAT_CANNOT_DECODE, RAW_DELETE_BESIDE_TYPED_PUT, RAW_DELETE_BEFORE_TYPED_PUT,
-        RAW_PUT_BEFORE_TYPED_PUT
+        RAW_PUT_BEFORE_TYPED_PUT, RAW_DELETE_RANGE_BESIDE_TYPED_PUT
     }
 
     @AfterEach
@@ -157,6 +157,10 @@ final class CertifiedCountTest {
                 users.in(transaction).put(4L, model.get(4L));
                 transaction.table(raw).delete(key);
             });
+            case RAW_DELETE_RANGE_BESIDE_TYPED_PUT -> () -> store.runTransaction(transaction -> {
+                users.in(transaction).put(4L, model.get(4L));
+                transaction.table(raw).deleteRange(key, LONG.encode(4L));
+            });
             case RAW_DELETE_BEFORE_TYPED_PUT -> () -> store.runTransaction(transaction -> {
                 transaction.table(raw).delete(key);
                 users.in(transaction).put(3L, moved);
@@ -192,6 +196,27 @@ final class CertifiedCountTest {
         model.subMap(1_000L, 3_000L).clear();
         assertCountsAndSkips(1_500, 3_000);
         countUntilCertified();
+    }
+
+    @Test
+    void shouldStayCertifiedOverTypedWrites() {
+        load(Cairn.temporary(), 40);
+        countUntilCertified();
+        users.put(3L, new User("e", 5));
+        users.put(4L, new User("e", -1));
+        users.put(0L, new User("e", 1), Duration.ofDays(1));
+        users.delete(5L);
+        users.deleteRange(LONG.between(10L, 20L));
+        users.by(byAge).deleteRange(byAge.equalTo(6));
+        store.runTransaction(transaction -> {
+            users.in(transaction).put(50L, new User("e", 2));
+            users.in(transaction).put(50L, new User("e", 3));
+            transaction.delete(new byte[1]);
+        });
+        model.clear();
+        users.scan(KeyRange.all()).forEach(row -> model.put(row.getKey(), row.getValue()));
+        assertFalse(countReadsRows());
+        assertCountsAndSkips(1, 5, 50);
     }
 
     @Test

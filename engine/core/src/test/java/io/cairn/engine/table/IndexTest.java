@@ -169,7 +169,7 @@ final class IndexTest {
         model.subMap(10L, 1_110L).clear();
         IndexModel.assertMatches(model, users);
         assertEquals(400, users.deleteRange(KeyRange.all().reversed()));
-        assertEquals(ROWS_WITHOUT_ENTRIES, cairn.table(KeyValueStore.INDEXES_TABLE).count());
+        assertEquals(ROWS_WITHOUT_ENTRIES + CERTIFICATE_ROWS, cairn.table(KeyValueStore.INDEXES_TABLE).count());
     }
 
     @Test

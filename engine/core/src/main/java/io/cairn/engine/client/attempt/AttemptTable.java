@@ -41,6 +41,9 @@ public interface AttemptTable {
     /** Returns the number of keys that the attempt has set or deleted in all tables. */
     int totalWriteCount();
 
+    /** Returns how often the attempt has set or deleted a key or a range of this table. Writing a key again counts again. */
+    long writeCallCount();
+
     /** Returns a test for the keys that the attempt has set or deleted in this table until now. Later writes do not change it. */
     Predicate<byte[]> writtenSoFar();
 
