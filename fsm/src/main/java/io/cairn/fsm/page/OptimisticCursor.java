@@ -3,6 +3,8 @@ package io.cairn.fsm.page;
 import org.agrona.BitUtil;
 import org.agrona.UnsafeApi;
 
+import java.util.Arrays;
+
 import static io.cairn.fsm.page.OptimisticTree.ABSENT;
 import static io.cairn.fsm.page.OptimisticTree.CONFLICT;
 import static io.cairn.fsm.page.OptimisticTree.SEARCH_CONFLICT;
@@ -13,12 +15,15 @@ import static io.cairn.fsm.page.OptimisticTree.SEARCH_CONFLICT;
  * @hidden
  */
 public final class OptimisticCursor {
+    /** The arrays grow for a higher tree. Each read creates a cursor, so they start small. */
+    private static final int USUAL_DEPTH_MAX = 4;
+
     private final OptimisticTree tree;
     private final long version;
     private final int step;
-    private final int[] pageIds = new int[TreePath.DEPTH_MAX];
-    private final short[] indexes = new short[TreePath.DEPTH_MAX];
-    private final short[] counts = new short[TreePath.DEPTH_MAX];
+    private int[] pageIds = new int[USUAL_DEPTH_MAX];
+    private short[] indexes = new short[USUAL_DEPTH_MAX];
+    private short[] counts = new short[USUAL_DEPTH_MAX];
     private int depth;
     private boolean hasEnteredLeaf;
 
@@ -83,7 +88,12 @@ public final class OptimisticCursor {
         while (pageId >= 0) {
             final long page = tree.memory.address(pageId);
             final int count = BoundedSearch.count(page, tree.pageSize);
-            pageIds[++depth] = pageId;
+            if (++depth == pageIds.length) {
+                pageIds = Arrays.copyOf(pageIds, TreePath.DEPTH_MAX);
+                indexes = Arrays.copyOf(indexes, TreePath.DEPTH_MAX);
+                counts = Arrays.copyOf(counts, TreePath.DEPTH_MAX);
+            }
+            pageIds[depth] = pageId;
             counts[depth] = (short)count;
             if (SlottedPage.isLeaf(page)) {
                 return enterLeaf(page, count, key);
