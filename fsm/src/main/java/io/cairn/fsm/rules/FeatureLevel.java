@@ -31,7 +31,7 @@ public final class FeatureLevel {
     /**
      * From this feature level on, a new table's id derives from its name, and a put that a unique index cannot check is refused. A session's name
      * never uses a sequence number for two commands, and a leader that is behind postpones the deadlines of leases and sessions. A batch may
-     * check values and ranges by their digests.
+     * check values and ranges by their digests, and a write that may outdate an index entry deletes its table's certificate.
      */
     public static final int CHECKED_WRITES = 8;
 

@@ -254,8 +254,8 @@ final class IndexBuildModelTest {
             assertEquals(0, check.missing(), index.name());
             final IndexCatalog<User> catalog = catalog(store);
             final boolean isCertified = IndexCertificate.lists(new IndexCertificate(catalog).read(), catalog.read().find(index.name()));
-            final boolean mayHaveOutdated = !isCertified && (hasRawWriters || mayBeUnswept);
-            assertTrue(check.stale() == 0 || mayHaveOutdated, index.name() + " has outdated entries");
+            assertTrue(isCertified || hasRawWriters || mayBeUnswept, index.name() + " is not certified");
+            assertTrue(check.stale() == 0 || !isCertified, index.name() + " has outdated entries");
         }
         final List<String> emails = rows().stream().map(row -> row.getValue().email()).filter(Objects::nonNull).toList();
         assertEquals(Set.copyOf(emails).size(), emails.size(), emails::toString);

@@ -13,7 +13,7 @@ public interface OneVersion {
         /**
          * Runs a task on a version that is at least as recent as a read that begins now.
          *
-         * @return null if the task does, if the store is remote, or if the version fails. Other reads then give the reason.
+         * @return null if the task does, if the store is remote or has a timeout, or if the version fails. Other reads then give the reason.
          */
         <T> T tryReadLocalVersion(Function<OneVersion, T> task);
     }
