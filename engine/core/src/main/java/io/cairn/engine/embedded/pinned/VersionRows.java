@@ -16,6 +16,7 @@ import io.cairn.fsm.key.RangeBounds;
 import java.lang.ref.Reference;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.function.Function;
 
 /**
  * Iterates over a range in one pinned version of the state. A version that it owns is released at the last row, unless {@link #seek} has been called.
@@ -62,9 +63,11 @@ public final class VersionRows implements RowIterator {
                 version.close();
                 return new VersionRows(version, range, new PagedRows(part -> within(first, part), range, Integer.MAX_VALUE, null), false);
             }
-            final RowSource local = first == null ? ViewRows.open(version, tableId, range) : null;
-            return new VersionRows(version, range, local != null ? local : new PagedRows(
-                part -> pageOf(version.query(RangeQueries.scan(tableId, part))), range, PagedRows.firstPageRows(range), first), true);
+            final Function<KeyRange, Page> pages = part -> pageOf(version.query(RangeQueries.scan(tableId, part)));
+            final int firstRows = PagedRows.firstPageRows(range);
+            final RowSource source =
+                first == null ? ViewRows.open(version, tableId, range, pages, firstRows) : new PagedRows(pages, range, firstRows, first);
+            return new VersionRows(version, range, source, true);
         } catch (final Throwable ex) {
             version.close();
             throw ex;
@@ -73,8 +76,7 @@ public final class VersionRows implements RowIterator {
 
     /** Returns an iterator that borrows a version. It can seek even after its last row, and starts with a small page, as a join needs. */
     public static RowIterator borrowing(final PinnedReads reads, final int tableId, final KeyRange range) {
-        final RowSource local = ViewRows.open(reads.version(), tableId, range);
-        return borrowing(reads, range, local != null ? local : new PagedRows(part -> reads.page(tableId, part), range, PagedRows.SEEK_ROWS, null));
+        return borrowing(reads, range, ViewRows.open(reads.version(), tableId, range, part -> reads.page(tableId, part), PagedRows.SEEK_ROWS));
     }
 
     /** Returns an iterator that borrows a version, and whose rows have empty values. */
