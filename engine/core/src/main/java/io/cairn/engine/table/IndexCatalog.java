@@ -227,10 +227,21 @@ final class IndexCatalog<V> {
         }
     }
 
-    /** Returns the keys of a value, which may be null, by the names of the declared indexes. A key is null if the value cannot be indexed. */
+    /**
+     * Returns the keys of a value by the names of the declared indexes. A key is null if the index leaves the value out. A name is missing if its
+     * function throws or the value is null, because a newer program may have given that row an entry.
+     */
     Map<String, byte[]> indexKeysIfAny(final V value) {
         final Map<String, byte[]> keys = new HashMap<>();
-        declared.keySet().forEach(name -> keys.put(name, indexKeyIfAny(name, value)));
+        if (value != null) {
+            declared.forEach((name, index) -> {
+                try {
+                    keys.put(name, index.keyOf(value));
+                } catch (final RuntimeException unknown) {
+                    // The row can still be replaced or deleted.
+                }
+            });
+        }
         return keys;
     }
 

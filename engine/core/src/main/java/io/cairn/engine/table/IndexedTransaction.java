@@ -183,13 +183,14 @@ final class IndexedTransaction<V> implements Transaction {
         final V value = catalog.rows().decodeValue(key, stored);
         final Map<String, byte[]> newEntries = entryKeys(indexes, key, value);
         final List<Runnable> changes = new ArrayList<>();
-        boolean isExact = before == null || isKnown || oldValue != null;
+        boolean isExact = true;
         for (final Recorded index : indexes) {
             if (!newEntries.containsKey(index.name())) {
                 isExact = false;
                 changes.add(() -> state.note(index, key));
                 continue;
             }
+            isExact &= before == null || oldKeys.containsKey(index.name());
             final byte[] entry = newEntries.get(index.name());
             final byte[] old = catalog.entryKeyIfItFits(index, key, oldKeys.get(index.name()));
             if (old != null && index.isUnique()) {

@@ -64,7 +64,7 @@ final class CertifiedCountTest {
     private enum Bypass {
         PUT, PUT_IF_EQUAL, DELETE, DELETE_RANGE, DELETE_FIRST, BATCH_DELETE, BATCH_DELETE_RANGE, IMPORT, PUT_WITHOUT_FUNCTION,
         DELETE_WITHOUT_FUNCTION, PUT_WITH_OTHER_FUNCTION, PUT_THAT_CANNOT_DECODE, RAW_DELETE_BESIDE_TYPED_PUT, RAW_DELETE_BEFORE_TYPED_PUT,
-        RAW_PUT_BEFORE_TYPED_PUT, RAW_DELETE_RANGE_BESIDE_TYPED_PUT
+        RAW_PUT_BEFORE_TYPED_PUT, RAW_DELETE_RANGE_BESIDE_TYPED_PUT, PUT_WHOSE_FUNCTION_THROWS, DELETE_WHOSE_FUNCTION_THROWS
     }
 
     @AfterEach
@@ -153,6 +153,8 @@ final class CertifiedCountTest {
             case PUT_WITH_OTHER_FUNCTION ->
                 () -> store.table("users", LONG, USERS, List.of(Index.<User, Integer>of("age", KeyCodec.INT, user -> -user.age()))).put(3L, moved);
             case PUT_THAT_CANNOT_DECODE -> () -> store.table("users", LONG, codecThatFailsFor(model.get(3L)), List.of(byAge)).put(3L, moved);
+            case PUT_WHOSE_FUNCTION_THROWS -> () -> openWithFunctionThatFailsFor(3L).put(3L, moved);
+            case DELETE_WHOSE_FUNCTION_THROWS -> () -> openWithFunctionThatFailsFor(3L).delete(3L);
             case RAW_DELETE_BESIDE_TYPED_PUT -> () -> store.runTransaction(transaction -> {
                 users.in(transaction).put(4L, model.get(4L));
                 transaction.table(raw).delete(key);
@@ -173,6 +175,20 @@ final class CertifiedCountTest {
         write.run();
         model.compute(3L, (same, old) -> users.get(3L));
         assertNotEquals(new User("e", 2), model.get(3L));
+    }
+
+    /** The row gets its newer form after the open, whose sample would otherwise meet it. */
+    private TypedTable<Long, User> openWithFunctionThatFailsFor(final long key) {
+        final User newer = new User("newer", model.get(key).age());
+        final TypedTable<Long, User> older = store.table("users", LONG, USERS, List.of(Index.<User, Integer>of("age", KeyCodec.INT, user -> {
+            if (user.equals(newer)) {
+                throw new IllegalArgumentException("a newer form");
+            }
+            return user.age() < 0 ? null : user.age();
+        })));
+        older.put(key, model.get(key));
+        users.put(key, newer);
+        return older;
     }
 
     private static Codec<User> codecThatFailsFor(final User unknown) {
