@@ -126,7 +126,8 @@ public final class ApplyStatus {
             case BATCH_TOO_LARGE -> "a batch has at most wal.record.max bytes, and counts at most " + Limits.BATCH_COUNTED_KEYS_MAX +
                 " keys; a cluster allows " + Limits.CLUSTER_BATCH_ROWS_MAX + " operations and conditions together (until all members are upgraded, " +
                 Limits.BATCH_OPERATIONS_MAX + " of each); a cluster or an increment allows " + Limits.BATCH_RANGES_MAX + " range deletes; " +
-                "the pages that it changes must fit the node's memory; split it";
+                "its checked reads may cover " + (Limits.BATCH_DIGESTED_BYTES_MAX >> 20) + " MiB, or " +
+                (Limits.CLUSTER_BATCH_DIGESTED_BYTES_MAX >> 20) + " MiB in a cluster; the pages that it changes must fit the node's memory; split it";
             case STATE_FULL -> "the state has no room; delete keys, or raise state.memory.max and open again " +
                 "(each GiB of state also needs 16 MiB of -Xmx)";
             case REPLY_TOO_LONG -> "the answer does not fit into the reply; ask for less";

@@ -89,7 +89,10 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
 
     @Override
     public Part<Map.Entry<K, V>> page(final KeyRange range, final byte[] after, final int limit) {
-        final Part<Match<K, V>> page = matches(range, after, limit);
+        return decode(matches(range, after, limit));
+    }
+
+    private Part<Map.Entry<K, V>> decode(final Part<Match<K, V>> page) {
         return new Part<>(entries(page.elements()), page.lastKey());
     }
 
@@ -127,23 +130,29 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
         }
     }
 
-    /** Returns the position after some rows of a range, in one state, or null if it has fewer. The range's limit does not count. */
-    private byte[] skip(final KeyRange range, final long rowCount) {
-        final List<byte[]> local =
-            readLocally(lookup -> lookup.isCertified() ? Collections.singletonList(lookup.exactEntries().positionAfter(range, rowCount)) : null);
+    /** Returns the page after some rows of a range. It skips and reads in one state, or a row that moved meanwhile could come back. */
+    private Part<Match<K, V>> matchesAfter(final KeyRange range, final long rowCount, final int limit) {
+        final Part<Match<K, V>> local = readLocally(lookup -> !lookup.isCertified() ? null :
+            pageAfter(lookup.exactEntries().positionAfter(range, rowCount), after -> lookup.page(range, after, limit, Transactions.PAGE_BYTES)));
         if (local != null) {
-            return local.get(0);
+            return local;
         }
         final MutableReference<Recorded> uncertified = new MutableReference<>();
         final MutableLong readCount = new MutableLong();
-        final byte[] position = read(range, reader -> {
+        final Part<Match<K, V>> page = read(range, reader -> {
             final ExactEntries exact = reader.exactEntries();
             uncertified.set(exact == null ? reader.index() : null);
             readCount.set(0);
-            return exact == null ? reader.skip(rowCount, readCount) : exact.positionAfter(range, rowCount);
+            final byte[] position = exact == null ? reader.skip(rowCount, readCount) : exact.positionAfter(range, rowCount);
+            return pageAfter(position, after -> reader.fullPage(after, limit));
         });
         onRowsCounted(uncertified.get(), readCount.get());
-        return position;
+        return page;
+    }
+
+    /** @param position null if the range has fewer rows than were skipped. */
+    private Part<Match<K, V>> pageAfter(final byte[] position, final Function<byte[], Part<Match<K, V>>> pages) {
+        return position == null ? new Part<>(List.of(), null) : pages.apply(position);
     }
 
     @Override
@@ -193,8 +202,8 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
             return Stream.empty();
         }
         return new PagedIterator<Map.Entry<K, V>>(IndexReader.paging(isLimited ? range.withLimit((int)(range.limit() - skipped)) : range), part -> {
-            final byte[] after = skipped > 0 && part.after().length == 0 ? skip(range, skipped) : part.after();
-            return after == null ? new Part<>(List.of(), null) : page(range, after, part.limit());
+            final boolean skips = skipped > 0 && part.after().length == 0;
+            return decode(skips ? matchesAfter(range, skipped, part.limit()) : matches(range, part.after(), part.limit()));
         }).stream();
     }
 

@@ -6,7 +6,6 @@ import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.fsm.ApplyStatus;
-import io.cairn.fsm.Limits;
 
 import java.util.List;
 import java.util.function.Function;
@@ -19,7 +18,7 @@ import java.util.function.Function;
  * <ol>
  * <li>Values and ranges are checked by their digests.</li>
  * <li>A store below the feature level of digests gets a condition with the value of each row, and one with the count of each range.</li>
- * <li>If it has too many writes, runs of deleted rows become {@link MergedDeletes}.</li>
+ * <li>If it is too large, runs of deleted rows become {@link MergedDeletes}.</li>
  * </ol>
  */
 final class AttemptBatch {
@@ -63,8 +62,7 @@ final class AttemptBatch {
         try {
             return sendInSupportedForm();
         } catch (final KeyValueException ex) {
-            final int writeCount = attempt.writeCount();
-            if (!isCommit || !isOversized(ex) || writeCount <= Limits.BATCH_OPERATIONS_MAX) {
+            if (!isCommit || !isOversized(ex)) {
                 throw ex;
             }
             final MergedDeletes merged = new MergedDeletes();
