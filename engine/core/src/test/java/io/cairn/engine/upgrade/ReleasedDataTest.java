@@ -138,6 +138,8 @@ final class ReleasedDataTest {
                 for (int id = 0; id < ReleaseFixture.MEMBERS; id++) {
                     cluster.launch(id);
                 }
+                final StorageEngine leader = cluster.member(cluster.leader());
+                cluster.driveUntil("the log is replayed", () -> leader.appliedIndex() >= leader.committedIndex());
                 cluster.awaitEqualStates();
                 assertEquals(digest, cluster.member(0).digest(false).value());
                 cluster.put(10);
