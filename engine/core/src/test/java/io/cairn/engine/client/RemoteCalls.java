@@ -60,8 +60,8 @@ final class RemoteCalls implements AutoCloseable {
             deleteRange scan scanKeys stream streamKeys asMap indexNames dropIndex invalidateIndexes iterate forEach forEachWithPosition""",
             "raw keys values by in watch"),
         new Api(TableIndex.class, "get findAll scan count page deleteRange stream distinctKeys isComplete build rebuild check", "in"),
-        new Api(OpenTransaction.class, "get getRow multiGet scan count iterate putKeepingExpiry putWithExpiryOf increment commit",
-            "table unchecked put putLeased requireLease delete commitIndex"),
+        new Api(OpenTransaction.class, "get getRow multiGet scan count iterate putKeepingExpiry putWithExpiryOf increment commit getInto",
+            "table unchecked put putLeased requireLease delete deleteKey deleteRange commitIndex"),
         new Api(RowIterator.class, "seek forEachRemaining", "hasNext next remove index position"),
         new Api(BulkLoader.class, "put putUntil finish", "progress abort"),
         new Api(AsyncKeyValue.class, """
