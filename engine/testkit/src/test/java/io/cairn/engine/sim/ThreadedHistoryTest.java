@@ -77,7 +77,8 @@ final class ThreadedHistoryTest {
     /** Batches that change the shape begin with a range delete, so they are long entries. */
     @Test
     void shouldCatchAReadOfAFrozenStateAfterItsEntryIsPublished() throws Exception {
-        assertCaught(new Defect("read-a-stale-frozen-state", "fsm:io/cairn/fsm/ReadViews.java", " && shared.isFrozen()", "", 1), true);
+        assertCaught(new Defect("read-a-stale-frozen-state", "fsm:io/cairn/fsm/ReadViews.java", "tables.forgetNewest();",
+            "live.versions.beginFrozen();", 1), true);
     }
 
     private void assertCaught(final Defect defect) throws Exception {
