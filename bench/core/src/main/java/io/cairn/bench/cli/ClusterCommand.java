@@ -47,7 +47,8 @@ import java.util.stream.IntStream;
     description = {
         "Round-trip latency (one in flight, and at a fixed rate timed from the intended send time) and throughput (many in flight) of a cluster, "
             + "through its client, beside the raw Aeron round trip of the same transport in the same run.",
-        "By default three members in this process over shared memory, driven by the generator's own thread: no thread waits for another."
+        "By default three members in this process over UDP, driven by the generator's own thread: no thread waits for another. "
+            + "--processes runs each member as 'cairn node' does."
     })
 final class ClusterCommand extends DirectoryCommand {
     private static final int MESSAGE_BYTES = 64;

@@ -49,8 +49,9 @@ final class ClusterOptions {
         description = "Members of the cluster, 1 to " + MEMBERS_MAX + " (default: ${DEFAULT-VALUE}).")
     long members;
 
-    @Option(names = "--transport", paramLabel = "NAME", defaultValue = "ipc",
-        description = "Transport between members and to the client: ipc, or udp on the loopback (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--transport", paramLabel = "NAME", defaultValue = "udp",
+        description = "Transport between members and to the client: udp on the loopback, or ipc, which is shared memory within one "
+            + "process (default: ${DEFAULT-VALUE}).")
     Transport transport;
 
     @Option(names = "--processes", description = "Members run in processes of their own, with the threads of their profile, over UDP.")

@@ -241,12 +241,13 @@ final class EmbeddedRunTest {
 
     @Tag("soak")
     @ParameterizedTest
-    @CsvSource({"ipc,3,1", "udp,3,2", "ipc,1,1"})
+    @CsvSource({"ipc,3,1", "udp,3,1", "udp,3,2", "ipc,1,1"})
     void shouldMeasureAClusterBesideAeron(final String transport, final int members, final int threads) throws IOException {
         final Document document = run("cluster --profile small --keys 200 --rate 1000 --in-flight 50 --duration 50ms --warm-up 20ms --runs 1 "
-            + "--set cluster.election.timeout.min=3s --set cluster.election.timeout.max=4s --transport " + transport + " --members " + members
-            + " --threads " + threads);
+            + "--set cluster.election.timeout.min=3s --set cluster.election.timeout.max=4s --members " + members + " --threads " + threads
+            + ("udp".equals(transport) ? "" : " --transport " + transport));
 
+        assertEquals(transport, document.configuration().get("transport"));
         assertEquals("os", document.durability());
         assertEquals(6, document.results().size());
         document.results().forEach(EmbeddedRunTest::assertSound);
