@@ -131,7 +131,8 @@ final class CapacityCommandTest {
             text::toString);
         assertTrue(text.toString().contains("gets/s, part 12 of 12: "), text::toString);
         // A busy machine may give the reader no time within a part of 10 ms.
-        for (final String figure : List.of("p90 of the first 2 s, us", "p90 of the next 2 s, us", "gets/s, part \\d+ of 12")) {
+        for (final String figure : List.of("p90 of the first 2 s, us", "p99 of the first 2 s, us", "p90 of the next 2 s, us",
+            "gets/s, part \\d+ of 12")) {
             assertTrue(text.toString().matches("(?s).*" + figure + ": [1-9].*"), text::toString);
         }
     }

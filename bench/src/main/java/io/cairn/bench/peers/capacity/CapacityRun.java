@@ -213,7 +213,9 @@ public final class CapacityRun {
             recordMetric("start, first get with a cold page cache, ms", sendRequest(store, "open synced") / NS_PER_MS);
             for (final String phase : List.of("first", "next")) {
                 sendRequest(store, "paced " + START_CALLS_PER_SECOND + " " + START_THREADS + " " + START_PHASE_NS);
-                recordPercentile("start, p90 of the " + phase + " 2 s, us", "p90", store);
+                for (final String percentile : List.of("p90", "p99")) {
+                    recordPercentile("start, " + percentile + " of the " + phase + " 2 s, us", percentile, store);
+                }
             }
         }
     }

@@ -41,7 +41,7 @@ import java.util.stream.Stream;
             + "row), loaded in batches of 200.",
         "Rows: open (launch to first get, after a clean close and after SIGKILL), restart (the same after SIGKILL at the end of a load), "
             + "archived (opening with a class archive, which every product gets), "
-            + "start (latency of the first seconds after a clean start with a cold page cache, at 4,000 calls/s, half of them fsynced puts), "
+            + "start (p90 and p99 of the first seconds after a clean start with a cold page cache, at 4,000 calls/s, half of them fsynced puts), "
             + "after-load (gets of one thread in twelve parts of the two minutes after a load under a memory limit), "
             + "compacted (disk of a new store, and after a load and a compaction), space (peak disk and memory during overwrites, and after "
             + "deleting 90 %%), steady (bytes written, peak disk and latency of overwrites at a fixed rate), speed (open, gets and sustained puts), "
