@@ -144,10 +144,13 @@ final class PeersCommandTest {
         final Document document = measure("peers --threads 3 --distribution zipfian --threading shared --keys 1200 --duration 20ms --runs 1");
 
         assertEquals(Map.of(), document.extraFields().get("passedOver"));
-        assertEquals(3 * 11, document.results().size());
-        assertEquals(2 * 13, ((List<?>) document.extraFields().get("comparisons")).size());
+        assertEquals(3 * 14, document.results().size());
+        assertEquals(2 * 16, ((List<?>) document.extraFields().get("comparisons")).size());
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +put, 3 threads with fsync +rocksdb .* durability group .*")));
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +put, 3 threads without fsync +lmdb .* durability os .*")));
+        for (final String series : List.of("put and iterator of 10", "transaction of 2")) {
+            assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +" + series + ", 3 threads without fsync +rocksdb .*")), series);
+        }
     }
 
     @Tag("soak")

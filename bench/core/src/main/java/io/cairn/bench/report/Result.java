@@ -51,7 +51,7 @@ public record Result(
 
     /** The fields of {@link #extraFields} that count something, and so add up over runs. */
     private static final Set<String> COUNTS = Set.of("unsent", "backPressured", "missed", "refused", "snapshots", "flushes", "compactions");
-    private static final Pattern READS = Pattern.compile("(get|multiget|query|scan|read|restart)\\b.*");
+    private static final Pattern READS = Pattern.compile("(get|multiget|query|scan|count|read|restart)\\b.*");
 
     /**
      * Combines the runs of one series. Latencies come from the merged histograms, and the rate is that of all runs together. Of the numbers in

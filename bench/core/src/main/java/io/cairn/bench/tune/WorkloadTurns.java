@@ -54,7 +54,8 @@ public final class WorkloadTurns implements TuneRun.Turns {
         final EffectiveConfiguration configuration, final Workload workload, final TunePlan plan, final int cores) {
         final Mix mix = workload.mix();
         final long putRate = Math.round(plan.rate()
-            * (mix.share(Mix.Operation.PUT) + mix.share(Mix.Operation.PUTASYNC) + mix.share(Mix.Operation.TRANSACTION)
+            * (mix.share(Mix.Operation.PUT) + mix.share(Mix.Operation.PUTASYNC) + mix.share(Mix.Operation.ITERATE)
+                + mix.share(Mix.Operation.TRANSACTION) * workload.transactionKeys()
                 + mix.share(Mix.Operation.BATCH) * workload.batchPuts()));
         final TunePlan puts = new TunePlan(
             putRate, plan.runs(), plan.durationNs(), plan.warmUpNs(), plan.compileNs(), plan.keys(), plan.valueBytes());

@@ -4,10 +4,12 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -50,14 +52,20 @@ public record CairnCalls(KeyValueStore store, KeyValueTable table) implements Sh
     }
 
     @Override
-    public byte[] replace(final byte[] key, final byte[] value, final Duration timeToLive) {
+    public List<byte[]> replace(final List<Row> rows, final Duration timeToLive) {
         return store.transaction(all -> {
             final Transaction own = all.table(table);
-            final byte[] old = own.get(key);
-            if (old != null && timeToLive == null) {
-                own.put(key, value);
-            } else if (old != null) {
-                own.put(key, value, timeToLive);
+            final List<byte[]> old = new ArrayList<>(rows.size());
+            for (final Row row : rows) {
+                old.add(own.get(row.key()));
+            }
+            for (int i = 0; i < rows.size(); i++) {
+                final Row row = rows.get(i);
+                if (old.get(i) != null && timeToLive == null) {
+                    own.put(row.key(), row.value());
+                } else if (old.get(i) != null) {
+                    own.put(row.key(), row.value(), timeToLive);
+                }
             }
             return old;
         });
@@ -100,5 +108,21 @@ public record CairnCalls(KeyValueStore store, KeyValueTable table) implements Sh
     @Override
     public List<Row> scan(final byte[] from, final int rowsMax) {
         return table.scan(KeyRange.all().from(from).atMost(rowsMax));
+    }
+
+    @Override
+    public List<Row> iterate(final byte[] from, final int rowsMax) {
+        final List<Row> rows = new ArrayList<>(rowsMax);
+        try (RowIterator iterator = table.iterate(KeyRange.all().from(from))) {
+            while (rows.size() < rowsMax && iterator.hasNext()) {
+                rows.add(iterator.next());
+            }
+        }
+        return rows;
+    }
+
+    @Override
+    public long count(final byte[] from, final byte[] to) {
+        return table.count(KeyRange.between(from, to));
     }
 }

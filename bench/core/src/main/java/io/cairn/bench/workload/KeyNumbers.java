@@ -20,6 +20,7 @@ final class KeyNumbers {
     /** Keys from this number on are added during the run, so their put may still be on its way. */
     private final long firstNew;
     private final boolean isRemoving;
+    private final int[] keysByTenant = new int[ServiceData.TENANTS];
 
     private KeyNumbers(final Workload workload, final long head, final long tail) {
         this.workload = workload;
@@ -27,6 +28,11 @@ final class KeyNumbers {
         this.tail = new AtomicLong(tail);
         firstNew = tail;
         isRemoving = workload.removesKeys();
+        if (workload.uses(Mix.Operation.COUNT)) {
+            for (int number = 0; number < workload.keys(); number++) {
+                keysByTenant[ServiceData.tenantOf(number)]++;
+            }
+        }
     }
 
     /** Finds the ends of the queue in the store itself, so that a run continues where the last one stopped. */
@@ -66,6 +72,20 @@ final class KeyNumbers {
             case TRANSACTION -> workload.readsOldest() ? claimOldKey() : recentKey(drawn);
             default -> workload.readsOldest() ? head.get() : recentKey(drawn);
         };
+    }
+
+    /** Returns a key near {@code drawn} that this method gives to no other thread. */
+    long ownKey(final int drawn, final int thread, final int threads) {
+        if (threads > workload.keys()) {
+            throw new IllegalArgumentException("iterate needs a key for each of " + threads + " threads; raise keys");
+        }
+        final long number = (long) drawn - drawn % threads + thread;
+        return number < workload.keys() ? number : number - threads;
+    }
+
+    /** Returns how many keys this key's tenant has, in a workload that counts. */
+    int keysOfTenant(final long number) {
+        return keysByTenant[ServiceData.tenantOf(number)];
     }
 
     private long claimOldKey() {

@@ -13,6 +13,10 @@ public final class Mix {
     /** The type of a call to the store. */
     public enum Operation {
         GET(false), SCAN(false), PUT(true), BATCH(true), TRANSACTION(true), DELETE(true), MULTIGET(false), PUTASYNC(true), INCREMENT(true),
+        /** A put, and then an iterator that starts at its key. */
+        ITERATE(true),
+        /** The count of one tenant's keys. */
+        COUNT(false),
         /** The calls of a custom state machine, which a workload file cannot name. */
         COMMAND(true), QUERY(false);
 
@@ -40,7 +44,7 @@ public final class Mix {
             final String name = share.item().replaceFirst("(?<=batch)es$|s$", "").replaceFirst("^(rmw|read.modify.write)$", "transaction")
                 .replaceFirst("^multi.get$", "multiget").replaceFirst("^(put.async|async.put)$", "putasync");
             Notation.require(Stream.of(OPERATIONS).limit(Operation.COMMAND.ordinal()).map(Figures::name).anyMatch(name::equals),
-                "expected get, scan, put, batch, transaction, delete, multiget, putasync or increment, or several with percentages, "
+                "expected get, scan, put, batch, transaction, delete, multiget, putasync, increment, iterate or count, or several with percentages, "
                     + "such as get 95%, put 5%");
             final int index = Notation.choice(name, OPERATIONS).ordinal();
             Notation.require(parts[index] == 0, name + " is named twice");

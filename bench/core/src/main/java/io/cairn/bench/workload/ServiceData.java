@@ -22,6 +22,8 @@ public final class ServiceData {
     public static final int KEY_BYTES_MAX = 34;
     /** Mean combined length of a key and its value in the service workload. */
     public static final int ENTRY_BYTES = 360;
+    /** The keys of the service workload are spread evenly over this many tenants. */
+    static final int TENANTS = 256;
 
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -64,9 +66,23 @@ public final class ServiceData {
         }
         final long mixed = KeyBytes.mix(number);
         final byte[] key = keys[(int) (mixed >>> 62)];
-        putHex(key, TENANT_OFFSET, 2, (int) mixed);
+        putHex(key, TENANT_OFFSET, 2, tenant(mixed));
         putHex(key, USER_OFFSET, 8, (int) number * SCATTER);
         return key;
+    }
+
+    private static int tenant(final long mixed) {
+        return (int) mixed & TENANTS - 1;
+    }
+
+    /** Returns the tenant of a key of the service workload. */
+    static int tenantOf(final long number) {
+        return tenant(KeyBytes.mix(number));
+    }
+
+    /** Returns the start that all keys of this key's tenant share, without the slash that follows it. */
+    static byte[] tenantPrefix(final byte[] key) {
+        return Arrays.copyOf(key, TENANT_OFFSET + 2);
     }
 
     private static void putHex(final byte[] key, final int offset, final int digits, final int value) {

@@ -65,12 +65,12 @@ public interface SharedStore {
         }
 
         /**
-         * Reads a key and, if it is present, overwrites it, in one transaction that is retried after a conflict.
+         * Reads the keys of all rows and then overwrites those that are present, in one serializable transaction that is retried after a conflict.
          *
-         * @param timeToLive that of the new value, or null.
-         * @return the value that was read, or null.
+         * @param timeToLive that of the new values, or null.
+         * @return the value that was read, or null, for each row.
          */
-        default byte[] replace(final byte[] key, final byte[] value, final Duration timeToLive) throws Exception {
+        default List<byte[]> replace(final List<Row> rows, final Duration timeToLive) throws Exception {
             throw new UnsupportedOperationException("the store has no transactions");
         }
 
@@ -91,6 +91,16 @@ public interface SharedStore {
         /** Returns up to {@code rowsMax} rows in key order, starting at {@code from} inclusive. */
         default List<Row> scan(final byte[] from, final int rowsMax) throws Exception {
             throw new UnsupportedOperationException("no suite scans this store");
+        }
+
+        /** Like {@link #scan}, through an iterator that is opened without an end and closed after these rows. Most stores scan that way. */
+        default List<Row> iterate(final byte[] from, final int rowsMax) throws Exception {
+            return scan(from, rowsMax);
+        }
+
+        /** Returns the exact number of keys from {@code from} inclusive to {@code to} exclusive, in one state. */
+        default long count(final byte[] from, final byte[] to) throws Exception {
+            throw new UnsupportedOperationException("no suite counts the keys of this store");
         }
 
         /** Generates the next command or query of a custom state machine. */

@@ -22,10 +22,11 @@ public final class Workload implements Cloneable {
 
     static final List<String> KEYS = List.of(
         "keys", "key.size", "key.order", "series", "value.size", "value.kind", "distribution", "mix", "scan.rows", "multiget.keys", "batch.size",
-        "ttl", "threads", "writers", "writers.call", "writers.keys", "cache", "rate", "duration", "warmup", "durability");
+        "transaction.keys", "ttl", "threads", "writers", "writers.call", "writers.keys", "cache", "rate", "duration", "warmup", "durability");
 
     private static final int KEYS_MAX = 2_000_000_000;
     private static final int ROWS_MAX = 10_000;
+    private static final int TRANSACTION_KEYS_MAX = 100;
     private static final int SERIES_MAX = 1_000_000;
     private static final int CACHE_BYTES_MIN = 1 << 20;
     private static final int CACHE_BYTES_MAX = 1 << 30;
@@ -62,6 +63,7 @@ public final class Workload implements Cloneable {
     private Mix mix = Mix.parse("get");
     private int scanRows = 50;
     private int batchPuts = 10;
+    private int transactionKeys = 1;
     private long timeToLiveNs;
     private List<Integer> threads = List.of(1);
     private int writers;
@@ -141,6 +143,7 @@ public final class Workload implements Cloneable {
             case "mix" -> mix = Mix.parse(text);
             case "scan.rows" -> scanRows = (int) Notation.count(text, 1, ROWS_MAX);
             case "batch.size" -> batchPuts = (int) Notation.count(text, 1, Limits.BATCH_OPERATIONS_MAX);
+            case "transaction.keys" -> transactionKeys = (int) Notation.count(text, 1, TRANSACTION_KEYS_MAX);
             case "ttl" -> timeToLiveNs = text.matches("none|0 ?[a-z]*") ? 0 : Notation.durationNs(text, DURATION_NS_MIN, TIME_TO_LIVE_NS_MAX);
             case "threads" -> threads = parseThreads(text);
             case "writers" -> writers = (int) Notation.count(text, 0, THREADS_MAX);
@@ -185,7 +188,7 @@ public final class Workload implements Cloneable {
         settings.put("value.kind", Figures.name(valueKind));
         settings.put("distribution", Figures.name(distribution));
         settings.put("mix", mix.toString());
-        if (mix.share(Mix.Operation.SCAN) > 0) {
+        if (uses(Mix.Operation.SCAN) || uses(Mix.Operation.ITERATE)) {
             settings.put("scan.rows", String.valueOf(scanRows));
         }
         if (uses(Mix.Operation.MULTIGET)) {
@@ -193,6 +196,9 @@ public final class Workload implements Cloneable {
         }
         if (mix.share(Mix.Operation.BATCH) > 0) {
             settings.put("batch.size", String.valueOf(batchPuts));
+        }
+        if (transactionKeys > 1) {
+            settings.put("transaction.keys", String.valueOf(transactionKeys));
         }
         if (timeToLiveNs > 0) {
             settings.put("ttl", Notation.duration(timeToLiveNs));
@@ -319,6 +325,10 @@ public final class Workload implements Cloneable {
 
     public int batchPuts() {
         return batchPuts;
+    }
+
+    public int transactionKeys() {
+        return transactionKeys;
     }
 
     KeyChooser.Distribution distribution() {

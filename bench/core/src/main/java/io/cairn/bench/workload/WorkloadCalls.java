@@ -24,6 +24,8 @@ final class WorkloadCalls {
     private final IntSupplier chooser;
     private final ServiceData data;
     private final Duration timeToLive;
+    private final int thread;
+    private final int threads;
     private final List<KeyValueTable.Row> batch = new ArrayList<>();
     private final List<byte[]> manyKeys = new ArrayList<>();
     private final long[] manyNumbers;
@@ -35,15 +37,20 @@ final class WorkloadCalls {
     private long number;
     private byte[] key;
     private byte[] value;
+    private byte[] endKey;
 
-    WorkloadCalls(final Workload workload, final SharedStore.Client client, final KeyNumbers numbers, final IntSupplier chooser, final long seed) {
+    WorkloadCalls(
+        final Workload workload, final SharedStore.Client client, final KeyNumbers numbers, final IntSupplier chooser, final long seed,
+        final int thread, final int threads) {
         this.workload = workload;
         this.client = client;
         this.numbers = numbers;
         this.chooser = chooser;
+        this.thread = thread;
+        this.threads = threads;
         data = workload.newData(seed);
         timeToLive = workload.timeToLive();
-        manyNumbers = new long[workload.multiGetKeys()];
+        manyNumbers = new long[Math.max(workload.multiGetKeys(), workload.transactionKeys())];
     }
 
     /** Makes this thread put keys that nobody reads. */
@@ -61,9 +68,26 @@ final class WorkloadCalls {
                 number = numbers.next(operation, chooser.getAsInt());
                 batch.add(new KeyValueTable.Row(data.key(number).clone(), data.value(id())));
             }
+        } else if (operation == Mix.Operation.TRANSACTION) {
+            batch.clear();
+            for (int i = 0; i < workload.transactionKeys(); i++) {
+                number = numbers.next(operation, chooser.getAsInt());
+                manyNumbers[i] = number;
+                batch.add(new KeyValueTable.Row(data.key(number).clone(), data.value(id())));
+            }
+        } else if (operation == Mix.Operation.ITERATE) {
+            // No other thread writes this key, so the iterator must return exactly this value.
+            number = numbers.ownKey(chooser.getAsInt(), thread, threads);
+            key = data.key(number);
+            value = data.value(id());
+        } else if (operation == Mix.Operation.COUNT) {
+            number = chooser.getAsInt();
+            key = ServiceData.tenantPrefix(data.key(number));
+            endKey = key.clone();
+            endKey[key.length - 1]++;
         } else if (operation == Mix.Operation.MULTIGET) {
             manyKeys.clear();
-            for (int i = 0; i < manyNumbers.length; i++) {
+            for (int i = 0; i < workload.multiGetKeys(); i++) {
                 manyNumbers[i] = numbers.next(operation, chooser.getAsInt());
                 manyKeys.add(data.key(manyNumbers[i]).clone());
             }
@@ -73,7 +97,7 @@ final class WorkloadCalls {
             if (hasOwnKeys || operation == Mix.Operation.INCREMENT) {
                 key = ByteBuffer.allocate(1 + key.length).put(hasOwnKeys ? WRITER_PREFIX : COUNTER_PREFIX).put(key).array();
             }
-            value = isPut() || operation == Mix.Operation.TRANSACTION ? data.value(id()) : null;
+            value = isPut() ? data.value(id()) : null;
         }
         while (!asyncPuts.isEmpty() && asyncPuts.peek().isDone()) {
             asyncPuts.remove().join();
@@ -114,17 +138,13 @@ final class WorkloadCalls {
                 return check(rows.isEmpty() || !Arrays.equals(rows.get(0).key(), key) ? null : rows.get(0).value());
             }
             case TRANSACTION -> {
-                return check(client.replace(key, value, timeToLive));
+                return checkAll(client.replace(batch, timeToLive), batch.size());
             }
             case MULTIGET -> {
-                final List<byte[]> values = client.multiGet(manyKeys);
-                boolean hasAll = true;
-                for (int i = 0; i < manyNumbers.length; i++) {
-                    number = manyNumbers[i];
-                    hasAll &= check(values.get(i));
-                }
-                return hasAll;
+                return checkAll(client.multiGet(manyKeys), manyKeys.size());
             }
+            case ITERATE -> putAndIterate();
+            case COUNT -> count();
             case COMMAND, QUERY -> {
                 return client.send(operation == Mix.Operation.QUERY, value);
             }
@@ -135,6 +155,30 @@ final class WorkloadCalls {
             default -> client.delete(key);
         }
         return true;
+    }
+
+    private void putAndIterate() throws Exception {
+        client.put(key, value);
+        final List<KeyValueTable.Row> rows = client.iterate(key, workload.scanRows());
+        if (rows.isEmpty() || !Arrays.equals(rows.get(0).key(), key) || !Arrays.equals(rows.get(0).value(), value)) {
+            throw new IllegalStateException("an iterator does not show the preceding put of key " + number);
+        }
+    }
+
+    private void count() throws Exception {
+        final long count = client.count(key, endKey);
+        if (count != numbers.keysOfTenant(number)) {
+            throw new IllegalStateException("the tenant of key " + number + " counts " + count + " keys instead of " + numbers.keysOfTenant(number));
+        }
+    }
+
+    private boolean checkAll(final List<byte[]> values, final int count) {
+        boolean hasAll = true;
+        for (int i = 0; i < count; i++) {
+            number = manyNumbers[i];
+            hasAll &= check(values.get(i));
+        }
+        return hasAll;
     }
 
     private boolean check(final byte[] found) {

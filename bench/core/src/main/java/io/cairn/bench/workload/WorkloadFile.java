@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  */
 public final class WorkloadFile {
     /** The workloads of the service suite, in execution order. */
-    public static final List<String> SERVICE = List.of("get", "scan", "beside-writer", "put-fsync", "mix-fsync", "mix", "put");
+    public static final List<String> SERVICE =
+        List.of("get", "scan", "count", "beside-writer", "put-fsync", "mix-fsync", "mix", "put", "iterate", "transaction");
     /** The names of all built-in workloads. */
     public static final List<String> BUILT_IN = Stream.of(
         List.of("tail-fsync", "tail", "queue", "sessions"), SERVICE,
@@ -106,6 +107,12 @@ public final class WorkloadFile {
             name + ": increment and 'writers.keys = separate' need scattered keys; remove key.order");
         Notation.require(!workload.uses(Mix.Operation.INCREMENT) || workload.timeToLive() == null,
             name + ": an increment sets no time to live; remove ttl or increment");
+        // Their results can be checked only if nothing else changes the keys or the value.
+        Notation.require(!workload.uses(Mix.Operation.COUNT) || workload.newKeys() == null && !workload.removesKeys(),
+            name + ": count needs the default keys, all present; remove key.size, key.order, ttl and delete");
+        Notation.require(!workload.uses(Mix.Operation.ITERATE)
+            || workload.mix().operations().size() == 1 && workload.writers() == 0 && !workload.isAscending() && !workload.removesKeys(),
+            name + ": iterate runs alone on a fixed set of keys; remove other calls, writers, key.order and ttl");
         for (final String key : List.of("writers.call", "writers.keys")) {
             Notation.require(!keys.contains(key) || keys.contains("writers"),
                 name + ": " + key + " has no effect without writers; add 'writers = 1' or remove it");

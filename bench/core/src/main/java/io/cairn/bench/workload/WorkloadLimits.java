@@ -26,6 +26,11 @@ public final class WorkloadLimits {
         if (workload.mix().share(Mix.Operation.BATCH) > 0) {
             require(workload, "batch.size", "a batch", batchBytes(sizes, rowBytes, workload.batchPuts()), ConfigKeys.WAL_RECORD_MAX, configuration);
         }
+        if (workload.transactionKeys() > 1) {
+            // The command has each key twice: as a read and as a write.
+            final long bytes = batchBytes(sizes, 2 * rowBytes, workload.transactionKeys());
+            require(workload, "transaction.keys", "a transaction", bytes, ConfigKeys.WAL_RECORD_MAX, configuration);
+        }
         require(workload, "keys", "the data", workload.stateBytes(), ConfigKeys.STATE_MEMORY_MAX, configuration);
     }
 

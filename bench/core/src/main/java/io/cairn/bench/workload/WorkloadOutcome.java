@@ -110,6 +110,8 @@ public final class WorkloadOutcome {
             case SCAN -> "scan of " + workload.scanRows();
             case MULTIGET -> "multiget of " + workload.multiGetKeys();
             case BATCH -> "batch of " + workload.batchPuts();
+            case TRANSACTION -> workload.transactionKeys() == 1 ? "transaction" : "transaction of " + workload.transactionKeys();
+            case ITERATE -> "put and iterator of " + workload.scanRows();
             default -> Figures.name(operation);
         };
     }

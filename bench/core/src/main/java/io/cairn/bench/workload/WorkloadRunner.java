@@ -266,7 +266,7 @@ public final class WorkloadRunner {
             isWriter = index >= threads;
             mix = isWriter ? Mix.parse(Figures.name(workload.writersCall())) : workload.mix();
             random = new SplittableRandom(seed);
-            calls = new WorkloadCalls(workload, client, numbers, choosers.apply(random), random.nextLong());
+            calls = new WorkloadCalls(workload, client, numbers, choosers.apply(random), random.nextLong(), index, threads);
             if (isWriter && workload.hasSeparateWriterKeys()) {
                 calls.useOwnKeys();
             }

@@ -81,6 +81,13 @@ final class ShapesTest {
         assertEquals(run("mix = increment"), rowsFrom(0xFF).stream().mapToLong(row -> Long.parseLong(new String(row.value(), UTF_8))).sum());
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"mix = count", "mix = iterate", "mix = transaction;transaction.keys = 2"})
+    void shouldPassTheChecksAndAddNoKey(final String lines) throws Exception {
+        run(lines);
+        assertEquals(100, rowsFrom(0).size());
+    }
+
     @Test
     void shouldGiveWritersTheirOwnKeys() throws Exception {
         run("mix = multiGet;writers = 1;writers.call = putasync;writers.keys = separate");
@@ -96,6 +103,11 @@ final class ShapesTest {
         "mix = increment;ttl = 1m|sets no time to live",
         "mix = get;writers.call = putasync|w: writers.call has no effect without writers",
         "mix = get;writers.keys = separate|w: writers.keys has no effect without writers",
+        "mix = count;key.size = 16|count needs the default keys",
+        "mix = count 50%, delete 50%|count needs the default keys",
+        "mix = iterate 50%, put 50%|iterate runs alone",
+        "mix = iterate;writers = 1|iterate runs alone",
+        "mix = iterate;ttl = 1m|iterate runs alone",
         "mix = get;cache = 1m-2m|expected one size",
         "mix = get;writers.call = scan|putasync"})
     void shouldRefuseSettingsThatDoNotFit(final String lines, final String words) {

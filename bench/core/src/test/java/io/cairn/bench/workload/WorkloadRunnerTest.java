@@ -12,6 +12,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -68,6 +69,26 @@ final class WorkloadRunnerTest {
         @Override
         public List<Row> scan(final byte[] from, final int rowsMax) {
             return rows.tailMap(from).entrySet().stream().limit(rowsMax).map(row -> new Row(row.getKey(), row.getValue())).toList();
+        }
+
+        /** Counts one key too many. */
+        @Override
+        public long count(final byte[] from, final byte[] to) {
+            return rows.subMap(from, to).size() + 1;
+        }
+
+        /** Shows a complete value of the right key, but not the one that was put last. */
+        @Override
+        public List<Row> iterate(final byte[] from, final int rowsMax) {
+            final byte[] stale = rows.get(from).clone();
+            stale[stale.length / 2]++;
+            return List.of(new Row(from, stale));
+        }
+
+        /** Loses every row but the first. */
+        @Override
+        public List<byte[]> replace(final List<Row> batch, final Duration timeToLive) {
+            return Arrays.asList(rows.get(batch.get(0).key()), null);
         }
 
         @Override
@@ -240,6 +261,28 @@ final class WorkloadRunnerTest {
         WorkloadRunner.run(store, loaded("mix = get\nrate = 1000\nduration = 3ms\nwarmup = 0"), 4, new SplittableRandom(1));
 
         assertEquals(3, calls.get());
+    }
+
+    @Test
+    void shouldFailWhenACountAnIteratorOrATransactionIsWrong() {
+        Map.of("count", "keys instead of", "iterate", "does not show the preceding put", "transaction\ntransaction.keys = 2", "is missing")
+            .forEach((mix, words) -> {
+                final Exception failure = assertThrows(IllegalStateException.class, () -> run("rate = 1000\nduration = 5ms\nmix = " + mix));
+                assertTrue(failure.getMessage().contains(words), failure.getMessage());
+            });
+    }
+
+    @Test
+    void shouldGiveEachIteratingThreadItsOwnKeys() throws Exception {
+        final KeyNumbers numbers = KeyNumbers.fromStore(store, loaded("mix = iterate"));
+
+        for (int drawn = 0; drawn < 600; drawn++) {
+            for (int thread = 0; thread < 7; thread++) {
+                final long number = numbers.ownKey(drawn, thread, 7);
+                assertTrue(number < 600 && number % 7 == thread, number + " for thread " + thread);
+            }
+        }
+        assertThrows(IllegalArgumentException.class, () -> numbers.ownKey(0, 0, 601));
     }
 
     @Test

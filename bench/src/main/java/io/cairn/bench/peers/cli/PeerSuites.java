@@ -43,8 +43,8 @@ final class PeerSuites {
     private List<String> only;
 
     @Option(names = "--rows", paramLabel = "NAME", split = ",",
-        description = "Measure only these rows. service: get, scan, beside-writer, put-fsync, mix-fsync, mix, put. cluster: put, snapshot, "
-            + "service (with etcd if it is on the PATH).")
+        description = "Measure only these rows. service: get, scan, count, beside-writer, put-fsync, mix-fsync, mix, put, iterate, "
+            + "transaction. cluster: put, snapshot, service (with etcd if it is on the PATH).")
     private List<String> rows = new ArrayList<>();
 
     @Option(names = "--durability", paramLabel = "LEVEL",

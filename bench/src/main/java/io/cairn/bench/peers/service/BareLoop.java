@@ -68,6 +68,9 @@ final class BareLoop implements SharedStore {
         if (workload.timeToLive() != null || workload.mix().share(Mix.Operation.TRANSACTION) > 0) {
             return Optional.of("the bare loop has no times to live and no transactions");
         }
+        if (workload.uses(Mix.Operation.COUNT)) {
+            return Optional.of("the bare loop does not count ranges");
+        }
         return workload.isSynced() ? Optional.of("the bare loop never waits for an fsync; use --durability os") : Optional.empty();
     }
 

@@ -9,6 +9,7 @@ import io.cairn.bench.peers.PeersPlan;
 import io.cairn.bench.peers.Turn;
 import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
+import io.cairn.bench.workload.Mix;
 import io.cairn.bench.workload.ServiceData;
 import io.cairn.bench.workload.SharedStore;
 import io.cairn.bench.workload.Workload;
@@ -29,16 +30,26 @@ import java.util.SplittableRandom;
 final class ServicePeer extends Peer {
     private static final int WARM_UP_KEYS_MAX = 20_000;
 
-    private final SharedStore store;
+    private final SharedStore plainStore;
+    private final SharedStore transactionStore;
     private final ServiceSuite suite;
     private final SplittableRandom warmUpSeeds = new SplittableRandom(0);
+    /** One of the two stores. The other is closed. */
+    private SharedStore store;
     private boolean isWarmedUp;
     /** The disk use after this turn's load, and the background work that the load caused. */
     private Map<String, Long> afterLoad;
 
     ServicePeer(final String name, final SharedStore store, final ServiceSuite suite) {
-        super(name, store::configuration);
-        this.store = store;
+        this(name, store, store, suite);
+    }
+
+    /** Creates the peer of a product that must be opened differently for transactions, which could slow its other rows. */
+    ServicePeer(final String name, final SharedStore plainStore, final SharedStore transactionStore, final ServiceSuite suite) {
+        super(name, plainStore::configuration);
+        this.plainStore = plainStore;
+        this.transactionStore = transactionStore;
+        store = plainStore;
         this.suite = suite;
     }
 
@@ -59,6 +70,7 @@ final class ServicePeer extends Peer {
 
     @Override
     public void open(final Turn turn) throws Exception {
+        store = plainStore;
         store.open(turn.directory(), false);
         WorkloadLoader.load(store, data(turn), turn.plan().seed());
         afterLoad = new LinkedHashMap<>(store.backgroundWork());
@@ -82,10 +94,13 @@ final class ServicePeer extends Peer {
         final List<Result> results = new ArrayList<>();
         for (final Workload row : suite.workloads()) {
             final Workload workload = row.withSetting("keys", keys(turn)).withDurations(warmUpNs, durationNs);
-            if (workload.isSynced() != isSynced) {
+            final boolean isTransaction = workload.uses(Mix.Operation.TRANSACTION);
+            // An iterator would otherwise pay for the memtables and overdue compactions of the puts before it.
+            if (workload.isSynced() != isSynced || isTransaction || workload.uses(Mix.Operation.ITERATE)) {
                 isSynced = workload.isSynced();
                 isPrepared = false;
                 store.close();
+                store = isTransaction ? transactionStore : plainStore;
                 store.open(turn.directory(), isSynced);
             }
             if (workload.hasWrites() && !isPrepared) {

@@ -62,14 +62,15 @@ public record ServiceSuite(
         if (row.writers() > 0) {
             return callers + " and " + row.writers() + " writer" + durability;
         }
-        return putPercent == 0 ? callers : callers + (putPercent == 100 ? "" : ", " + putPercent + " % puts") + durability;
+        return !row.hasWrites() ? callers : callers + (putPercent % 100 == 0 ? "" : ", " + putPercent + " % puts") + durability;
     }
 
     private List<Peer> peers(final PeersPlan plan) {
         final long stateBytes = (long) plan.keys() * ServiceData.ENTRY_BYTES;
+        final SharedRocks rocks = new SharedRocks(stateBytes);
         return List.of(
             new ServicePeer("cairn", new SharedCairn(cairnSettings), this),
-            new ServicePeer("rocksdb", new SharedRocks(stateBytes), this),
+            new ServicePeer("rocksdb", rocks, rocks.withTransactions(), this),
             new ServicePeer("lmdb", new SharedLmdb(stateBytes), this));
     }
 }

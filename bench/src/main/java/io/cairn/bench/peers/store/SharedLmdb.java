@@ -23,7 +23,6 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -95,6 +94,16 @@ public final class SharedLmdb implements PeerStore {
         return bytes;
     }
 
+    private static boolean isBelow(final DirectBuffer key, final byte[] bound) {
+        final int length = Math.min(key.capacity(), bound.length);
+        for (int i = 0; i < length; i++) {
+            if (key.getByte(i) != bound[i]) {
+                return Byte.compareUnsigned(key.getByte(i), bound[i]) < 0;
+            }
+        }
+        return key.capacity() < bound.length;
+    }
+
     /** Copies a key or value to native memory, which LMDB requires for its arguments. */
     private static final class NativeArgument {
         private final UnsafeBuffer memory = new UnsafeBuffer(0, 0);
@@ -146,16 +155,38 @@ public final class SharedLmdb implements PeerStore {
         }
 
         @Override
-        public byte[] replace(final byte[] key, final byte[] value, final Duration ignored) {
+        public List<byte[]> replace(final List<Row> rows, final Duration ignored) {
+            final List<byte[]> old = new ArrayList<>(rows.size());
             try (Txn<DirectBuffer> writing = environment.txnWrite()) {
-                final DirectBuffer found = database.get(writing, nativeKey.wrapCopy(key));
-                final byte[] old = found == null ? null : copy(found);
-                if (old != null) {
-                    database.put(writing, nativeKey.wrapCopy(key), nativeValue.wrapCopy(value));
-                    writing.commit();
+                for (final Row row : rows) {
+                    final DirectBuffer found = database.get(writing, nativeKey.wrapCopy(row.key()));
+                    old.add(found == null ? null : copy(found));
                 }
-                return old;
+                for (int i = 0; i < rows.size(); i++) {
+                    if (old.get(i) != null) {
+                        database.put(writing, nativeKey.wrapCopy(rows.get(i).key()), nativeValue.wrapCopy(rows.get(i).value()));
+                    }
+                }
+                writing.commit();
             }
+            return old;
+        }
+
+        /** LMDB has a count only for a whole database, so this moves a cursor, and compares each key in place. */
+        @Override
+        public long count(final byte[] from, final byte[] to) {
+            long count = 0;
+            readTransaction.renew();
+            try {
+                cursor.renew(readTransaction);
+                boolean hasRow = cursor.get(nativeKey.wrapCopy(from), GetOp.MDB_SET_RANGE);
+                for (; hasRow && isBelow(cursor.key(), to); hasRow = cursor.next()) {
+                    count++;
+                }
+            } finally {
+                readTransaction.reset();
+            }
+            return count;
         }
 
         @Override
@@ -173,7 +204,7 @@ public final class SharedLmdb implements PeerStore {
                     for (final KeyRange range : ranges) {
                         final byte[] end = range.to();
                         boolean hasRow = deleting.get(nativeKey.wrapCopy(range.from()), GetOp.MDB_SET_RANGE);
-                        while (hasRow && Arrays.compareUnsigned(copy(deleting.key()), end) < 0) {
+                        while (hasRow && isBelow(deleting.key(), end)) {
                             deleting.delete();
                             hasRow = deleting.next();
                         }

@@ -12,6 +12,7 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.Status;
 import org.rocksdb.Transaction;
@@ -65,6 +66,11 @@ public final class SharedRocks implements PeerStore {
         this.compression = compression;
         this.stateBytes = stateBytes;
         this.cacheBytesMax = cacheBytesMax;
+    }
+
+    /** Returns a store with the same settings that opens its directory as a transaction database. */
+    public SharedRocks withTransactions() {
+        return new SharedRocks(stateBytes, cacheBytesMax, compression, timeToLive, true, hasCounters);
     }
 
     @Override
@@ -142,6 +148,8 @@ public final class SharedRocks implements PeerStore {
         private ByteBuffer readKey = ByteBuffer.allocateDirect(0);
         private ByteBuffer readValue = ByteBuffer.allocateDirect(0);
         private Snapshot pinned;
+        /** Reused by each transaction, which saves its allocation; null before the first. */
+        private Transaction transaction;
 
         RocksCalls(final RocksDB db, final WriteOptions writeOptions) {
             this.db = db;
@@ -178,15 +186,13 @@ public final class SharedRocks implements PeerStore {
         }
 
         @Override
-        public byte[] replace(final byte[] key, final byte[] value, final Duration ignored) throws RocksDBException {
+        public List<byte[]> replace(final List<Row> rows, final Duration ignored) throws RocksDBException {
+            final OptimisticTransactionDB transactions = (OptimisticTransactionDB) db;
             for (int attempt = 1; true; attempt++) {
-                try (Transaction transaction = ((OptimisticTransactionDB) db).beginTransaction(writeOptions)) {
-                    final byte[] old = transaction.getForUpdate(readOptions, key, true);
-                    if (old != null) {
-                        transaction.put(key, value);
-                        transaction.commit();
-                    }
-                    return old;
+                transaction =
+                    transaction == null ? transactions.beginTransaction(writeOptions) : transactions.beginTransaction(writeOptions, transaction);
+                try {
+                    return readAndOverwrite(rows);
                 } catch (final RocksDBException ex) {
                     final Status.Code code = ex.getStatus() == null ? null : ex.getStatus().getCode();
                     if (attempt == ATTEMPTS_MAX || code != Status.Code.Busy && code != Status.Code.TryAgain) {
@@ -194,6 +200,36 @@ public final class SharedRocks implements PeerStore {
                     }
                 }
             }
+        }
+
+        private List<byte[]> readAndOverwrite(final List<Row> rows) throws RocksDBException {
+            final List<byte[]> old = new ArrayList<>(rows.size());
+            for (final Row row : rows) {
+                old.add(transaction.getForUpdate(readOptions, row.key(), true));
+            }
+            for (int i = 0; i < rows.size(); i++) {
+                if (old.get(i) != null) {
+                    transaction.put(rows.get(i).key(), rows.get(i).value());
+                }
+            }
+            if (transaction.getNumPuts() > 0) {
+                transaction.commit();
+            }
+            return old;
+        }
+
+        /** RocksDB only estimates counts, so this iterates. With an upper bound, no key or value is copied to Java. */
+        @Override
+        public long count(final byte[] from, final byte[] to) throws RocksDBException {
+            long count = 0;
+            try (Slice end = new Slice(to); ReadOptions bounded = new ReadOptions().setIterateUpperBound(end);
+                RocksIterator rows = db.newIterator(bounded)) {
+                for (rows.seek(from); rows.isValid(); rows.next()) {
+                    count++;
+                }
+                rows.status();
+            }
+            return count;
         }
 
         @Override
@@ -266,7 +302,7 @@ public final class SharedRocks implements PeerStore {
 
         @Override
         public void close() {
-            CloseHelper.closeAll(batch, readOptions);
+            CloseHelper.closeAll(transaction, batch, readOptions);
             if (pinned != null) {
                 db.releaseSnapshot(pinned);
             }

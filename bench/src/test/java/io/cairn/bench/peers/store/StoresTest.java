@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -37,6 +38,10 @@ final class StoresTest {
             case "lmdb" -> new SharedLmdb(1 << 20);
             default -> new SharedMvStore();
         };
+    }
+
+    private static SharedStore storeOrCairn(final String name) {
+        return "cairn".equals(name) ? new SharedCairn(new EngineSettings("small", null, null, Map.of())) : store(name);
     }
 
     private byte[] key(final int number) {
@@ -83,18 +88,44 @@ final class StoresTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "lmdb", "cairn"})
-    void shouldLoseNoUpdateOfConcurrentTransactionsAndCreateNoKey(final String name) throws Exception {
-        final SharedStore store = "cairn".equals(name) ? new SharedCairn(new EngineSettings("small", null, null, Map.of())) : store(name);
-        final byte[] key = key(0);
+    void shouldCountAndIterateFromAKeyInUnsignedOrder(final String name) throws Exception {
+        final SharedStore store = storeOrCairn(name);
         store.open(directory, false);
         try (SharedStore.Client client = store.newClient()) {
-            assertNull(client.replace(key, new byte[] {0}, null));
+            for (final byte[] key : new byte[][] {{1}, {2}, {2, 0}, {3}, {3, 0}, {(byte) 200}}) {
+                client.put(key, key);
+            }
+
+            assertEquals(2, client.count(new byte[] {2}, new byte[] {3}));
+            assertEquals(3, client.count(new byte[] {2}, new byte[] {3, 0}));
+            assertEquals(0, client.count(new byte[] {4}, new byte[] {5}));
+            assertEquals(3, client.count(new byte[] {3}, new byte[] {(byte) 201}));
+            assertArrayEquals(new byte[][] {{2}, {2, 0}}, client.iterate(new byte[] {2}, 2).stream().map(Row::value).toArray());
+            assertEquals(1, client.iterate(new byte[] {4}, 2).size());
+        } finally {
+            store.close();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"rocksdb", "lmdb", "cairn"})
+    void shouldLoseNoUpdateOfConcurrentTransactionsAndCreateNoKey(final String name) throws Exception {
+        final SharedStore store = storeOrCairn(name);
+        final byte[] key = key(0);
+        final byte[] otherKey = key(1);
+        store.open(directory, false);
+        try (SharedStore.Client client = store.newClient()) {
+            assertNull(client.replace(List.of(new Row(key, new byte[] {0})), null).get(0));
             assertNull(client.get(key));
             client.put(key, new byte[] {0});
+            client.put(otherKey, new byte[] {0});
 
             final List<Byte> seen = new ArrayList<>(IntStream.range(1, 100).parallel().mapToObj(next -> {
                 try (SharedStore.Client own = store.newClient()) {
-                    return own.replace(key, new byte[] {(byte) next}, null)[0];
+                    final byte[] value = {(byte) next};
+                    final List<byte[]> old = own.replace(List.of(new Row(key, value), new Row(otherKey, value)), null);
+                    assertArrayEquals(old.get(0), old.get(1));
+                    return old.get(0)[0];
                 } catch (final Exception ex) {
                     throw new IllegalStateException(ex);
                 }
