@@ -14,11 +14,12 @@ import java.util.function.Function;
  * Encodes and sends the batch that commits an attempt, or that validates its reads. It has, in this order: the attempt's reads as conditions, its
  * leases, any further reads, and its writes.
  *
- * <p>The batch has up to three forms with the same effect. It is sent in another only after a refusal that says that it changed nothing.
+ * <p>The batch has up to four forms with the same effect. It is sent in another only after a refusal that says that it changed nothing.
  * <ol>
  * <li>Values and ranges are checked by their digests.</li>
  * <li>A store below the feature level of digests gets a condition with the value of each row, and one with the count of each range.</li>
- * <li>If it is too large, runs of deleted rows become {@link MergedDeletes}.</li>
+ * <li>If it is too large, scans that overlap become {@link MergedScans}.</li>
+ * <li>If it is still too large, runs of deleted rows become {@link MergedDeletes}.</li>
  * </ol>
  */
 final class AttemptBatch {
@@ -28,6 +29,8 @@ final class AttemptBatch {
     private final Function<WriteBatch, BatchResult> sender;
     /** The number of conditions for the attempt's own reads, in the form that was last sent. */
     private int readConditions;
+    /** Null until the batch is refused as too large. */
+    private MergedScans mergedScans;
 
     /** @param isCommit false to leave out the leases and writes. */
     AttemptBatch(
@@ -60,7 +63,7 @@ final class AttemptBatch {
 
     private BatchResult sendMergingDeletes() {
         try {
-            return sendInSupportedForm();
+            return sendMergingScans();
         } catch (final KeyValueException ex) {
             if (!isCommit || !isOversized(ex)) {
                 throw ex;
@@ -70,6 +73,24 @@ final class AttemptBatch {
                 return null;
             }
             if (!merged.apply()) {
+                throw ex;
+            }
+            return sendInSupportedForm();
+        }
+    }
+
+    private BatchResult sendMergingScans() {
+        try {
+            return sendInSupportedForm();
+        } catch (final KeyValueException ex) {
+            if (!isOversized(ex)) {
+                throw ex;
+            }
+            mergedScans = new MergedScans();
+            if (!attempt.readSets().allMatch(mergedScans::findIn)) {
+                return null;
+            }
+            if (mergedScans.isEmpty()) {
                 throw ex;
             }
             return sendInSupportedForm();
@@ -102,7 +123,8 @@ final class AttemptBatch {
         final WriteBatch batch = memory.takeBatch(attempt.group().memories);
         final List<TransactionTable> tables = attempt.tables();
         for (int i = 0; i < tables.size(); i++) {
-            if (!tables.get(i).reads().addConditions(batch, hasDigests)) {
+            final ReadSet reads = tables.get(i).reads();
+            if (!reads.addConditions(batch, hasDigests, mergedScans == null ? reads.scans() : mergedScans.of(reads))) {
                 return null;
             }
         }

@@ -4,14 +4,17 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.client.typed.PagedIterator;
 import io.cairn.engine.transaction.port.Reads;
 import io.cairn.engine.transaction.port.Table;
 import io.cairn.fsm.command.RowDigest;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * A range that a transaction has read or counted, and the stored rows that it held. It is one condition: that the range has exactly these rows.
@@ -52,6 +55,10 @@ final class ScannedRange {
         this.table = table;
         this.requested = requested;
         this.kind = kind;
+    }
+
+    Kind kind() {
+        return kind;
     }
 
     boolean isCounted() {
@@ -132,8 +139,7 @@ final class ScannedRange {
         while (true) {
             final Page page = stored.page(table, rest.atMost((int)Math.min(Integer.MAX_VALUE, rowCount - now.rows() + 1)));
             for (final Row row : page.rows()) {
-                final long ofValue = digests.ofValue(row.value(), 0, row.value().length);
-                now.add(digests, row.key(), 0, row.key().length, ofValue, row.value().length, row.expiryMs());
+                add(digests, row, now);
                 onRow.accept(row);
             }
             if (now.rows() > rowCount || !page.hasMore()) {
@@ -141,6 +147,47 @@ final class ScannedRange {
             }
             rest = rest.after(page.rows().get(page.rows().size() - 1).key());
         }
+    }
+
+    /**
+     * Reads the union of some scans, and returns its condition. Returns null if one of them has changed.
+     *
+     * @param parts of this kind and table, in the order of their lower bounds.
+     */
+    ScannedRange readUnion(final List<ScannedRange> parts, final KeyBounds bounds) {
+        final RowDigest digests = transaction.digests();
+        final ScannedRange union = new ScannedRange(transaction, table, bounds, kind);
+        union.cover(bounds);
+        union.digest = newDigest();
+        final List<ScannedRange> found = parts.stream().map(ScannedRange::withoutRows).toList();
+        final List<ScannedRange> open = new ArrayList<>();
+        final RowDigest.Range single = newDigest();
+        final Iterator<Row> rows = PagedIterator.ofRows(bounds.toRange(false), rest -> new LiveReads().page(table, rest));
+        // The bound ends the read while others append rows.
+        final long rowsMax = parts.stream().mapToLong(ScannedRange::rowCount).sum();
+        for (int next = 0; union.rowCount <= rowsMax && rows.hasNext(); union.rowCount++) {
+            final Row row = rows.next();
+            for (; next < found.size() && KeyBounds.ORDER.compare(found.get(next).covered.low(), row.key()) <= 0; next++) {
+                open.add(found.get(next));
+            }
+            open.removeIf(part -> !part.covered.isBelowHigh(row.key()));
+            add(digests, row, single.clear(single.coversExpiries()));
+            open.forEach(part -> part.digest.addAll(single));
+            union.digest.addAll(single);
+        }
+        return IntStream.range(0, parts.size()).allMatch(i -> found.get(i).digest.matches(parts.get(i).digest())) ? union : null;
+    }
+
+    private ScannedRange withoutRows() {
+        final ScannedRange empty = new ScannedRange(transaction, table, requested, kind);
+        empty.covered = covered;
+        empty.digest = newDigest();
+        return empty;
+    }
+
+    private static void add(final RowDigest digests, final Row row, final RowDigest.Range to) {
+        final long ofValue = digests.ofValue(row.value(), 0, row.value().length);
+        to.add(digests, row.key(), 0, row.key().length, ofValue, row.value().length, row.expiryMs());
     }
 
     /** Passes on each row that was read, and reads the dropped ones again. Returns false if those have changed. */

@@ -118,6 +118,47 @@ final class ReadConditionsTest {
         }
     }
 
+    @Tag("full")
+    @Test
+    void shouldCommitWhenItScansTheSameRowsHundredsOfTimesInACluster() {
+        try (StoreRig rig = StoreRig.remote(dir, 1); KeyValueStore store = rig.store()) {
+            fill(store, 240);
+            store.runTransaction(tx -> {
+                for (int i = 0; i < 300; i++) {
+                    tx.scan(KeyRange.between(key(i % 3), key(1_000 + i)));
+                }
+                tx.put(OUTSIDE, OUTSIDE);
+            });
+            assertArrayEquals(OUTSIDE, store.get(OUTSIDE));
+        }
+    }
+
+    @Test
+    void shouldConflictWithEveryChangeOfScansThatWereMerged() {
+        try (StorageEngine engine = launch(); KeyValueStore store = engine.keyValueStore()) {
+            fill(store, 12);
+            final Consumer<Transaction> reads = tx -> {
+                for (int i = 0; i < 10; i++) {
+                    tx.scan(KeyRange.between(key(i % 3), key(3 + i % 4)));
+                    tx.scan(KeyRange.all().from(key(8 + i % 3)).atMost(1 + i));
+                }
+                tx.iterate(KeyRange.between(key(1), key(2))).forEachRemaining(row -> { });
+                tx.count(KeyRange.between(key(0), key(7)));
+            };
+            machine.lengthMax = 400;
+            commit(store, reads, () -> store.delete(key(7)));
+            assertEquals(1, machine.refusals);
+            commit(store, reads, () -> store.write(new WriteBatch().put(key(6), OUTSIDE)));
+            assertConflict(store, reads, () -> store.delete(key(6)));
+            for (final int number : new int[] {0, 2, 5, 8, 11, 12}) {
+                assertConflict(store, reads, () -> store.put(key(number), OUTSIDE));
+            }
+            assertConflict(store, reads, () -> store.delete(key(3)));
+            store.put(key(1), OUTSIDE);
+            assertConflict(store, reads, () -> store.put(key(1), OUTSIDE, Duration.ofDays(1)));
+        }
+    }
+
     @Test
     void shouldPayForOneRefusalAndLaterTryDigestsAgain() {
         machine.hasDigests = false;
@@ -180,6 +221,7 @@ final class ReadConditionsTest {
 
         private final KeyValueStateMachine rows = new KeyValueStateMachine();
         private boolean hasDigests = true;
+        private int lengthMax = Integer.MAX_VALUE;
         private int refusals;
         private int lastLength;
 
@@ -189,6 +231,10 @@ final class ReadConditionsTest {
             if (status == ApplyStatus.OK && !hasDigests && rows.featureLevel(command, offset, length) >= DIGESTS_LEVEL) {
                 refusals++;
                 return ApplyStatus.MALFORMED;
+            }
+            if (length > lengthMax) {
+                refusals++;
+                return ApplyStatus.BATCH_TOO_LARGE;
             }
             lastLength = length;
             return status;

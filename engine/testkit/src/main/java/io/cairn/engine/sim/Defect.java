@@ -213,7 +213,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("lose-the-reply-of-a-local-write", PIPELINE + "local/LocalWrites.java", "write.tryCopy(reply)", "true", 60,
                 mix -> mix.variant().hasCallerClients() && !mix.variant().isUpgrade()).startingAt(2),
             new Defect("commit-a-transaction-over-a-phantom", "engine/core:io/cairn/engine/transaction/ReadSet.java",
-                "scans.get(i).addCondition(batch, ", "scans.get(i).addCondition(new WriteBatch(), ", 60, mix -> mix.variant().isSingleNode())
+                "ranges.get(i).addCondition(batch, ", "ranges.get(i).addCondition(new WriteBatch(), ", 60, mix -> mix.variant().isSingleNode())
                 .startingAt(2),
             new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "catalog/SnapshotCatalogReader.java",
                 "        final Findings found = new Findings(name, repairs);",
