@@ -178,6 +178,16 @@ final class ReadConditionsTest {
         }
     }
 
+    @Test
+    void shouldSendTheValuesWhenDigestsAreRefusedOnlyAsTheyAreApplied() {
+        machine.appliesDigests = false;
+        try (StorageEngine engine = launch(); KeyValueStore store = engine.keyValueStore()) {
+            fill(store, 1);
+            store.runTransaction(tx -> tx.put(OUTSIDE, tx.get(key(0))));
+            assertArrayEquals(value(0), store.get(OUTSIDE));
+        }
+    }
+
     private static void assertConflict(final KeyValueStore store, final Consumer<Transaction> reads, final Runnable write) {
         assertThrows(TransactionConflictException.class, () -> commit(store, reads, write));
     }
@@ -221,6 +231,8 @@ final class ReadConditionsTest {
 
         private final KeyValueStateMachine rows = new KeyValueStateMachine();
         private boolean hasDigests = true;
+        /** If false, it logs them and then refuses them, as below their level if a machine does not delegate {@code featureLevel}. */
+        private boolean appliesDigests = true;
         private int lengthMax = Integer.MAX_VALUE;
         private int refusals;
         private int lastLength;
@@ -252,7 +264,11 @@ final class ReadConditionsTest {
 
         @Override
         public void apply(final LogEntry entry, final Reply reply) {
-            rows.apply(entry, reply);
+            if (appliesDigests || rows.featureLevel(entry.buffer(), entry.offset(), entry.length()) < DIGESTS_LEVEL) {
+                rows.apply(entry, reply);
+            } else {
+                reply.only(ApplyStatus.BAD_COMMAND);
+            }
         }
 
         @Override
