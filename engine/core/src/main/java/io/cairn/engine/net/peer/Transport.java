@@ -66,7 +66,7 @@ public interface Transport extends AutoCloseable {
 
     /**
      * Tells whether this member's list of endpoints is known to be current. Until it is, a silent peer may authenticate for another host than the
-     * listed one, because it may have moved.
+     * listed one, because it may have moved. Nor does this member begin to require a secret or certificates, which an unlisted one may lack.
      */
     default void setListCurrent(final boolean isCurrent) {
     }

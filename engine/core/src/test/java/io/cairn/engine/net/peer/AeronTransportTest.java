@@ -64,6 +64,7 @@ final class AeronTransportTest {
     private final HostAddresses addresses = new HostAddresses(this::find, System::nanoTime);
     private final Map<String, String> places = new ConcurrentHashMap<>();
     private long connectionTimeoutNs = 60_000_000_000L;
+    private boolean isSecretRequired = true;
     private MediaDriver driver;
     /** Null unless the members use TLS. */
     private TestCa ca;
@@ -112,7 +113,7 @@ final class AeronTransportTest {
     private AeronTransport join(final Way way, final int id, final int members, final String self) {
         final boolean ipc = way == Way.SHARED_MEMORY;
         final PeerAuthenticator guard =
-            way == Way.UDP_SEALED ? new PeerAuthenticator(id, self, SECRET.keysFor("test"), true, System.nanoTime()) : null;
+            way == Way.UDP_SEALED ? new PeerAuthenticator(id, self, SECRET.keysFor("test"), isSecretRequired, System.nanoTime()) : null;
         if (guard != null) {
             guards.put(id, guard);
         }
@@ -460,6 +461,24 @@ final class AeronTransportTest {
         while (member.refusedCount() < refused + 100) {
             askForVote.accept(2);
             assertFalse(terms.contains(2L));
+        }
+    }
+
+    @Test
+    void shouldNotBeginToRequireTheSecretWhileTheListMayLackAMember() {
+        isSecretRequired = false;
+        launch(Way.UDP_SEALED, 2);
+        final PeerAuthenticator guard = guards.get(1);
+        guard.requireLater(() -> { });
+        final long[] term = {0};
+        exchange(1, term);
+        work();
+        assertFalse(guard.isRequired());
+
+        transports.get(1).setListCurrent(true);
+        while (!guard.isRequired()) {
+            exchange(term[0] + 1, term);
+            work();
         }
     }
 
