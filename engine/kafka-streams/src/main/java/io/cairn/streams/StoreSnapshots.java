@@ -45,6 +45,8 @@ final class StoreSnapshots {
     /** The writer of the snapshot in progress; null if there is none. */
     private volatile SnapshotWriter writer;
     private StorePages.Version versionInProgress;
+    /** The highest index of a snapshot so far. It does not fall when snapshots are set aside as damaged, so a later state has a later name. */
+    private long lastIndex;
     /** The earliest time for a new snapshot after a failure. Cleanup has a separate retry time, because it frees space that the retry may need. */
     private long retryNs = System.nanoTime();
     private long maintenanceRetryNs = retryNs;
@@ -54,6 +56,7 @@ final class StoreSnapshots {
         this.store = store;
         this.pages = pages;
         this.bytesPerSecond = bytesPerSecond;
+        lastIndex = store.newestIndex();
     }
 
     /** Loads the newest intact snapshot, or starts empty. A store without a changelog keeps a fallback snapshot in case the newest is damaged. */
@@ -193,7 +196,7 @@ final class StoreSnapshots {
         try {
             store.removeExpendable();
             writer = store.begin(
-                new SnapshotRequest(store.newestIndex() + 1, 1, nowMs).createdMs(nowMs).pages(versionInProgress.tables(), versionInProgress.pin()));
+                new SnapshotRequest(++lastIndex, 1, nowMs).createdMs(nowMs).pages(versionInProgress.tables(), versionInProgress.pin()));
         } catch (final RuntimeException ex) {
             versionInProgress.pin().release();
             pages.onSnapshotFailed(versionInProgress);

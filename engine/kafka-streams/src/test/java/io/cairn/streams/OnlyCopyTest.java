@@ -6,6 +6,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -93,6 +95,53 @@ class OnlyCopyTest {
         final KeyValueStore<Bytes, byte[]> store = open("unlogged");
         assertArrayEquals(VALUE, store.get(KEY));
         store.close();
+    }
+
+    @Test
+    @Tag("full")
+    void shouldOpenWhenItHasReplacedDamagedSnapshotsFromMemory() throws IOException {
+        final Path snapshots = directory.resolve("cairn/unlogged/snapshots");
+        final StoreSnapshots running = openSnapshots();
+        final Random random = new Random(1);
+        save(running, 200, random);
+        for (int round = 0; round < 5; round++) {
+            save(running, 1, random);
+        }
+        final List<Path> chain = list(snapshots);
+        final Path newest = chain.get(chain.size() - 1);
+        for (final Path snapshot : List.of(chain.get(0), newest)) {
+            Files.delete(snapshot.resolve(ParityLayout.FILE_NAME));
+            Files.write(snapshot.resolve("pages.dat"), new byte[(int)Files.size(snapshot.resolve("pages.dat"))]);
+        }
+        final byte[] value = save(running, 1, random);
+        running.close();
+        assertTrue(Files.exists(newest.resolveSibling(newest.getFileName() + ".damaged")));
+
+        final StoreSnapshots reopened = openSnapshots();
+        assertArrayEquals(value, reopened.pages().get(reopened.pages().table("rows"), new byte[] {0}, false));
+        reopened.close();
+    }
+
+    private StoreSnapshots openSnapshots() {
+        return StoreSnapshots.open("unlogged", new StoreDirectory(directory, "unlogged"), StreamsSettings.fromConfig(Map.of()), false);
+    }
+
+    /** Writes the first rows and takes a snapshot. Returns the last value. */
+    private static byte[] save(final StoreSnapshots snapshots, final int rows, final Random random) {
+        final byte[] value = new byte[1_000];
+        for (int row = 0; row < rows; row++) {
+            random.nextBytes(value);
+            snapshots.pages().put(snapshots.pages().table("rows"), new byte[] {(byte)row}, value);
+        }
+        snapshots.pages().commit(Map.of(), new byte[0]);
+        snapshots.save(StorePages.SnapshotMode.COMMITTED);
+        return value;
+    }
+
+    private static List<Path> list(final Path snapshots) throws IOException {
+        try (Stream<Path> entries = Files.list(snapshots)) {
+            return entries.filter(Files::isDirectory).sorted().toList();
+        }
     }
 
     @Test
