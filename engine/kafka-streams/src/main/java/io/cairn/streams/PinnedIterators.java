@@ -42,7 +42,7 @@ final class PinnedIterators {
             }
             if (!hasWarned) {
                 hasWarned = true;
-                LOG.warn("Store {} has {} unfinished iterators, and the oldest will fail if it is used again: close iterators after use",
+                LOG.warn("Store {} has {} unfinished iterators, and the oldest will fail if it is used after a write: close iterators after use",
                     store, iterators.size());
             }
             oldest.getKey().loseVersion();

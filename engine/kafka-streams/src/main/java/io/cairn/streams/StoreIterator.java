@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
  * Iterates over a key range in a sequence of tables. Like Kafka's RocksDB iterators, it sees each table as it was when the iterator reached it.
  *
  * <p>Rows are copied in batches under the store's lock. A range that fits in one batch pins no pages. A longer range pins the version that it started
- * on. If {@link PinnedIterators} takes that version away, the iterator throws at its next batch.
+ * on. If {@link PinnedIterators} takes that version away, the iterator pins it again at its next batch, or throws if rows have changed since.
  *
  * <p>Used by one reader at a time. The store's lock guards the pin and the cursor.
  *
@@ -42,6 +42,8 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
     /** The stored key after which the next batch resumes; null before the first batch of a table. */
     private byte[] lastKey;
     private Pin pin;
+    /** The {@link StorePages#changeCount} of the version that was pinned last. */
+    private long changeCount;
     private BTreeCursor pinnedCursor;
     private int batchRows = BATCH_ROWS_MIN;
     private boolean isClosed;
@@ -110,10 +112,11 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
                 return;
             }
             pages.checkReadable();
-            if (isVersionLost) {
+            if (isVersionLost && changeCount != pages.changeCount(isCommitted)) {
                 throw new InvalidStateStoreException("An iterator of store " + pages.name() +
                     " lost its version, because too many others were open: close iterators after use, and read the range again");
             }
+            isVersionLost = false;
             if (source == null) {
                 source = sources.next();
                 lastKey = null;
@@ -125,7 +128,10 @@ final class StoreIterator<K> implements KeyValueIterator<K, byte[]> {
                 throw pages.fail(ex);
             }
             if (hasMore) {
-                pin = pin == null ? pages.pin(isCommitted) : pin;
+                if (pin == null) {
+                    pin = pages.pin(isCommitted);
+                    changeCount = pages.changeCount(isCommitted);
+                }
                 pages.iterators().onUsed(this);
                 batchRows = Math.min(2 * batchRows, BATCH_ROWS_MAX);
             } else {

@@ -43,6 +43,9 @@ final class StorePages {
     private volatile Throwable failure;
     /** Pins the state of the last commit; null unless the store is transactional and has uncommitted writes. */
     private Pin committed;
+    /** The number of changes to rows so far, and its value when {@link #committed} was pinned. */
+    private long changeCount;
+    private long committedChangeCount;
     /** Pins the current state so that iterators can share it. Every change resets it to null. */
     private Pin current;
     /** The state captured at a commit when a snapshot was due, held until that snapshot begins; otherwise null. */
@@ -162,11 +165,13 @@ final class StorePages {
         } else {
             if (settings.isTransactional() && committed == null) {
                 committed = freeze();
+                committedChangeCount = changeCount;
             }
             uncommittedBytes += bytes + ENTRY_BYTES;
             hasUnsavedWrites = true;
         }
         releaseCurrent();
+        changeCount++;
         isNeverWritten = false;
     }
 
@@ -188,6 +193,11 @@ final class StorePages {
     /** Returns the version to read, or null to read the current state. The result is valid only while the caller holds the lock. */
     synchronized Pin version(final boolean isCommitted) {
         return isCommitted ? committed : null;
+    }
+
+    /** Returns the number of changes in the committed or current state. States with the same number have the same rows. */
+    synchronized long changeCount(final boolean isCommitted) {
+        return isCommitted && committed != null ? committedChangeCount : changeCount;
     }
 
     /** Pins the committed or current state so that it stays readable after the lock is released. The caller must release the pin. */

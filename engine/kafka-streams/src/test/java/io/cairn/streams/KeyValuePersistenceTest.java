@@ -246,6 +246,35 @@ class KeyValuePersistenceTest {
     }
 
     @Test
+    void shouldFinishAnyNumberOfIteratorsWhileTheStateIsUnchanged() {
+        final KeyValueStore<Bytes, byte[]> store = filled(100);
+        final List<KeyValueIterator<Bytes, byte[]>> merged = IntStream.range(0, PinnedIterators.COUNT_MAX + 10).mapToObj(i -> store.all()).toList();
+        for (final Bytes key : keys(store.all())) {
+            merged.forEach(iterator -> assertEquals(key, iterator.next().key));
+            StoreBench.commit(store, 2);
+        }
+        merged.forEach(iterator -> assertFalse(iterator.hasNext()));
+        store.close();
+    }
+
+    @Test
+    void shouldLoseTheCommittedVersionOnlyAtTheNextCommit() {
+        final KeyValueStore<Bytes, byte[]> store = bench(Map.of(StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, "true")).open(newStore());
+        IntStream.range(0, 100).forEach(i -> store.put(key("row" + i), ("row" + i).getBytes()));
+        StoreBench.commit(store, 1);
+        final var committed = store.readOnly(IsolationLevel.READ_COMMITTED);
+        final KeyValueIterator<Bytes, byte[]> beforeWrite = committed.all();
+        store.put(key("x"), new byte[1]);
+        final KeyValueIterator<Bytes, byte[]> afterWrite = committed.all();
+        IntStream.range(0, PinnedIterators.COUNT_MAX).forEach(i -> store.all());
+        store.put(key("y"), new byte[1]);
+        assertEquals(100, keys(beforeWrite).size());
+        StoreBench.commit(store, 2);
+        assertThrows(InvalidStateStoreException.class, () -> keys(afterWrite));
+        store.close();
+    }
+
+    @Test
     void shouldThrowFromAnIteratorThatLostItsVersionToOthersThatWereNeverClosed() {
         final KeyValueStore<Bytes, byte[]> store = filled(1_000);
         final KeyValueIterator<Bytes, byte[]> oldest = store.all();
