@@ -36,9 +36,9 @@ record PemFile(String purpose, Path path, String text) {
     static PemFile read(final String purpose, final Path path) {
         final PemFile empty = new PemFile(purpose, path, "");
         try {
-            return new PemFile(purpose, path, SavedText.read(path, CHARS_MAX));
+            return new PemFile(purpose, path, SavedText.readAllowingNul(path, CHARS_MAX));
         } catch (final SavedText.UnreadableException ex) {
-            throw empty.error("is not a PEM file: " + ex.getMessage() + ", or convert a binary one with openssl x509 or openssl pkey -inform der");
+            throw empty.error("is not a PEM file: " + ex.getMessage());
         } catch (final NoSuchFileException ex) {
             throw empty.error("does not exist: check the path");
         } catch (final AccessDeniedException ex) {

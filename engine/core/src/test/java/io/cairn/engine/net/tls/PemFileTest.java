@@ -65,6 +65,7 @@ final class PemFileTest {
             ("\uFEFF" + both.replace("\n", "\n    ")).getBytes(StandardCharsets.UTF_8),
             ("\uFEFF" + both).getBytes(StandardCharsets.UTF_16LE),
             ("friendlyName: K\u00F6ln\n" + both).getBytes(StandardCharsets.ISO_8859_1),
+            (identity.key() + "\0" + identity.certificate() + "\0").getBytes(StandardCharsets.UTF_8),
             both.replace('\n', ' ').getBytes(StandardCharsets.UTF_16))) {
             final Path file = Files.write(dir.resolve("both"), saved);
             assertEquals(1, new CredentialSource(TlsSettings.ofFiles(file, file, file), false, null).current().chain().length);
