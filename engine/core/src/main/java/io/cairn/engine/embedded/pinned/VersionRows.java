@@ -23,7 +23,12 @@ import java.util.function.Function;
  * If the iterator is abandoned without being closed, a cleaner releases that version and logs a warning.
  */
 public final class VersionRows implements RowIterator {
-    private final Version version;
+    /** A local range with up to this many bytes of rows is copied when its iterator opens. */
+    public static final int SHORT_BYTES_MAX = 4 << 10;
+
+    private final long index;
+    /** Null if it is unknown. */
+    private final StreamPosition position;
     private final KeyRange range;
     private final RowSource source;
     /** Null if the iterator has no version to release. */
@@ -34,12 +39,14 @@ public final class VersionRows implements RowIterator {
     private boolean isReleased;
     private boolean isClosed;
 
-    private VersionRows(final Version version, final KeyRange range, final RowSource source, final boolean ownsVersion) {
-        this.version = version;
+    /** @param owned the version to release, or null. */
+    private VersionRows(final long index, final StreamPosition position, final KeyRange range, final RowSource source, final Version owned) {
+        this.index = index;
+        this.position = position;
         this.range = range;
         this.source = source;
         rowsLeft = !source.hasNext() ? 0 : range.limit() == KeyRange.UNLIMITED ? Long.MAX_VALUE : range.limit();
-        release = ownsVersion ? new VersionRelease(this, version) : null;
+        release = owned == null ? null : new VersionRelease(this, owned);
         if (rowsLeft == 0) {
             releaseVersion();
         }
@@ -55,28 +62,37 @@ public final class VersionRows implements RowIterator {
         return RangeQueries.scan(tableId, range.atMost(PagedRows.firstPageRows(range)));
     }
 
-    /** @param answer that to the {@link #firstScan}, or null if it has not been run. If it has the whole range, the version is closed at once. */
+    /**
+     * If the first page has the whole range, the version is closed at once. A short iterator that is abandoned then holds no pages.
+     *
+     * @param answer that to the {@link #firstScan}, or null if it has not been run.
+     */
     public static RowIterator owning(final Version version, final int tableId, final KeyRange range, final Version.Answer answer) {
         try {
-            final Page first = answer == null ? null : pageOf(answer);
+            final ViewCursor cursor = answer == null ? ViewCursor.open(version, tableId, range, true) : null;
+            final Page first = answer != null ? pageOf(answer) : cursor != null ? cursor.pageIfShort(range.rowsMax()) : null;
             if (first != null && !first.hasMore()) {
                 version.close();
-                return new VersionRows(version, range, new PagedRows(part -> within(first, part), range, Integer.MAX_VALUE, null), false);
+                return copied(version.index(), version.position(), first, range);
             }
             final Function<KeyRange, Page> pages = part -> pageOf(version.query(RangeQueries.scan(tableId, part)));
-            final int firstRows = PagedRows.firstPageRows(range);
-            final RowSource source =
-                first == null ? ViewRows.open(version, tableId, range, pages, firstRows) : new PagedRows(pages, range, firstRows, first);
-            return new VersionRows(version, range, source, true);
+            final RowSource source = ViewRows.open(cursor, first, range, pages, PagedRows.firstPageRows(range));
+            return new VersionRows(version.index(), version.position(), range, source, version);
         } catch (final Throwable ex) {
             version.close();
             throw ex;
         }
     }
 
+    /** Returns an iterator over a page that has the whole range. It needs no version. */
+    public static RowIterator copied(final long index, final StreamPosition position, final Page whole, final KeyRange range) {
+        return new VersionRows(index, position, range, new CopiedRows(whole.rows()), null);
+    }
+
     /** Returns an iterator that borrows a version. It can seek even after its last row, and starts with a small page, as a join needs. */
     public static RowIterator borrowing(final PinnedReads reads, final int tableId, final KeyRange range) {
-        return borrowing(reads, range, ViewRows.open(reads.version(), tableId, range, part -> reads.page(tableId, part), PagedRows.SEEK_ROWS));
+        final ViewCursor cursor = ViewCursor.open(reads.version(), tableId, range, true);
+        return borrowing(reads, range, ViewRows.open(cursor, null, range, part -> reads.page(tableId, part), PagedRows.SEEK_ROWS));
     }
 
     /** Returns an iterator that borrows a version, and whose rows have empty values. */
@@ -85,7 +101,7 @@ public final class VersionRows implements RowIterator {
     }
 
     private static RowIterator borrowing(final PinnedReads reads, final KeyRange range, final RowSource source) {
-        final VersionRows rows = new VersionRows(reads.version(), range, source, false);
+        final VersionRows rows = new VersionRows(reads.version().index(), reads.version().position(), range, source, null);
         rows.staysOpen = true;
         return rows;
     }
@@ -95,13 +111,6 @@ public final class VersionRows implements RowIterator {
             throw new KeyValueException(answer.status());
         }
         return RowReplies.page(new KeyValueReplies().wrap(answer.body(), 0, answer.body().capacity()));
-    }
-
-    /** Returns copies, because a seek may bring a row back after its caller has changed the arrays. */
-    private static Page within(final Page whole, final KeyRange part) {
-        final KeyBounds bounds = KeyBounds.of(part);
-        return new Page(whole.rows().stream().filter(row -> bounds.contains(row.key()))
-            .map(row -> new Row(row.key().clone(), row.value().clone(), row.expiryMs())).toList(), false);
     }
 
     @Override
@@ -149,13 +158,13 @@ public final class VersionRows implements RowIterator {
 
     @Override
     public long index() {
-        ReadPositions.add(version.position());
-        return version.index();
+        ReadPositions.add(position);
+        return index;
     }
 
     @Override
     public StreamPosition position() {
-        return version.position() != null ? version.position() : RowIterator.super.position();
+        return position != null ? position : RowIterator.super.position();
     }
 
     @Override

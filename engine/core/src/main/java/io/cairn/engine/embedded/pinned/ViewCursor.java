@@ -30,6 +30,8 @@ final class ViewCursor {
     private static final int STEPS_PER_GUARD = 32;
     /** As much as a query of a local version returns. */
     private static final int PAGE_BYTES_MAX = 256 << 10;
+    /** The leaves of a short range are at most this large in all, even if they are only a quarter full. */
+    private static final int SHORT_LEAF_BYTES_MAX = 4 * VersionRows.SHORT_BYTES_MAX;
     private static final byte[] NO_VALUE = new byte[0];
 
     private final OptimisticTree tree;
@@ -105,12 +107,44 @@ final class ViewCursor {
     /** Returns the next rows, or null if the cursor breaks. */
     Page page(final int rowsMax) {
         final List<Row> rows = new ArrayList<>(Math.min(rowsMax, 64));
-        for (long bytes = 0; !isBroken && hasNext() && rows.size() < rowsMax && bytes < PAGE_BYTES_MAX; ) {
+        take(rows, rowsMax, PAGE_BYTES_MAX);
+        return isBroken ? null : new Page(rows, hasNext());
+    }
+
+    /**
+     * Takes the first rows of a range that may be short. The page has no more only if it is the whole of a short range. Returns null if the range
+     * spans too many leaves, and then takes nothing, or if the cursor breaks.
+     */
+    Page pageIfShort(final int rowsMax) {
+        if (isBroken || hasNext() && !isNearEnd()) {
+            return null;
+        }
+        final List<Row> rows = new ArrayList<>();
+        final long bytes = take(rows, rowsMax, VersionRows.SHORT_BYTES_MAX);
+        return isBroken ? null : new Page(rows, hasNext() || bytes > VersionRows.SHORT_BYTES_MAX);
+    }
+
+    private boolean isNearEnd() {
+        final int guard = memory.enter();
+        try {
+            return cursor.mayBeWithin(1 + SHORT_LEAF_BYTES_MAX / tree.arena().pageSize(), orNull(isReversed ? bounds.low() : bounds.high()));
+        } catch (final DamagedPageException damaged) {
+            isBroken = true;
+            return false;
+        } finally {
+            memory.exit(guard);
+        }
+    }
+
+    /** Adds the next rows to a list until it reaches either limit, and returns their size. */
+    private long take(final List<Row> rows, final int rowsMax, final int bytesMax) {
+        long bytes = 0;
+        while (!isBroken && hasNext() && rows.size() < rowsMax && bytes < bytesMax) {
             final Row row = next();
             rows.add(row);
             bytes += row == null ? 0 : KeyValueReplies.ROW_HEADER + row.key().length + row.value().length;
         }
-        return isBroken ? null : new Page(rows, hasNext());
+        return bytes;
     }
 
     /** Takes the current row unless this is a seek, and moves on to the next that has not expired. */
@@ -124,7 +158,7 @@ final class ViewCursor {
             if (!isSeek && row == null) {
                 return null;
             }
-            entry = isSeek ? cursor.seek(start()) : cursor.next();
+            entry = isSeek ? cursor.seek(orNull(isReversed ? bounds.high() : bounds.low())) : cursor.next();
             for (int steps = 1; !settle(); steps++) {
                 if (steps % STEPS_PER_GUARD == 0) {
                     guard = renew(guard);
@@ -145,8 +179,7 @@ final class ViewCursor {
         return next;
     }
 
-    private byte[] start() {
-        final byte[] bound = isReversed ? bounds.high() : bounds.low();
+    private static byte[] orNull(final byte[] bound) {
         return bound.length == 0 ? null : bound;
     }
 
