@@ -29,7 +29,7 @@ public final class PinHolder implements AutoCloseable {
     private synchronized VersionReaders createReaders() {
         checkOpen();
         if (readers == null) {
-            readers = new VersionReaders(version, timeoutNs);
+            readers = new VersionReaders(version, timeoutNs, this::checkOpen);
         }
         return readers;
     }

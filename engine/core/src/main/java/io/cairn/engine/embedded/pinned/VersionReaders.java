@@ -34,11 +34,16 @@ final class VersionReaders implements AutoCloseable {
     /** The threads that wait for the remote version. In invoker mode they run callbacks meanwhile, whose queries nobody would send. */
     private final Set<Thread> waitingThreads = ConcurrentHashMap.newKeySet();
     private final long timeoutNs;
-    private volatile boolean isClosed;
+    private final Runnable checkOpen;
 
-    /** Takes ownership of a version. */
-    VersionReaders(final Version version, final long timeoutNs) {
+    /**
+     * Takes ownership of a version.
+     *
+     * @param checkOpen must throw from before {@link #close} is called.
+     */
+    VersionReaders(final Version version, final long timeoutNs, final Runnable checkOpen) {
         this.timeoutNs = timeoutNs;
+        this.checkOpen = checkOpen;
         remote = version.isRemote() ? version : null;
         copies = version.copies();
         readers = new Version[copies == null ? 1 : READERS_MAX];
@@ -53,7 +58,7 @@ final class VersionReaders implements AutoCloseable {
     }
 
     private Version.Answer queryRemote(final byte[] query) {
-        checkOpen();
+        checkOpen.run();
         if (!waitingThreads.add(Thread.currentThread())) {
             throw new IllegalStateException("a callback read a pinned store that its thread is waiting for; give the callback its own pin()");
         }
@@ -61,7 +66,7 @@ final class VersionReaders implements AutoCloseable {
             return CallDeadline.within(timeoutNs, () -> WaitLimit.within(this::untilClosed, () -> remote.query(query)));
         } catch (final KeyValueException ex) {
             // A version that was released meanwhile is not lost.
-            checkOpen();
+            checkOpen.run();
             throw ex;
         } finally {
             waitingThreads.remove(Thread.currentThread());
@@ -71,7 +76,7 @@ final class VersionReaders implements AutoCloseable {
     private Version.Answer queryInTurn(final byte[] query) {
         final int slot = lockAny();
         try {
-            checkOpen();
+            checkOpen.run();
             if (readers[slot] == null) {
                 readers[slot] = copies.get();
             }
@@ -87,7 +92,7 @@ final class VersionReaders implements AutoCloseable {
     }
 
     private long untilClosed() {
-        checkOpen();
+        checkOpen.run();
         return Long.MAX_VALUE;
     }
 
@@ -102,20 +107,9 @@ final class VersionReaders implements AutoCloseable {
         return slot;
     }
 
-    void checkOpen() {
-        if (isClosed) {
-            throw new KeyValueException(ReplyStatus.CLOSED, "the pinned version is released, because it or its store was closed; pin another");
-        }
-    }
-
-    boolean isClosed() {
-        return isClosed;
-    }
-
     /** Ends a remote query, and waits for others. The first reader is closed last, because one of them may be copying it. */
     @Override
     public void close() {
-        isClosed = true;
         for (int slot = locks.length - 1; slot >= 0; slot--) {
             locks[slot].lock();
             try {
