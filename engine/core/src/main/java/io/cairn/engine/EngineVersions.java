@@ -65,9 +65,13 @@ final class EngineVersions implements Version.Source {
         return pipeline.readView();
     }
 
-    /** Notes a view's position, so that a stream may start after its index. Returns the view. */
+    /**
+     * Notes a view's position when the application asks for its index, so that a stream may start after that. Returns the view. Views that only serve
+     * reads are not noted: they would displace the positions of copies, and make a stored index of another history look just read.
+     */
     ReadView remember(final ReadView view) {
-        ReadPositions.add(positionOf(view.index()));
+        final StreamPosition position = positionOf(view.index());
+        view.onIndexRead(() -> ReadPositions.add(position));
         return view;
     }
 

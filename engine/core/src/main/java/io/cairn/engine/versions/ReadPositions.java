@@ -6,8 +6,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Remembers the positions of the last states whose bare index this process has given to the application: those of iterators and read views. A
- * stream that starts after such an index is checked like one from the position.
+ * Remembers the positions of the last states whose bare index this process has given to the application: those of iterators, read views and
+ * exports. A stream that starts after such an index is checked like one from the position.
  *
  * <p>A position names its history, so one list serves all engines and clients. Thread-safe.
  */

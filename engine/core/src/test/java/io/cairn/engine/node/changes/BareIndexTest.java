@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -90,6 +91,30 @@ final class BareIndexTest {
         try (Cairn store = openWithoutFsync(left)) {
             put(store, 100);
             assertThrows(HistoryChangedException.class, () -> store.engine().subscribe(index + 1).poll(NOTHING, 1));
+        }
+    }
+
+    @Test
+    void shouldFollowACopyAndRefuseOtherIndicesWhenViewsServeOrdinaryReads() {
+        try (Cairn store = openWithoutFsync(new SimulatedStorageIo(1))) {
+            final long copied = users(store).forEach(KeyRange.all(), (id, name) -> { });
+            long last = 0;
+            for (int i = 0; i < 300; i++) {
+                last = store.put(bytes("key"), bytes(""));
+                store.engine().readView().close();
+            }
+            assertTrue(store.engine().subscribe(copied + 1).poll(new KeyValueChanges(change -> { }), 1) > 0);
+            assertRefused(store.engine().subscribe(last));
+        }
+    }
+
+    @Test
+    void shouldFollowAnExport() throws IOException {
+        try (Cairn store = openWithoutFsync(new SimulatedStorageIo(1))) {
+            put(store, 5);
+            final long exported = store.exportTo(OutputStream.nullOutputStream()).index();
+            put(store, 1);
+            assertTrue(store.engine().subscribe(exported + 1).poll(new KeyValueChanges(change -> { }), 1) > 0);
         }
     }
 
