@@ -155,7 +155,7 @@ public final class ExternalSort implements AutoCloseable {
         return lastRows != null;
     }
 
-    /** Returns false if the disk has no room for the rows. The earlier runs are still intact then. */
+    /** Returns false if the disk has no room for the rows, or an optional file cannot be written. The earlier runs are still intact then. */
     private boolean trySpill(final RowBuffer rows) {
         try {
             file = file == null ? new SpillFile(space) : file;
@@ -163,7 +163,7 @@ public final class ExternalSort implements AutoCloseable {
             spillBytes = file.heldBytes();
             return true;
         } catch (final StorageException ex) {
-            if (ex.kind() != StorageException.Kind.NO_SPACE) {
+            if (ex.kind() != StorageException.Kind.NO_SPACE && !space.isOptional()) {
                 throw ex;
             }
             return false;

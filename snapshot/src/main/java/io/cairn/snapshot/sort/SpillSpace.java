@@ -7,6 +7,11 @@ public interface SpillSpace {
     /** Returns the directory, which is created if it is missing. Not called unless the sort spills. */
     Path directory();
 
+    /** Returns true if the sort should go on with its memory alone after any failure to create or write the file, and not only on a full disk. */
+    default boolean isOptional() {
+        return false;
+    }
+
     /** Called before bytes are written. Throws a {@code StorageException} of kind {@code NO_SPACE} if they do not fit. */
     default void reserve(final Path file, final long bytes) {
     }

@@ -39,6 +39,12 @@ final class BuildSpillSpace implements SpillSpace {
         return new StorageException(StorageException.Kind.NO_SPACE, Path.of(""), "the store has no directory for a spill file", cause);
     }
 
+    /** The application has not chosen the directory, and cannot choose another. */
+    @Override
+    public boolean isOptional() {
+        return true;
+    }
+
     @Override
     public void reserve(final Path file, final long bytes) {
         space.reserveSpill(file, bytes);

@@ -1,6 +1,7 @@
 package io.cairn.engine.table;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.DuplicateKeyException;
 import io.cairn.engine.client.Index;
 import io.cairn.engine.client.IndexDefinitions;
@@ -14,7 +15,12 @@ import io.cairn.engine.client.typed.TypedRows;
 import io.cairn.engine.table.IndexModel.User;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -116,6 +122,20 @@ final class IndexBuildTest {
             final TypedTable<Long, User> users = IndexModel.open(cairn);
             assertEquals(new TableIndex.Check(0, 0), users.by(EMAIL).check());
             assertEquals(count, users.by(AGE).count(KeyRange.all()));
+        }
+    }
+
+    @Test
+    void shouldBuildWhenNoSpillFileCanBeCreated(@TempDir final Path dir) throws IOException {
+        final BulkLoader.Options unusable = BulkLoader.Options.DEFAULT.withSpillDirectory(Files.createFile(dir.resolve("file")));
+        final Index<User, String> wide = Index.of("wide", KeyCodec.STRING, user -> user.email() + "x".repeat(8_000));
+        try (Cairn cairn = Cairn.temporary()) {
+            final int count = load(cairn, 4_500, "").size();
+            final KeyValueStore wrapper = (KeyValueStore)Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {KeyValueStore.class},
+                (proxy, method, args) -> "bulkLoader".equals(method.getName()) ? cairn.bulkLoader(unusable) : method.invoke(cairn, args));
+            final TypedTable<Long, User> users = cairn.table("users", LONG, USERS, List.of(wide.deferred()));
+            TableOpening.open(wrapper, "users", LONG, USERS, List.of(IndexDefinitions.of(wide)));
+            assertEquals(count, users.by(wide).count(KeyRange.all()));
         }
     }
 
