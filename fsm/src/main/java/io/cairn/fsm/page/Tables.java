@@ -181,7 +181,11 @@ public final class Tables {
         return catalog.tableCount();
     }
 
-    /** Returns the id at a position among the ascending ids of all tables. */
+    /**
+     * Returns the id at a position among the ascending ids of all tables.
+     *
+     * @hidden
+     */
     public int tableIdAt(final int position) {
         return catalog.tableIdAt(position);
     }
