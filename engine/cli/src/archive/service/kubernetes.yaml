@@ -61,7 +61,7 @@ spec:
                   app.kubernetes.io/name: cairn
       containers:
         - name: cairn
-          image: cairn:0.7.0-SNAPSHOT
+          image: cairn:0.7.0
           command:
             - bash
             - -euc
