@@ -56,7 +56,7 @@ final class TransactionHistoryTest {
     @Test
     void shouldCatchAPhantom() throws Exception {
         expectCaught(new Defect("leave-ranges-out-of-the-conditions", SOURCES + "ReadSet.java",
-            "scans.get(i).addCondition(batch, ", "scans.get(i).addCondition(new WriteBatch(), ", 1));
+            "ranges.get(i).addCondition(batch, ", "ranges.get(i).addCondition(new WriteBatch(), ", 1));
     }
 
     private void expectCaught(final Defect defect) throws Exception {
