@@ -77,6 +77,27 @@ final class LocalIteratorsTest {
     }
 
     @Test
+    void shouldFindACopiedRowAgainWhenTheCallerHasChangedItsKey() {
+        fill(context(), ROWS);
+        try (RowIterator rows = store.iterate(range(100, 5))) {
+            Arrays.fill(rows.next().key(), (byte)0);
+            rows.seek(key(100));
+            assertArrayEquals(key(100), rows.next().key());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {19, 20, 400})
+    void shouldReturnTheWholeRangeWhenAnIteratorHasATimeout(final int count) {
+        fill(context(), ROWS);
+        try (RowIterator rows = store.withTimeout(Duration.ofMinutes(1)).iterate(range(100, count))) {
+            store.deleteRange(key(0), key(ROWS));
+            assertRows(rows, 100, count, 1);
+            assertFalse(rows.hasNext());
+        }
+    }
+
+    @Test
     void shouldSendNoQueryWhenAShortIteratorHasATimeout() {
         fill(context(), ROWS);
         final KeyValueStore timed = store.withTimeout(Duration.ofMinutes(1));
