@@ -91,11 +91,12 @@ public record AdminServer(
                 answer, digest.refusal().isEmpty() ? AdminReply.OK : AdminReply.REFUSED, status, digest.index(), digest.value(), digest.refusal()));
             case AdminRequest.CHANGE -> control.changeMembership(new PendingChange(
                 edits(request), request.force(), (text, code) -> reply(answer, code(code), status, 0, 0, text)));
-            case AdminRequest.TRANSFER -> {
+            // Raft does not know the commands of this duty cycle yet, and would let a target that lacks them campaign and lose.
+            case AdminRequest.TRANSFER -> control.submit(() -> {
                 final int verdict = control.transferLeadership(request.member());
                 final String whom = request.member() < 0 ? "" : "member " + request.member() + " is not one, or does not answer: ";
                 reply(answer, code(verdict), status, 0, 0, code(verdict) == AdminReply.REFUSED ? whom + text(verdict) : text(verdict));
-            }
+            });
             case AdminRequest.SNAPSHOT -> snapshots.get().whenComplete((manifest, failure) -> reply(
                 answer,
                 failure == null ? AdminReply.OK : AdminReply.REFUSED,
