@@ -23,6 +23,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -94,6 +95,21 @@ final class LocalIteratorsTest {
             store.deleteRange(key(0), key(ROWS));
             assertRows(rows, 100, count, 1);
             assertFalse(rows.hasNext());
+        }
+    }
+
+    /** A writer that met the pin of a version would copy a page on each level of the tree. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldReadTheLiveStateOnlyIfTheRangeIsShort(final boolean isReversed) {
+        fill(context(), ROWS);
+        final LongAdder liveReads = engine.pipeline().counts().localReads;
+        for (final int count : new int[] {10, ROWS / 2}) {
+            final long before = liveReads.sum();
+            try (RowIterator rows = store.iterate(isReversed ? range(100, count).reversed() : range(100, count))) {
+                assertRows(rows, isReversed ? 99 + count : 100, count, isReversed ? -1 : 1);
+            }
+            assertEquals(count == 10 ? 1 : 0, liveReads.sum() - before);
         }
     }
 

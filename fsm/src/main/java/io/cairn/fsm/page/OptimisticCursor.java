@@ -73,21 +73,6 @@ public final class OptimisticCursor {
         indexes[depth] = (short)endOfLeaf();
     }
 
-    /**
-     * Returns false if a key lies more than the given number of leaves ahead of the current entry. It reads only the leaf's parent, so it also
-     * returns true near the end of that page, and after a conflict.
-     *
-     * @param key null for the end of the tree.
-     */
-    public boolean mayBeWithin(final int leaves, final byte[] key) {
-        if (depth == 0) {
-            return true;
-        }
-        final int parentId = pageIds[depth - 1];
-        final int found = key != null ? tree.search(version, parentId, tree.memory.address(parentId), 1, key) : step > 0 ? counts[depth - 1] - 1 : 0;
-        return found == SEARCH_CONFLICT || step * ((found >= 0 ? found : ~found - 1) - indexes[depth - 1]) <= leaves;
-    }
-
     private int endOfLeaf() {
         return step > 0 ? counts[depth] - 1 : 0;
     }

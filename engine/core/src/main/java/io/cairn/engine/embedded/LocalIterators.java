@@ -12,7 +12,7 @@ final class LocalIterators {
     }
 
     static RowIterator open(final EmbeddedTable table, final KeyRange range) {
-        final RowIterator copied = table.calls.hasTimeout() ? tryCopy(table, range) : null;
+        final RowIterator copied = table.calls.hasTimeout() || table.stateOfSingleNode() != null ? tryCopy(table, range) : null;
         if (copied != null) {
             return copied;
         }
@@ -24,10 +24,10 @@ final class LocalIterators {
         }
     }
 
-    /** A caller with a timeout needs a query before it can pin a version, so it reads a short range from the live state. */
+    /** Reads a short range from the live state. A pin would make a concurrent writer copy pages, and with a timeout it needs a query. */
     private static RowIterator tryCopy(final EmbeddedTable table, final KeyRange range) {
         final LiveReader reads = table.blockingReader(table.isPending());
-        final LiveReader.IndexedPage live = reads == null ? null : reads.page(table.id(), range, VersionRows.SHORT_BYTES_MAX, true);
+        final LiveReader.IndexedPage live = reads == null ? null : reads.pageIfShort(table.id(), range);
         return live == null || live.page().hasMore() ? null :
             VersionRows.copied(live.index(), table.group().positionOf(live.index()), live.page(), range);
     }

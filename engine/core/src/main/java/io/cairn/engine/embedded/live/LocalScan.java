@@ -36,6 +36,8 @@ public final class LocalScan implements ReadAttempt<LiveReader.IndexedPage> {
     /** The first entry of the leaf being copied, or ABSENT in an attempt's first leaf, which it may have entered in the middle. */
     private long leafEntry;
     private int leafStart;
+    private boolean refusesLongValues;
+    private boolean hasMetLongValue;
 
     private record Leaf(long firstEntry, long version, int from, int to) {
     }
@@ -49,6 +51,18 @@ public final class LocalScan implements ReadAttempt<LiveReader.IndexedPage> {
         this.bounds = bounds;
         this.bytesMax = bytesMax;
         this.withValues = withValues;
+    }
+
+    /** Returns a scan for a {@linkplain ShortRanges short range}, which gives up rather than copy a long value in vain. */
+    static LocalScan ofShortRange(final KeyRange range, final KeyBounds bounds) {
+        final LocalScan scan = new LocalScan(range, bounds, ShortRanges.BYTES_MAX, true);
+        scan.refusesLongValues = true;
+        return scan;
+    }
+
+    @Override
+    public boolean isHopeless() {
+        return hasMetLongValue;
     }
 
     @Override
@@ -121,6 +135,10 @@ public final class LocalScan implements ReadAttempt<LiveReader.IndexedPage> {
         }
         if (!(range.isReversed() ? bounds.contains(key) : bounds.isBelowHigh(key))) {
             return Step.DONE;
+        }
+        if (refusesLongValues && ShortRanges.hasLongValue(tree, version, entry)) {
+            hasMetLongValue = true;
+            return Step.CONFLICT;
         }
         // The row after the limit only shows that there are more.
         final byte[] value = LiveValues.value(tree, version, entry, timeMs, expiryMs, withValues && !page.hasAllRows());

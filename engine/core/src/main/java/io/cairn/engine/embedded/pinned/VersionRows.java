@@ -23,9 +23,6 @@ import java.util.function.Function;
  * If the iterator is abandoned without being closed, a cleaner releases that version and logs a warning.
  */
 public final class VersionRows implements RowIterator {
-    /** A local range with up to this many bytes of rows is copied when its iterator opens. */
-    public static final int SHORT_BYTES_MAX = 4 << 10;
-
     private final long index;
     /** Null if it is unknown. */
     private final StreamPosition position;

@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.embedded.live.LiveValues;
+import io.cairn.engine.embedded.live.ShortRanges;
 import io.cairn.engine.transaction.KeyBounds;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.KeyValueReplies;
@@ -30,8 +31,6 @@ final class ViewCursor {
     private static final int STEPS_PER_GUARD = 32;
     /** As much as a query of a local version returns. */
     private static final int PAGE_BYTES_MAX = 256 << 10;
-    /** The leaves of a short range are at most this large in all, even if they are only a quarter full. */
-    private static final int SHORT_LEAF_BYTES_MAX = 4 * VersionRows.SHORT_BYTES_MAX;
     private static final byte[] NO_VALUE = new byte[0];
 
     private final OptimisticTree tree;
@@ -116,23 +115,20 @@ final class ViewCursor {
      * spans too many leaves, and then takes nothing, or if the cursor breaks.
      */
     Page pageIfShort(final int rowsMax) {
-        if (isBroken || hasNext() && !isNearEnd()) {
+        if (isBroken || hasNext() && !mayBeShort()) {
             return null;
         }
         final List<Row> rows = new ArrayList<>();
-        final long bytes = take(rows, rowsMax, VersionRows.SHORT_BYTES_MAX);
-        return isBroken ? null : new Page(rows, hasNext() || bytes > VersionRows.SHORT_BYTES_MAX);
+        final long bytes = take(rows, rowsMax, ShortRanges.BYTES_MAX);
+        return isBroken ? null : new Page(rows, hasNext() || bytes > ShortRanges.BYTES_MAX);
     }
 
-    private boolean isNearEnd() {
-        final int guard = memory.enter();
+    private boolean mayBeShort() {
         try {
-            return cursor.mayBeWithin(1 + SHORT_LEAF_BYTES_MAX / tree.arena().pageSize(), orNull(isReversed ? bounds.low() : bounds.high()));
+            return ShortRanges.mayBeShort(tree, OptimisticTree.PINNED, bounds);
         } catch (final DamagedPageException damaged) {
             isBroken = true;
             return false;
-        } finally {
-            memory.exit(guard);
         }
     }
 
