@@ -12,6 +12,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import javax.tools.FileObject;
@@ -40,6 +42,8 @@ import javax.tools.ToolProvider;
  */
 final class Defects {
     private static final int THREADS = 2;
+    /** Processor time. The longest seeds take about ten seconds. */
+    private static final Duration SEED_TIME_MAX = Duration.ofMinutes(3);
 
     private final Path root;
     private final BiFunction<Long, Reduction, String> control;
@@ -197,6 +201,11 @@ final class Defects {
      * without the defect ends the search without a catch, because it shows a real bug that a later catch would hide.
      */
     Caught hunt(final Defect defect) throws IOException, ReflectiveOperationException {
+        return hunt(defect, SEED_TIME_MAX);
+    }
+
+    /** A seed that the defect sends into an endless loop ends the search without a catch, because no check has found anything. */
+    Caught hunt(final Defect defect, final Duration seedTimeMax) throws IOException, ReflectiveOperationException {
         final long startNs = System.nanoTime();
         try (URLClassLoader loader = load(defect)) {
             final Method simulate = loader.loadClass(Simulate.class.getName()).getDeclaredMethod("failure", long.class, Set.class, boolean.class);
@@ -207,7 +216,14 @@ final class Defects {
                     continue;
                 }
                 tried++;
-                final String failure = (String)simulate.invoke(null, (long)seed, defect.reduction().without(), defect.reduction().timers());
+                final Object[] arguments = {(long)seed, defect.reduction().without(), defect.reduction().timers()};
+                final String failure;
+                try {
+                    failure = (String)BoundedRun.call(() -> simulate.invoke(null, arguments), seedTimeMax);
+                } catch (final TimeoutException endless) {
+                    final String remedy = "seed " + seed + " does not end with the defect; start at a later one";
+                    return new Caught(defect, 0, tried, remedy, (System.nanoTime() - startNs) / 1e9);
+                }
                 if (failure != null) {
                     final String controlFailure = runControl(new Run(seed, defect.reduction()));
                     final boolean isCaught = controlFailure == null;

@@ -4,6 +4,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -50,6 +51,19 @@ final class DefectsTest {
 
         assertFalse(caught.isCaught());
         assertEquals("fails without the defect too: another bug", caught.failure());
+    }
+
+    @Tag("full")
+    @Test
+    void shouldGiveUpASeedThatNeverEnds() throws IOException, ReflectiveOperationException {
+        final String run = "return new Simulation(seed, Reduction.NONE.withoutKinds(without).withTimers(timers)).outcome().failure();";
+        final Defect endless = new Defect(
+            "loop", "engine/testkit:io/cairn/engine/sim/Simulate.java", run, "while (!Thread.interrupted()) { } return null;", 5);
+
+        final Defects.Caught caught = defects.hunt(endless, Duration.ofMillis(200));
+
+        assertFalse(caught.isCaught());
+        assertEquals("seed 1 does not end with the defect; start at a later one", caught.failure());
     }
 
     @Tag("soak")
