@@ -1,9 +1,14 @@
 package io.cairn.engine;
 
 import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.embedded.live.LiveReader;
+import io.cairn.fsm.Limits;
+import io.cairn.snapshot.cache.CachedPages;
+import io.cairn.snapshot.cache.FramePool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,6 +34,8 @@ import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 @Timeout(120)
@@ -145,6 +152,64 @@ final class LocalIteratorsTest {
             }
         }
         assertTrue(engine.errorCount() > 0);
+    }
+
+    @Test
+    void shouldSeeAnAsynchronousPutInAShortRange() {
+        fill(context(), ROWS);
+        for (int row = ROWS; row < ROWS + 100; row++) {
+            store.putAsync(key(row), value(row));
+            try (RowIterator rows = store.iterate(range(row - 1, 2))) {
+                assertRows(rows, row - 1, 2, 1);
+            }
+        }
+    }
+
+    @Test
+    void shouldSeeBufferedPutsInAShortRange() {
+        fillBeyondCache();
+        for (int row = 10 * ROWS; row < 10 * ROWS + 100; row++) {
+            store.put(key(row), value(row));
+            try (RowIterator rows = store.iterate(range(row - 1, 2))) {
+                assertRows(rows, row - 1, 2, 1);
+            }
+        }
+    }
+
+    /** A guard that stayed open would keep the cache from reusing its frames. */
+    @Test
+    void shouldKeepTheCacheSmallWhenShortIteratorsMiss() {
+        final FramePool pool = fillBeyondCache().pool();
+        final long before = pool.residentBytes();
+        for (int row = 0; row < 10 * ROWS; row += 5) {
+            store.iterate(range(row, 5)).close();
+        }
+        assertTrue(pool.residentBytes() < before + (1 << 20));
+    }
+
+    @Test
+    void shouldRefuseAShortRangeWhoseBoundIsTooLong() {
+        fill(context(), ROWS);
+        final KeyRange range = range(100, 5).from(Arrays.copyOf(key(100), Limits.KEY_BYTES_MAX + 1));
+        assertThrows(KeyValueException.class, () -> store.iterate(range));
+    }
+
+    /** A caller with a timeout could not leave a read from disk, not even that of a branch. */
+    @Test
+    void shouldTouchNoPageForAShortRangeWhenATimedReadMayMiss() {
+        final FramePool pool = fillBeyondCache().pool();
+        final LiveReader timed = EngineAccess.localReads(engine, () -> true, false, new LongAdder()).withoutDisk();
+        final long before = pool.guardCount();
+        for (int row = 0; row < ROWS; row++) {
+            assertNull(timed.pageIfShort(store.id(), range(row, 5)));
+        }
+        assertTrue(pool.guardCount() - before < ROWS);
+    }
+
+    private CachedPages fillBeyondCache() {
+        fill(context().set("state.cache.size", "512k"), 10 * ROWS);
+        engine.takeSnapshot().join();
+        return (CachedPages)EngineAccess.tables(engine).arena().memory();
     }
 
     private EngineContext context() {
