@@ -71,6 +71,12 @@ final class ReplyDelivery {
 
     /** Delivers one slice of the reply. Returns true if it was the last. */
     boolean advance() {
+        for (int i = 0; i < feedCount; i++) {
+            if (feeds[i] != null && !feeds[i].isDone()) {
+                // A reply on the other subchannel may have dropped the terms of the entries that the watch has yet to get.
+                feeds[i].checkTerms(reply.terms());
+            }
+        }
         for (int count = 0; count < SLICE_WORK_MAX && position < reply.entries().capacity(); count += 1 + feedCount) {
             deliverEntry();
         }
