@@ -76,7 +76,7 @@ public final class ClusterRecovery {
         return new NodeSettings(
             given.dataDirectory(), given.configuration(), name, StoredMachine::placeholder, given.storageIo(), given.epochClock(), given.nanoClock(),
             given.hooks(), given.threadFactory(), given.failureHandler(), given.backgroundThreads(), given.scheduleSeed(), given.slowAgent(),
-            given.newClusterId(), given.member(), given.shortLived());
+            given.newClusterId(), given.member(), given.memberId(), given.shortLived());
     }
 
     private static ClusterConfiguration configuration(final NodeStorage storage) {

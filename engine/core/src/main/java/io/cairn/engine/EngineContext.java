@@ -85,6 +85,7 @@ public final class EngineContext {
             slowAgent,
             cluster == null ? 0 : MEMBER_LOG_ID,
             cluster != null,
+            cluster == null ? 0 : cluster.memberId(),
             isShortLived);
     }
 

@@ -29,6 +29,8 @@ public final class SnapshotContext {
     private StorageIo storageIo;
     private long clusterId;
     private boolean anyCluster;
+    private int writerId;
+    private int writerCount = 1;
     private String machineName = "key-value";
     private int machineVersion = 1;
     private int retain = 2;
@@ -132,6 +134,21 @@ public final class SnapshotContext {
     public SnapshotContext anyCluster(final boolean value) {
         anyCluster = value;
         return this;
+    }
+
+    /**
+     * Sets which of several stores that exchange snapshots this is. Two of them may write different bytes for one entry in one millisecond, and a
+     * store cannot receive a snapshot under the name of its own. So each uses only the times that leave its id when divided by the count.
+     */
+    public SnapshotContext writer(final int id, final int count) {
+        writerId = id;
+        writerCount = count;
+        return this;
+    }
+
+    /** Returns the first time from this one on that this store may put into a snapshot's name. */
+    public long ownCreatedMs(final long fromMs) {
+        return fromMs + Math.floorMod(writerId - fromMs, writerCount);
     }
 
     /** Returns the state machine's name. */

@@ -79,6 +79,15 @@ final class SnapshotInventory {
         }
     }
 
+    /** Returns the first time from this one on that gives a name which neither this store nor a peer uses. */
+    long unusedCreatedMs(final long index, final long term, final long fromMs) {
+        long unused = directory.uniqueCreatedMs(index, term, fromMs);
+        while (context.ownCreatedMs(unused) != unused) {
+            unused = directory.uniqueCreatedMs(index, term, context.ownCreatedMs(unused));
+        }
+        return unused;
+    }
+
     /** Adds a published snapshot to the catalog and updates the derived values. */
     void add(final SnapshotManifest manifest) {
         catalog.add(manifest);

@@ -59,7 +59,7 @@ public final class SnapshotRewrite {
         cleaning.open(maintenance.chooseStep(chain, cleaning.neededBytes()), encoder);
 
         final SnapshotManifest.Builder manifest = describeSameState(top, buffers.stored().cardinality());
-        manifest.createdMs = inventory.directory.uniqueCreatedMs(top.index(), top.term(), top.createdMs() + 1);
+        manifest.createdMs = inventory.unusedCreatedMs(top.index(), top.term(), top.createdMs() + 1);
         cleaning.setChainBounds(manifest);
         build = new SnapshotBuild(context, buffers, manifest, cleaning.copiedBytes + top.machineBytes());
         build.open();

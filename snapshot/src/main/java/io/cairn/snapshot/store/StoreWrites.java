@@ -54,7 +54,7 @@ final class StoreWrites {
             maintenance.cancelRewrite();
             maintenance.makeRoomForSnapshot();
             cached.onBegun(request.tables.arena());
-            request.createdMs = inventory.directory.uniqueCreatedMs(request.index, request.term, Math.max(request.createdMs, inventory.createdMsMin));
+            request.createdMs = inventory.unusedCreatedMs(request.index, request.term, Math.max(request.createdMs, inventory.createdMsMin));
             final SnapshotWriter.Listener listener = writerListener(request.tables.arena(), isInUse);
             buffers = buffers == null ? new SnapshotBuffers(context.sliceBytes()) : buffers;
             maintenance.writer = new SnapshotWriter(context, buffers, request, chain, maintenance.chain, listener);

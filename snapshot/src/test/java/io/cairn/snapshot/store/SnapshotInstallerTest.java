@@ -5,6 +5,7 @@ import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.FileBytes;
+import io.cairn.snapshot.write.SnapshotWriter;
 import io.cairn.wal.io.SimulatedOperation;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
@@ -63,6 +64,24 @@ final class SnapshotInstallerTest {
             for (int from = (int)installer.received(file.name()); from < bytes.length; from += CHUNK) {
                 assertTrue(send(installer, file.name(), bytes, from, Math.min(bytes.length, from + CHUNK)));
             }
+        }
+    }
+
+    @Test
+    void shouldInstallAChainThatBeginsAtTheEntryAndTimeOfItsOwn() {
+        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(receiver).writer(5, 32).conclude())) {
+            state.change(random, 100, 600);
+            final SnapshotWriter writer = store.begin(state.request(10).createdMs(full.createdMs()));
+            assertEquals(SnapshotWriter.State.PUBLISHED, StoreFixture.drive(writer));
+            assertEquals(5, writer.manifest().orElseThrow().createdMs() % 32);
+            for (final SnapshotManifest manifest : new SnapshotManifest[] {full, increment}) {
+                final SnapshotInstaller installer = store.install(manifest, increment.index(), manifest == increment);
+                sendAll(installer, manifest);
+                installer.complete();
+            }
+            assertEquals(increment.name(), store.newest().orElseThrow().name());
+            StoreFixture.compact(store);
+            assertEquals(5, store.newest().orElseThrow().createdMs() % 32);
         }
     }
 

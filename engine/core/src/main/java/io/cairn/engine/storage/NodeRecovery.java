@@ -3,6 +3,7 @@ package io.cairn.engine.storage;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
+import io.cairn.engine.raft.Membership;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.catalog.SnapshotContext;
 import io.cairn.snapshot.catalog.SnapshotFinding;
@@ -259,6 +260,7 @@ final class NodeRecovery {
         final long rate = configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE);
         return new SnapshotContext()
             .anyCluster(settings.member())
+            .writer(settings.memberId(), settings.member() ? Membership.MEMBERS_MAX : 1)
             .sliceBytes(rate == 0 ? SNAPSHOT_SLICE_MAX : SNAPSHOT_SLICE_MIN)
             .forceBytes(
             Math.min(SNAPSHOT_SYNC_BYTES_MAX, rate != 0 ? Math.max(SNAPSHOT_SYNC_BYTES_MIN, rate / SNAPSHOT_SYNCS_PER_SECOND) : Long.MAX_VALUE))

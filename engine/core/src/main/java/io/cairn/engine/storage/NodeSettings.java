@@ -27,6 +27,7 @@ import java.util.function.Supplier;
  * @param slowAgent without background threads, the agent that gets far fewer turns than the others; −1 for none.
  * @param newClusterId the id with which a new directory is formatted, or 0 to generate one.
  * @param member true for a member of a cluster, which can recover lost data from its peers.
+ * @param memberId that member's id; 0 for a single node.
  * @param shortLived true if the node is closed after one command, so that prefetching its page files would not pay off.
  */
 public record NodeSettings(
@@ -45,6 +46,7 @@ public record NodeSettings(
     int slowAgent,
     long newClusterId,
     boolean member,
+    int memberId,
     boolean shortLived) {
 
     /** Creates the built-in key-value state machine, which is safe to run on any thread. */
@@ -54,7 +56,7 @@ public record NodeSettings(
 
     NodeSettings withStorageIo(final StorageIo io) {
         return new NodeSettings(dataDirectory, configuration, stateMachineName, stateMachineSupplier, io, epochClock, nanoClock, hooks, threadFactory,
-            failureHandler, backgroundThreads, scheduleSeed, slowAgent, newClusterId, member, shortLived);
+            failureHandler, backgroundThreads, scheduleSeed, slowAgent, newClusterId, member, memberId, shortLived);
     }
 
     /** Returns true if the state has the format of the built-in key-value state machine. */

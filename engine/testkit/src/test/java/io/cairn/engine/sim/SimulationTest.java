@@ -199,6 +199,20 @@ final class SimulationTest {
         runAll(Reduction.NONE, 13014535);
     }
 
+    /** A watch gets two replies at once, of which the older ends before a new term. */
+    @Tag("soak")
+    @Test
+    void shouldNotEndAWatchWhoseRepliesOverlap() {
+        runAll(Reduction.NONE, 27055266);
+    }
+
+    /** Two members take a snapshot of one entry in one millisecond, and one later needs the other's. */
+    @Tag("soak")
+    @Test
+    void shouldSendASnapshotThatWasTakenAtTheSameTimeAsTheReceivers() {
+        runAll(Reduction.NONE, 27056398);
+    }
+
     /** A backup asks a follower for the log time just after an entry has moved that follower's clock forward. */
     @Tag("full")
     @Test
