@@ -3,6 +3,7 @@ package io.cairn.snapshot.store;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotFile;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Checksums;
 import io.cairn.snapshot.format.FileBytes;
 import io.cairn.snapshot.write.SnapshotWriter;
@@ -82,6 +83,17 @@ final class SnapshotInstallerTest {
             assertEquals(increment.name(), store.newest().orElseThrow().name());
             StoreFixture.compact(store);
             assertEquals(5, store.newest().orElseThrow().createdMs() % 32);
+        }
+    }
+
+    @Test
+    void shouldNotTakeAPeersTimeWhenItsOwnIsInUse() {
+        receiver.createDirectories(DIR.resolve(SnapshotNames.of(10, 1, 5) + SnapshotNames.DAMAGED));
+        try (TestState state = new TestState(); SnapshotStore store = new SnapshotStore(context(receiver).writer(5, 32).conclude())) {
+            state.change(random, 100, 600);
+            final SnapshotWriter writer = store.begin(state.request(10).createdMs(1));
+            assertEquals(SnapshotWriter.State.PUBLISHED, StoreFixture.drive(writer));
+            assertEquals(5 + 32, writer.manifest().orElseThrow().createdMs());
         }
     }
 
