@@ -61,7 +61,7 @@ spec:
                   app.kubernetes.io/name: cairn
       containers:
         - name: cairn
-          image: cairn:0.7.0
+          image: cairn:0.8.0-SNAPSHOT
           command:
             - bash
             - -euc
