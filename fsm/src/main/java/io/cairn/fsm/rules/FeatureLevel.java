@@ -34,9 +34,11 @@ public final class FeatureLevel {
      * check values and ranges by their digests, and a write that may outdate an index entry deletes its table's certificate.
      */
     public static final int CHECKED_WRITES = 8;
+    /** The level of release 0.8.0. */
+    public static final int GUARDED_STATE = 9;
 
     /** The highest feature level that this program supports. It raises every store to this level. */
-    public static final int CURRENT = CHECKED_WRITES;
+    public static final int CURRENT = GUARDED_STATE;
 
     private FeatureLevel() {
     }
