@@ -37,8 +37,6 @@ public final class ReadView implements AutoCloseable {
     private final PageMemory memory;
     private volatile Pin pin;
     private long readCount;
-    /** Null unless {@link #onIndexRead} has set it. */
-    private Runnable indexListener;
     /** These are created by the first read that needs them, because a store's reads need only a {@link #tree}. */
     private PinnedTables tables;
     private PartialQueries partial;
@@ -78,20 +76,8 @@ public final class ReadView implements AutoCloseable {
         }
     }
 
-    /**
-     * Sets a task that each call of {@link #index()} runs. Call it before the view is handed to another thread.
-     *
-     * @hidden
-     */
-    public void onIndexRead(final Runnable listener) {
-        indexListener = listener;
-    }
-
     /** Returns the index of the last log entry that this view includes. */
     public long index() {
-        if (indexListener != null) {
-            indexListener.run();
-        }
         return index;
     }
 

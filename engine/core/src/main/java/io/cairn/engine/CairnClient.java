@@ -382,7 +382,7 @@ public final class CairnClient implements AutoCloseable {
             throw new IllegalArgumentException("entries are numbered from 1: " + fromIndex);
         }
         requireOpen();
-        return new ChangeStream(agent.watch(fromIndex, tableId, keyPrefix.clone(), this::doWork), stream -> { }).afterRecentRead(historyId())
+        return new ChangeStream(agent.watch(fromIndex, tableId, keyPrefix.clone(), this::doWork), stream -> { })
             .checking(new WatchedTables(this, agent.tables(), tableId));
     }
 

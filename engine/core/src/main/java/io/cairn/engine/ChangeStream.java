@@ -3,7 +3,6 @@ package io.cairn.engine;
 import io.cairn.engine.client.PositionLostException;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.node.changes.Changes;
-import io.cairn.engine.versions.ReadPositions;
 import org.agrona.DirectBuffer;
 
 import java.time.Duration;
@@ -53,20 +52,12 @@ public final class ChangeStream implements AutoCloseable {
     private boolean throwsIfCompacted;
     /** True while the stream starts after an entry whose history nobody has named. */
     private boolean isStartAmbiguous;
-    /** The position of that entry, if this process has read the state at its index; otherwise null. */
-    private StreamPosition readPosition;
     private volatile Thread waiter;
 
     ChangeStream(final Changes changes, final Consumer<ChangeStream> onClose) {
         this.changes = changes;
         this.onClose = onClose;
         isStartAmbiguous = changes.nextIndex() > 1;
-    }
-
-    /** Lets a new stream start after a state that this process has read in the store's current history. */
-    ChangeStream afterRecentRead(final long currentHistoryId) {
-        readPosition = ReadPositions.find(currentHistoryId, nextIndex() - 1);
-        return this;
     }
 
     /** Lets a new stream start at its index, whatever history that is from. */
@@ -137,7 +128,9 @@ public final class ChangeStream implements AutoCloseable {
      */
     public synchronized int poll(final Handler to, final int limit) {
         if (isStartAmbiguous && !isClosed) {
-            bindToReadPosition();
+            throw new PositionLostException("a stream cannot start at the bare index " + nextIndex() + ", which a restore or a power loss may " +
+                "have given to another entry: subscribe from a StreamPosition, as position() and forEachWithPosition return, or call " +
+                "requireHistory with the id that was saved with the index");
         }
         handler = to;
         checkTables();
@@ -153,17 +146,6 @@ public final class ChangeStream implements AutoCloseable {
     private void checkTables() {
         if (watchedTables != null && !isClosed) {
             watchedTables.check(handler, changes.historyId());
-        }
-    }
-
-    private void bindToReadPosition() {
-        if (readPosition == null) {
-            throw new PositionLostException("a stream cannot start at the bare index " + nextIndex() + ", which a restore or a power loss may " +
-                "have given to another entry: subscribe from a StreamPosition, or call requireHistory with the id that was saved with the index");
-        }
-        requireHistory(readPosition.historyId());
-        if (term() == 0) {
-            requireTerm(readPosition.term());
         }
     }
 

@@ -9,7 +9,6 @@ import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.ReadBarrier;
 import io.cairn.engine.pipeline.outcome.Outcomes;
-import io.cairn.engine.versions.ReadPositions;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
@@ -63,16 +62,6 @@ final class EngineVersions implements Version.Source {
             awaitAcknowledgedWrites();
         }
         return pipeline.readView();
-    }
-
-    /**
-     * Notes a view's position when the application asks for its index, so that a stream may start after that. Returns the view. Views that only serve
-     * reads are not noted: they would displace the positions of copies, and make a stored index of another history look just read.
-     */
-    ReadView remember(final ReadView view) {
-        final StreamPosition position = positionOf(view.index());
-        view.onIndexRead(() -> ReadPositions.add(position));
-        return view;
     }
 
     private void awaitAcknowledgedWrites() {

@@ -73,6 +73,9 @@ public final class ExportCommand extends Subcommand implements Runnable {
             return "OK tables=" + summary.tables() + " rows=" + summary.rows() + " index=" + summary.index() + (isSalvaged ? " salvaged=true" : "");
         }
         final Json json = new Json().object().put("tables", summary.tables()).put("rows", summary.rows()).put("index", summary.index());
+        if (summary.position() != null) {
+            json.put("position", summary.position().toString());
+        }
         if (!losses.equals(Losses.NONE)) {
             putLosses(json, losses);
         }

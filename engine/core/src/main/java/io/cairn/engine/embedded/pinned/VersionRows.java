@@ -7,7 +7,6 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.transaction.KeyBounds;
-import io.cairn.engine.versions.ReadPositions;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueReplies;
@@ -155,7 +154,6 @@ public final class VersionRows implements RowIterator {
 
     @Override
     public long index() {
-        ReadPositions.add(position);
         return index;
     }
 

@@ -8,6 +8,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.Codec;
+import io.cairn.engine.client.ExportSummary;
 import io.cairn.engine.client.HistoryChangedException;
 import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
@@ -31,9 +32,11 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.LongFunction;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 import static io.cairn.engine.fixture.StreamMirror.bytes;
@@ -65,7 +68,7 @@ final class BareIndexTest {
         try (Cairn store = Cairn.open(context("restored"))) {
             final StorageEngine engine = store.engine();
             assertRefused(engine.subscribe(index + 1));
-            put(store, 20);
+            putAndRead(store, 20);
             assertRefused(engine.subscribe(index + 1));
             assertRefused(engine.subscribe(index + 1).requireHistory(0).requireTerm(position.term()));
             assertThrows(HistoryChangedException.class, () -> engine.subscribe(position).poll(NOTHING, 1));
@@ -77,34 +80,32 @@ final class BareIndexTest {
     void shouldFollowAViewUnlessAPowerLossHasUndoneIt() {
         final SimulatedStorageIo disk = new SimulatedStorageIo(1);
         final SimulatedStorageIo left;
-        final long index;
+        final StreamPosition position;
         try (Cairn store = openWithoutFsync(disk)) {
             store.sync();
             IntStream.range(0, 60).forEach(i -> store.put(bytes("key" + i), new byte[2_000]));
             try (ReadView view = store.engine().readView()) {
-                index = view.index();
+                position = store.engine().positionOf(view);
             }
             store.put(bytes("later"), bytes(""));
-            assertTrue(store.engine().subscribe(index + 1).poll(new KeyValueChanges(change -> { }), 1) > 0);
+            assertTrue(store.engine().subscribe(position).poll(new KeyValueChanges(change -> { }), 1) > 0);
             left = disk.afterPowerLoss(1);
         }
         try (Cairn store = openWithoutFsync(left)) {
             put(store, 100);
-            assertThrows(HistoryChangedException.class, () -> store.engine().subscribe(index + 1).poll(NOTHING, 1));
+            assertThrows(HistoryChangedException.class, () -> store.engine().subscribe(position).poll(NOTHING, 1));
         }
     }
 
     @Test
-    void shouldFollowACopyAndRefuseOtherIndicesWhenViewsServeOrdinaryReads() {
+    void shouldRefuseTheIndexOfAReadThatHasJustEnded() throws IOException {
         try (Cairn store = openWithoutFsync(new SimulatedStorageIo(1))) {
-            final long copied = users(store).forEach(KeyRange.all(), (id, name) -> { });
-            long last = 0;
-            for (int i = 0; i < 300; i++) {
-                last = store.put(bytes("key"), bytes(""));
-                store.engine().readView().close();
+            put(store, 5);
+            assertRefused(store.engine().subscribe(users(store).forEach(KeyRange.all(), (id, name) -> { }) + 1));
+            assertRefused(store.engine().subscribe(store.exportTo(OutputStream.nullOutputStream()).index() + 1));
+            try (ReadView view = store.engine().readView()) {
+                assertRefused(store.engine().subscribe(view.index() + 1));
             }
-            assertTrue(store.engine().subscribe(copied + 1).poll(new KeyValueChanges(change -> { }), 1) > 0);
-            assertRefused(store.engine().subscribe(last));
         }
     }
 
@@ -112,9 +113,7 @@ final class BareIndexTest {
     void shouldFollowAnExport() throws IOException {
         try (Cairn store = openWithoutFsync(new SimulatedStorageIo(1))) {
             put(store, 5);
-            final long exported = store.exportTo(OutputStream.nullOutputStream()).index();
-            put(store, 1);
-            assertTrue(store.engine().subscribe(exported + 1).poll(new KeyValueChanges(change -> { }), 1) > 0);
+            assertFollowsAnExport(store, store.engine()::subscribe);
         }
     }
 
@@ -142,9 +141,10 @@ final class BareIndexTest {
             Files.move(members.directory(0), dir.resolve("replaced"));
             members.launch(0);
             try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
-                put(store, 20);
+                putAndRead(store, 20);
                 assertRefused(client.subscribe(index + 1));
                 assertFollowsACopy(store, client::subscribe);
+                assertFollowsAnExport(store, client::subscribe);
             }
         }
     }
@@ -166,6 +166,14 @@ final class BareIndexTest {
         IntStream.range(0, count).forEach(id -> users.put((long)id, "name"));
     }
 
+    /** Reads the index of each state, so that one of them has the number of any older index. */
+    private static void putAndRead(final KeyValueStore store, final int count) {
+        for (int i = 0; i < count; i++) {
+            put(store, 1);
+            users(store).forEach(KeyRange.all(), (id, name) -> { });
+        }
+    }
+
     private static void assertRefused(final ChangeStream stream) {
         for (int poll = 0; poll < 2; poll++) {
             assertTrue(assertThrows(PositionLostException.class, () -> stream.poll(NOTHING, 1)).getMessage().contains("bare index"));
@@ -174,14 +182,27 @@ final class BareIndexTest {
         assertEquals(ChangeStream.CLOSED, stream.poll(NOTHING, 1));
     }
 
-    private static void assertFollowsACopy(final KeyValueStore store, final LongFunction<ChangeStream> subscriber) {
+    private static void assertFollowsAnExport(final KeyValueStore store, final Function<StreamPosition, ChangeStream> subscriber) throws IOException {
+        final ExportSummary exported = store.exportTo(OutputStream.nullOutputStream());
+        final long later = store.put(bytes("later"), bytes(""));
+        final List<Long> indices = new ArrayList<>();
+        try (ChangeStream stream = subscriber.apply(exported.position())) {
+            while (stream.nextIndex() <= later) {
+                assertTrue(stream.poll(new KeyValueChanges(change -> indices.add(change.index())), 100, Duration.ofSeconds(60)) > 0);
+            }
+        }
+        assertEquals(exported.index(), exported.position().index());
+        assertEquals(List.of(later), indices);
+    }
+
+    private static void assertFollowsACopy(final KeyValueStore store, final Function<StreamPosition, ChangeStream> subscriber) {
         final TypedTable<Long, String> users = users(store);
         final Map<Long, String> mirror = new TreeMap<>();
-        final long copied = users.forEach(KeyRange.all(), mirror::put);
+        final StreamPosition copied = users.forEachWithPosition(KeyRange.all(), mirror::put);
         users.delete(1L);
         final long last = users.put(2L, "changed");
         final KeyValueChanges handler = KeyValueChanges.of(users, mirror::put, mirror::remove, mirror.keySet()::removeIf);
-        try (ChangeStream stream = subscriber.apply(copied + 1)) {
+        try (ChangeStream stream = subscriber.apply(copied)) {
             while (stream.nextIndex() <= last) {
                 assertTrue(stream.poll(handler, 100, Duration.ofSeconds(60)) > 0);
             }

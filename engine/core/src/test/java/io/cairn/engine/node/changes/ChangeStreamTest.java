@@ -7,6 +7,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.fixture.WordCountMachine;
 import io.cairn.fsm.KeyValueCommands;
@@ -180,12 +181,12 @@ final class ChangeStreamTest {
                 }
                 assertEquals(ChangeStream.COMPACTED, passed);
             }
-            final long index;
+            final StreamPosition position;
             try (var view = engine.readView()) {
-                index = view.index();
+                position = engine.positionOf(view);
             }
             store.put(bytes("after"), bytes("view"));
-            try (ChangeStream stream = engine.subscribe(index + 1)) {
+            try (ChangeStream stream = engine.subscribe(position)) {
                 while (stream.nextIndex() <= engine.committedIndex()) {
                     assertTrue(stream.poll(IGNORE, 10) > 0);
                 }
