@@ -167,12 +167,13 @@ public final class KeyValueBatch {
     /**
      * Adds an operation that sets a key to a value.
      *
-     * @param ttlMs the time to live in milliseconds of log time, or 0 for no expiry.
+     * @param ttlMs the time to live in milliseconds of log time, or {@link KeyValueCommands#NO_EXPIRY}.
+     * @throws IllegalArgumentException if {@code ttlMs} is 0.
      */
     public KeyValueBatch put(
         final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength,
         final DirectBuffer value, final int valueOffset, final int valueLength, final long ttlMs) {
-        return operation(OperationType.PUT, tableId, key, keyOffset, keyLength, value, valueOffset, valueLength, ttlMs);
+        return operation(OperationType.PUT, tableId, key, keyOffset, keyLength, value, valueOffset, valueLength, KeyValueCommands.encodeTtl(ttlMs));
     }
 
     /**

@@ -27,6 +27,9 @@ import org.agrona.MutableDirectBuffer;
  * space needed. Table id 0 is the default table. Limits are not checked here but by {@link StateMachine#validate}.
  */
 public final class KeyValueCommands {
+    /** The time to live, in milliseconds, of a key that never expires. */
+    public static final long NO_EXPIRY = Long.MAX_VALUE;
+
     /** The id of the default table, which always exists. */
     public static final int DEFAULT_TABLE = 0;
     /** An upper bound on the bytes that a command or query, other than a batch, needs in addition to its keys and values. */
@@ -55,7 +58,8 @@ public final class KeyValueCommands {
     /**
      * Encodes a command that sets a key to a value.
      *
-     * @param ttlMs the time to live in milliseconds of log time, or 0 for no expiry.
+     * @param ttlMs the time to live in milliseconds of log time, or {@link #NO_EXPIRY}.
+     * @throws IllegalArgumentException if {@code ttlMs} is 0.
      */
     public int encodePut(
         final MutableDirectBuffer target, final int offset, final int tableId,
@@ -63,10 +67,19 @@ public final class KeyValueCommands {
         final DirectBuffer value, final int valueOffset, final int valueLength, final long ttlMs) {
         put.wrapAndApplyHeader(target, offset, header)
             .tableId(tableId)
-            .ttlMs(ttlMs)
+            .ttlMs(encodeTtl(ttlMs))
             .putKey(key, keyOffset, keyLength)
             .putValue(value, valueOffset, valueLength);
         return MessageHeaderEncoder.ENCODED_LENGTH + put.encodedLength();
+    }
+
+    /** In a command 0 means no expiry, so a computed time to live that has run out must not get there. */
+    static long encodeTtl(final long ttlMs) {
+        if (ttlMs == 0) {
+            throw new IllegalArgumentException(
+                "a time to live is at least one millisecond, not 0; skip or delete a key that has expired, or pass KeyValueCommands.NO_EXPIRY");
+        }
+        return ttlMs == NO_EXPIRY ? 0 : ttlMs;
     }
 
     /** Encodes a command that deletes a key. */
@@ -102,14 +115,15 @@ public final class KeyValueCommands {
     /**
      * Encodes a command that sets a key to {@code value} only if the key exists and has the {@code expected} value.
      *
-     * @param ttlMs the time to live in milliseconds of log time, or 0 for no expiry.
+     * @param ttlMs the time to live in milliseconds of log time, or {@link #NO_EXPIRY}.
+     * @throws IllegalArgumentException if {@code ttlMs} is 0.
      */
     public int encodeCompareAndSet(
         final MutableDirectBuffer target, final int offset, final int tableId,
         final Bytes key, final Bytes expected, final Bytes value, final long ttlMs) {
         compareAndSet.wrapAndApplyHeader(target, offset, header)
             .tableId(tableId)
-            .ttlMs(ttlMs)
+            .ttlMs(encodeTtl(ttlMs))
             .putKey(key.buffer(), key.offset(), key.length())
             .putExpected(expected.buffer(), expected.offset(), expected.length())
             .putValue(value.buffer(), value.offset(), value.length());
@@ -119,7 +133,8 @@ public final class KeyValueCommands {
     /**
      * Encodes a command that sets a key to a value only if the key does not exist.
      *
-     * @param ttlMs the time to live in milliseconds of log time, or 0 for no expiry.
+     * @param ttlMs the time to live in milliseconds of log time, or {@link #NO_EXPIRY}.
+     * @throws IllegalArgumentException if {@code ttlMs} is 0.
      */
     public int encodePutIfAbsent(
         final MutableDirectBuffer target, final int offset, final int tableId,
@@ -127,7 +142,7 @@ public final class KeyValueCommands {
         final DirectBuffer value, final int valueOffset, final int valueLength, final long ttlMs) {
         putIfAbsent.wrapAndApplyHeader(target, offset, header)
             .tableId(tableId)
-            .ttlMs(ttlMs)
+            .ttlMs(encodeTtl(ttlMs))
             .putKey(key, keyOffset, keyLength)
             .putValue(value, valueOffset, valueLength);
         return MessageHeaderEncoder.ENCODED_LENGTH + putIfAbsent.encodedLength();

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import java.lang.management.ManagementFactory;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -48,7 +49,7 @@ class AllocationTest {
     private void plain(final MachineFixture fixture) {
         for (int i = 0; i < OPERATIONS; i++) {
             key.putLong(0, i % KEYS);
-            final int putLength = commands.encodePut(command, 0, 0, key, 0, 16, value, 0, 100, 0);
+            final int putLength = commands.encodePut(command, 0, 0, key, 0, 16, value, 0, 100, NO_EXPIRY);
             assertEquals(0, fixture.machine().validate(command, 0, putLength));
             fixture.apply(command, 0, putLength, reply);
             fixture.machine().query(command, 0, commands.encodeGet(command, 0, 0, key, 0, 16), fixture.timestampMs(), reply.reset());
@@ -61,7 +62,7 @@ class AllocationTest {
             while (replies.nextRow()) {
                 replies.rowValue(row);
             }
-            batch.begin(command, 0).ifPresent(0, key, 0, 16).put(0, key, 0, 16, value, 0, 100, 0).delete(0, key, 0, 15);
+            batch.begin(command, 0).ifPresent(0, key, 0, 16).put(0, key, 0, 16, value, 0, 100, NO_EXPIRY).delete(0, key, 0, 15);
             assertEquals(0, fixture.apply(command, 0, batch.length(), reply));
             fixture.apply(command, 0, commands.encodeDelete(command, 0, 0, key, 0, 16), reply);
         }
@@ -70,9 +71,9 @@ class AllocationTest {
     private void expected(final MachineFixture fixture) {
         for (int i = 0; i < OPERATIONS; i++) {
             key.putLong(0, i % KEYS);
-            final int putLength = commands.encodePut(command, 0, 0, key, 0, 16, value, 0, 100, 0);
+            final int putLength = commands.encodePut(command, 0, 0, key, 0, 16, value, 0, 100, NO_EXPIRY);
             fixture.machine().expect(command, 0, putLength);
-            batch.begin(command, putLength).ifPresent(0, key, 0, 16).put(0, key, 0, 16, value, 0, 100, 0).delete(0, key, 0, 15);
+            batch.begin(command, putLength).ifPresent(0, key, 0, 16).put(0, key, 0, 16, value, 0, 100, NO_EXPIRY).delete(0, key, 0, 15);
             fixture.machine().expect(command, putLength, batch.length());
             fixture.machine().prepare();
             fixture.apply(command, 0, putLength, reply);
@@ -91,7 +92,7 @@ class AllocationTest {
     private void inSession(final MachineFixture fixture, final long sessionId, final long[] serial) {
         for (int i = 0; i < OPERATIONS; i++) {
             key.putLong(0, i % KEYS);
-            final int length = commands.encodePut(command, 0, 0, key, 0, 16, value, 0, 100, 0);
+            final int length = commands.encodePut(command, 0, 0, key, 0, 16, value, 0, 100, NO_EXPIRY);
             serial[0]++;
             final int decision = fixture.applyInSession(sessionId, serial[0], serial[0] - 32, command, length, reply);
             assertEquals(SessionTable.NEW, decision);

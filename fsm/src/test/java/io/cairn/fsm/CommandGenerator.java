@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 /**
@@ -228,9 +229,9 @@ final class CommandGenerator {
 
     private long ttlMs() {
         if (!withExpiry || random.nextBoolean()) {
-            return 0;
+            return NO_EXPIRY;
         }
-        return random.nextInt(50) == 0 ? Long.MAX_VALUE : 1 + random.nextInt(500);
+        return random.nextInt(50) == 0 ? Long.MAX_VALUE - 1 : 1 + random.nextInt(500);
     }
 
     /** Few different times, so that a condition meets one now and then. Some have passed. */

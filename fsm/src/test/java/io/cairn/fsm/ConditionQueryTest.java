@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** A batch without operations as a query, on the live state and on a pinned one. */
@@ -37,7 +38,7 @@ final class ConditionQueryTest {
 
     @Test
     void shouldRefuseOperationsLeasesAndUnknownTables() {
-        assertAnswer(ApplyStatus.MALFORMED, -1, batch().put(0, A, 0, 1, B, 0, 1, 0));
+        assertAnswer(ApplyStatus.MALFORMED, -1, batch().put(0, A, 0, 1, B, 0, 1, NO_EXPIRY));
         assertAnswer(ApplyStatus.MALFORMED, -1, batch().ifLeaseAlive(LeaseRules.FIRST_ID));
         assertAnswer(ApplyStatus.UNKNOWN_TABLE, -1, batch().ifAbsent(0, A, 0, 1).ifAbsent(99, A, 0, 1));
     }

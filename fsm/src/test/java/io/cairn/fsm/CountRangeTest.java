@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Random;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 final class CountRangeTest {
@@ -115,7 +116,8 @@ final class CountRangeTest {
 
     private void put(final byte[] key, final long ttlMs) {
         final UnsafeBuffer bytes = new UnsafeBuffer(key);
-        assertEquals(ApplyStatus.OK, fixture.apply(request, 0, commands.encodePut(request, 0, 0, bytes, 0, key.length, bytes, 0, 4, ttlMs), reply));
+        assertEquals(ApplyStatus.OK, fixture.apply(request, 0, commands.encodePut(request, 0, 0, bytes, 0, key.length, bytes, 0, 4,
+            ttlMs == 0 ? NO_EXPIRY : ttlMs), reply));
     }
 
     private int encode(final byte[] from, final byte[] to, final long workMax) {

@@ -22,6 +22,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -210,7 +211,8 @@ final class CurrentViewTest {
     }
 
     private void apply(final long key, final long value) {
-        assertEquals(ApplyStatus.OK, state.apply(command, 0, commands.encodePut(command, 0, 0, number(key), 0, 8, number(value), 0, 8, 0), reply));
+        assertEquals(ApplyStatus.OK, state.apply(command, 0, commands.encodePut(command, 0, 0, number(key), 0, 8, number(value), 0, 8, NO_EXPIRY),
+            reply));
     }
 
     private void publish() {

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.stream.IntStream;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -142,7 +143,7 @@ final class DigestConditionTest {
 
     @Test
     void shouldStayABadCommandWhenItWasLoggedBelowLevel8() {
-        final KeyValueBatch batch = ifRange(batch()).put(0, A, 0, 1, A, 0, 1, 0);
+        final KeyValueBatch batch = ifRange(batch()).put(0, A, 0, 1, A, 0, 1, NO_EXPIRY);
         assertEquals(FeatureLevel.CHECKED_WRITES, fixture.machine().featureLevel(buffer, 0, batch.length()));
 
         fixture.nextEntry(null, 0, 0).rules(FeatureLevel.ADMITTED_TIMERS, 0);

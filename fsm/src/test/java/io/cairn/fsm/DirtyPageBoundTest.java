@@ -18,6 +18,7 @@ import java.nio.ByteOrder;
 import java.util.Random;
 import java.util.stream.IntStream;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -57,7 +58,8 @@ final class DirtyPageBoundTest {
                 batch.begin(batchBytes, 0);
                 for (int i = 1 << random.nextInt(9); i > 0; i--) {
                     if (round % 2 == 0) {
-                        batch.put(0, key(random.nextInt(40_000)), 0, Long.BYTES, new UnsafeBuffer(new byte[putBytes]), 0, putBytes, ttlMs);
+                        batch.put(0, key(random.nextInt(40_000)), 0, Long.BYTES, new UnsafeBuffer(new byte[putBytes]), 0, putBytes,
+                            ttlMs == 0 ? NO_EXPIRY : ttlMs);
                     } else {
                         batch.delete(0, key(2 * random.nextInt(20_000)), 0, Long.BYTES);
                     }
@@ -82,7 +84,7 @@ final class DirtyPageBoundTest {
                 // The rows after the header give each certificate a leaf of its own.
                 for (int list = -1; list < 20; list++) {
                     final UnsafeBuffer key = new UnsafeBuffer(list < 0 ? IndexKeys.certificate(id) : IndexKeys.header(id, list));
-                    final int length = commands.encodePut(batchBytes, 0, indexes, key, 0, key.capacity(), zeros, 0, zeros.capacity(), 0);
+                    final int length = commands.encodePut(batchBytes, 0, indexes, key, 0, key.capacity(), zeros, 0, zeros.capacity(), NO_EXPIRY);
                     fixture.apply(batchBytes, 0, length, reply);
                 }
             }
@@ -106,7 +108,7 @@ final class DirtyPageBoundTest {
             fixture.nextEntry(null, 0, 0).rules(FeatureLevel.INDEX_NOTES, 0);
             final UnsafeBuffer header = new UnsafeBuffer(IndexKeys.header(0, 0));
             for (final int length : new int[] {IndexKeys.RECORD_BYTES, IndexKeys.HEADER_BYTES}) {
-                fixture.apply(batchBytes, 0, commands.encodePut(batchBytes, 0, indexes, header, 0, length, key, 0, 1, 0), reply);
+                fixture.apply(batchBytes, 0, commands.encodePut(batchBytes, 0, indexes, header, 0, length, key, 0, 1, NO_EXPIRY), reply);
                 assertTrue(fixture.machine().mayNote(0));
                 assertFalse(fixture.machine().mayNote(indexes));
             }
@@ -117,7 +119,7 @@ final class DirtyPageBoundTest {
             batch.begin(batchBytes, 0);
             for (int row = 0; row < batchRows; row++) {
                 key.putLong(0, random.nextLong());
-                batch.put(0, key, 0, keyBytes, key, 0, 1, 0);
+                batch.put(0, key, 0, keyBytes, key, 0, 1, NO_EXPIRY);
             }
             applyWithinBound(fixture, batchBytes, batch.length());
             key.putLong(0, random.nextLong());
@@ -133,7 +135,7 @@ final class DirtyPageBoundTest {
         final UnsafeBuffer command = MachineFixture.buffer(rows * (valueBytes + 32));
         final UnsafeBuffer value = new UnsafeBuffer(new byte[valueBytes]);
         batch.begin(command, 0);
-        new Random(1).ints(rows).forEach(number -> batch.put(0, key(number), 6, 2, value, 0, valueBytes, ttlMs));
+        new Random(1).ints(rows).forEach(number -> batch.put(0, key(number), 6, 2, value, 0, valueBytes, ttlMs == 0 ? NO_EXPIRY : ttlMs));
         try (MachineFixture fixture = new MachineFixture(PAGE_BYTES, 1 << 16)) {
             fixture.nextEntry(null, 0, 0).rules(FeatureLevel.LARGE_BATCHES, 0);
             applyWithinBound(fixture, command, batch.length());
@@ -147,7 +149,7 @@ final class DirtyPageBoundTest {
             load(fixture, 8_000, 940, 0);
             batch.begin(batchBytes, 0);
             for (int row = 0; row < 4_000; row++) {
-                batch.put(0, key(16_000 + row), 0, Long.BYTES, key(row), 0, Long.BYTES, 0);
+                batch.put(0, key(16_000 + row), 0, Long.BYTES, key(row), 0, Long.BYTES, NO_EXPIRY);
             }
             applyWithinBound(fixture, batchBytes, batch.length());
             assertTrue(pagesMax < 200, pagesMax + " pages");
@@ -196,7 +198,7 @@ final class DirtyPageBoundTest {
                     if (random.nextInt(4) < deletesInFour) {
                         batch.delete(0, key, 0, key.capacity());
                     } else {
-                        batch.put(0, key, 0, key.capacity(), value, 0, valueBytes, ttlMs);
+                        batch.put(0, key, 0, key.capacity(), value, 0, valueBytes, ttlMs == 0 ? NO_EXPIRY : ttlMs);
                     }
                 }
                 applyWithinBound(fixture, batchBytes, batch.length());
@@ -216,7 +218,7 @@ final class DirtyPageBoundTest {
                 switch (valueBytes) {
                     case -1 -> batch.delete(0, key(number), 0, Long.BYTES);
                     case -2 -> batch.deleteRange(0, key(number), 0, Long.BYTES, key(number + step), 0, Long.BYTES);
-                    default -> batch.put(0, key(number), 0, Long.BYTES, new UnsafeBuffer(new byte[valueBytes]), 0, valueBytes, 0);
+                    default -> batch.put(0, key(number), 0, Long.BYTES, new UnsafeBuffer(new byte[valueBytes]), 0, valueBytes, NO_EXPIRY);
                 }
             }
             applyWithinBound(fixture, batchBytes, batch.length());
@@ -229,7 +231,7 @@ final class DirtyPageBoundTest {
             load(fixture, 900, 1_330, 0);
             batch.begin(batchBytes, 0);
             for (int number = 1; number < 1_800; number += 6) {
-                batch.put(0, key(number), 0, Long.BYTES, new UnsafeBuffer(new byte[40]), 0, 40, 0);
+                batch.put(0, key(number), 0, Long.BYTES, new UnsafeBuffer(new byte[40]), 0, 40, NO_EXPIRY);
             }
             assertEquals(600, applyWithinBound(fixture, batchBytes, batch.length()), 16);
         }
@@ -251,7 +253,8 @@ final class DirtyPageBoundTest {
         final KeyValueCommands commands = new KeyValueCommands();
         final UnsafeBuffer value = new UnsafeBuffer(new byte[valueBytes]);
         for (int row = 0; row < rows; row++) {
-            fixture.apply(command, 0, commands.encodePut(command, 0, 0, key(2 * row), 0, Long.BYTES, value, 0, valueBytes, ttlMs), reply);
+            fixture.apply(command, 0, commands.encodePut(command, 0, 0, key(2 * row), 0, Long.BYTES, value, 0, valueBytes,
+                ttlMs == 0 ? NO_EXPIRY : ttlMs), reply);
         }
     }
 

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Random;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -84,10 +85,10 @@ class KeyValueStateMachineTest {
     void shouldRefuseBeforeTheLogWhenAKeyOrValueIsTooLong() {
         final byte[] bytes = new byte[(1 << 20) + 1];
         final UnsafeBuffer long1 = new UnsafeBuffer(bytes);
-        assertEquals(ApplyStatus.OK, validate(commands.encodePut(command, 0, 0, long1, 0, 32_768, long1, 0, 1 << 20, 0)));
-        assertEquals(ApplyStatus.KEY_TOO_LONG, validate(commands.encodePut(command, 0, 0, long1, 0, 32_769, long1, 0, 1, 0)));
-        assertEquals(ApplyStatus.KEY_EMPTY, validate(commands.encodePut(command, 0, 0, long1, 0, 0, long1, 0, 1, 0)));
-        assertEquals(ApplyStatus.VALUE_TOO_LONG, validate(commands.encodePut(command, 0, 0, long1, 0, 1, long1, 0, (1 << 20) + 1, 0)));
+        assertEquals(ApplyStatus.OK, validate(commands.encodePut(command, 0, 0, long1, 0, 32_768, long1, 0, 1 << 20, NO_EXPIRY)));
+        assertEquals(ApplyStatus.KEY_TOO_LONG, validate(commands.encodePut(command, 0, 0, long1, 0, 32_769, long1, 0, 1, NO_EXPIRY)));
+        assertEquals(ApplyStatus.KEY_EMPTY, validate(commands.encodePut(command, 0, 0, long1, 0, 0, long1, 0, 1, NO_EXPIRY)));
+        assertEquals(ApplyStatus.VALUE_TOO_LONG, validate(commands.encodePut(command, 0, 0, long1, 0, 1, long1, 0, (1 << 20) + 1, NO_EXPIRY)));
         assertEquals(ApplyStatus.MALFORMED, validate(commands.encodePut(command, 0, 0, long1, 0, 1, long1, 0, 1, -1)));
         assertEquals(ApplyStatus.MALFORMED, validate(commands.encodeGet(command, 0, 0, long1, 0, 1)), "a query is no command");
         assertEquals(ApplyStatus.TABLE_NAME_INVALID, validate(commands.encodeCreateTable(command, 0, ascii("$sessions"), 0, 9)));
@@ -186,12 +187,12 @@ class KeyValueStateMachineTest {
         final KeyValueBatch batch = new KeyValueBatch().begin(command, 0)
             .ifPresent(0, ascii("a"), 0, 1)
             .ifAbsent(0, ascii("a"), 0, 1)
-            .put(0, ascii("b"), 0, 1, ascii("2"), 0, 1, 0)
+            .put(0, ascii("b"), 0, 1, ascii("2"), 0, 1, NO_EXPIRY)
             .delete(0, ascii("a"), 0, 1);
         assertEquals(ApplyStatus.NOT_MATCHED, apply(batch.length()));
         assertEquals(1, replies.wrap(reply).failedCondition());
         assertEquals(before, fixture.digest(true));
-        batch.begin(command, 0).put(0, ascii("b"), 0, 1, ascii("2"), 0, 1, 0).delete(99, ascii("a"), 0, 1);
+        batch.begin(command, 0).put(0, ascii("b"), 0, 1, ascii("2"), 0, 1, NO_EXPIRY).delete(99, ascii("a"), 0, 1);
         assertEquals(ApplyStatus.UNKNOWN_TABLE, apply(batch.length()));
         assertEquals(before, fixture.digest(true));
     }
@@ -278,7 +279,7 @@ class KeyValueStateMachineTest {
     private void put(final int tableId, final String key, final byte[] value, final long ttlMs) {
         final UnsafeBuffer keyBytes = ascii(key);
         apply(commands.encodePut(
-            command, 0, tableId, keyBytes, 0, keyBytes.capacity(), new UnsafeBuffer(value), 0, value.length, ttlMs));
+            command, 0, tableId, keyBytes, 0, keyBytes.capacity(), new UnsafeBuffer(value), 0, value.length, ttlMs == 0 ? NO_EXPIRY : ttlMs));
     }
 
     private int get(final int tableId, final String key) {

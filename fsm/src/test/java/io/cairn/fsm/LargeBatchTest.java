@@ -16,6 +16,7 @@ import java.util.HexFormat;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -40,7 +41,7 @@ final class LargeBatchTest {
     }
 
     private void put(final int from, final int to, final long ttlMs) {
-        IntStream.range(from, to).forEach(i -> batch.put(0, key(i), 0, 4, command, 0, 0, ttlMs));
+        IntStream.range(from, to).forEach(i -> batch.put(0, key(i), 0, 4, command, 0, 0, ttlMs == 0 ? NO_EXPIRY : ttlMs));
     }
 
     private int apply(final int level) {
@@ -130,7 +131,7 @@ final class LargeBatchTest {
     void shouldReserveEnoughPagesButFarFewerThanOneForEachRow(final long ttlMs) {
         final SplittableRandom random = new SplittableRandom(1);
         for (int round = 0; round < 2; round++) {
-            random.ints(10_000).forEach(i -> batch.put(0, key(i), 0, 4, command, 0, 0, ttlMs));
+            random.ints(10_000).forEach(i -> batch.put(0, key(i), 0, 4, command, 0, 0, ttlMs == 0 ? NO_EXPIRY : ttlMs));
             fixture.freeze();
             final long live = fixture.arena().livePages();
             final long available = fixture.arena().availablePages();

@@ -3,6 +3,7 @@ package io.cairn.fsm;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -19,7 +20,7 @@ final class LimitedCountTest {
         try (MachineFixture fixture = new MachineFixture(4_096, 256)) {
             for (int i = 0; i <= EXPIRING; i++) {
                 final UnsafeBuffer key = new UnsafeBuffer(new byte[] {(byte)i});
-                fixture.apply(request, 0, commands.encodePut(request, 0, 0, key, 0, 1, key, 0, 1, i < EXPIRING ? TTL_MS : 0), reply);
+                fixture.apply(request, 0, commands.encodePut(request, 0, 0, key, 0, 1, key, 0, 1, i < EXPIRING ? TTL_MS : NO_EXPIRY), reply);
             }
             final long nowMs = fixture.timestampMs();
 

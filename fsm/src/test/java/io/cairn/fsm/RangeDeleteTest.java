@@ -15,6 +15,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.ByteOrder.BIG_ENDIAN;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -82,7 +83,7 @@ final class RangeDeleteTest {
                     keys.putInt(0, from, BIG_ENDIAN);
                     keys.putInt(4, to, BIG_ENDIAN);
                     if (isPut) {
-                        batch.put(0, keys, 0, 4, keys, 0, 4, 0);
+                        batch.put(0, keys, 0, 4, keys, 0, 4, NO_EXPIRY);
                         model.add(from);
                     } else {
                         final boolean hasStart = random.nextInt(12) > 0;
@@ -120,7 +121,7 @@ final class RangeDeleteTest {
             final boolean isDue = key < dueBelow && random.nextInt(8) == 0 && (keysPerExpiry < 8 || key > 8_000);
             final long ttlMs = isDue ? 1_000_000 : random.nextInt(keysPerExpiry) == 0 ? 9_000_000 : 0;
             keys.putInt(0, key, BIG_ENDIAN);
-            fixture.apply(command, 0, commands.encodePut(command, 0, 0, keys, 0, 4, keys, 0, 4, ttlMs), reply);
+            fixture.apply(command, 0, commands.encodePut(command, 0, 0, keys, 0, 4, keys, 0, 4, ttlMs == 0 ? NO_EXPIRY : ttlMs), reply);
             isLive.put(key, !isDue);
         }
         fixture.advance(2_000_000);

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -186,7 +187,7 @@ class ReadViewTest {
         value.putLong(0, round);
         for (int i = 0; i < KEYS; i++) {
             key.putLong(0, i);
-            fixture.apply(command, 0, commands.encodePut(command, 0, 0, key, 0, 8, value, 0, 8, 0), reply);
+            fixture.apply(command, 0, commands.encodePut(command, 0, 0, key, 0, 8, value, 0, 8, NO_EXPIRY), reply);
         }
     }
 }

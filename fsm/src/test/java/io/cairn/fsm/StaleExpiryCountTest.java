@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** A long range delete leaves rows of its keys in the expiry index, so a key that is put again can have two rows that are due. */
@@ -44,7 +45,7 @@ final class StaleExpiryCountTest {
     }
 
     private void put(final int key, final long ttlMs) {
-        apply(commands.encodePut(request, 0, 0, key(key), 0, Integer.BYTES, key(key), 0, Integer.BYTES, ttlMs));
+        apply(commands.encodePut(request, 0, 0, key(key), 0, Integer.BYTES, key(key), 0, Integer.BYTES, ttlMs == 0 ? NO_EXPIRY : ttlMs));
     }
 
     private void apply(final int length) {

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -112,7 +113,7 @@ class StateDigestTest {
         key.putInt(12, i);
         final UnsafeBuffer value = new UnsafeBuffer(new byte[i % 900]);
         value.setMemory(0, value.capacity(), (byte) i);
-        fixture.apply(command, 0, commands.encodePut(command, 0, 0, key, 0, 16, value, 0, value.capacity(), ttlMs), reply);
+        fixture.apply(command, 0, commands.encodePut(command, 0, 0, key, 0, 16, value, 0, value.capacity(), ttlMs == 0 ? NO_EXPIRY : ttlMs), reply);
     }
 
     private void delete(final MachineFixture fixture, final int i) {
@@ -128,7 +129,7 @@ class StateDigestTest {
 
     private void raw(final MachineFixture fixture, final String key, final String value) {
         fixture.apply(
-            command, 0, commands.encodePut(command, 0, 0, ascii(key), 0, key.length(), ascii(value), 0, value.length(), 0), reply);
+            command, 0, commands.encodePut(command, 0, 0, ascii(key), 0, key.length(), ascii(value), 0, value.length(), NO_EXPIRY), reply);
     }
 
     private static UnsafeBuffer ascii(final String text) {

@@ -9,6 +9,8 @@ import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import org.agrona.ExpandableArrayBuffer;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * Rewrites an applied key-value command into an equivalent one for change stream consumers. Each method re-wraps its {@code command} argument over
  * the result, which is valid until the next call. Not thread-safe.
@@ -56,8 +58,8 @@ public final class CommandRewriter {
             final Bytes key = batch.key();
             final Bytes value = batch.value();
             if (batch.kind() == BatchReader.PUT) {
-                batches.put(
-                    batch.tableId(), key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), batch.number());
+                final long ttlMs = batch.number() == 0 ? NO_EXPIRY : batch.number();
+                batches.put(batch.tableId(), key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs);
             } else if (batch.kind() == BatchReader.INCREMENT) {
                 batches.increment(batch.tableId(), key.buffer(), key.offset(), key.length(), batch.number());
             } else if (batch.kind() == BatchReader.DELETE_RANGE) {

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -152,7 +153,8 @@ final class ExpirySweepTest {
 
     private void put(final MachineFixture machine, final int tableId, final int from, final int to, final long ttlMs) {
         for (int i = from; i < to; i++) {
-            machine.apply(command, 0, commands.encodePut(command, 0, tableId, key(i), 0, key(i).capacity(), NONE, 0, 0, ttlMs), reply);
+            machine.apply(command, 0, commands.encodePut(command, 0, tableId, key(i), 0, key(i).capacity(), NONE, 0, 0,
+                ttlMs == 0 ? NO_EXPIRY : ttlMs), reply);
         }
     }
 

@@ -28,6 +28,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -252,7 +253,7 @@ final class LeaseTableTest {
     }
 
     private int putPlain(final String name) {
-        return apply(bytes, commands.encodePut(bytes, 0, 0, key(name), 0, name.length(), key(name), 0, 1, 0));
+        return apply(bytes, commands.encodePut(bytes, 0, 0, key(name), 0, name.length(), key(name), 0, 1, NO_EXPIRY));
     }
 
     private int deleteRange(final String name) {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import java.util.Random;
 
 import static io.cairn.fsm.KeyValueCommands.DEFAULT_TABLE;
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -145,7 +146,8 @@ final class WriteBufferTest {
     }
 
     private int put(final byte[] key, final byte[] value, final long ttlMs) {
-        return commands.encodePut(command, 0, DEFAULT_TABLE, new UnsafeBuffer(key), 0, key.length, new UnsafeBuffer(value), 0, value.length, ttlMs);
+        return commands.encodePut(command, 0, DEFAULT_TABLE, new UnsafeBuffer(key), 0, key.length, new UnsafeBuffer(value), 0, value.length,
+            ttlMs == 0 ? NO_EXPIRY : ttlMs);
     }
 
     private int apply(final int length) {

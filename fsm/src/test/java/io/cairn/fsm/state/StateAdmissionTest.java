@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Arrays;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -125,6 +126,6 @@ class StateAdmissionTest {
 
     private int encode(final long i, final int valueBytes, final long ttlMs) {
         key.putLong(0, i * 0x9E3779B97F4A7C15L);
-        return commands.encodePut(command, 0, 0, key, 0, 16, value, 0, valueBytes, ttlMs);
+        return commands.encodePut(command, 0, 0, key, 0, 16, value, 0, valueBytes, ttlMs == 0 ? NO_EXPIRY : ttlMs);
     }
 }

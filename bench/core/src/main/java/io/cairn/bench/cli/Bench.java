@@ -37,6 +37,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /** Shared code of the commands that benchmark an embedded engine: creates the client, loads the keys and builds the report. Not thread-safe. */
 final class Bench implements AutoCloseable {
     private static final int LOAD_WINDOW = 4_096;
@@ -139,7 +141,7 @@ final class Bench implements AutoCloseable {
     static int recordBytes(final KeyBytes bytes) {
         final UnsafeBuffer scratch = new UnsafeBuffer(new byte[KeyValueCommands.lengthBound(bytes.keyBytes() + bytes.valueBytes())]);
         final int length = new KeyValueCommands().encodePut(scratch, 0, KeyValueCommands.DEFAULT_TABLE,
-            bytes.key(0), 0, bytes.keyBytes(), bytes.value(0, 0), 0, bytes.valueBytes(), 0);
+            bytes.key(0), 0, bytes.keyBytes(), bytes.value(0, 0), 0, bytes.valueBytes(), NO_EXPIRY);
         return BitUtil.align(RecordDescriptor.HEADER_LENGTH + length, Long.BYTES);
     }
 

@@ -19,6 +19,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * A load target that calls the key-value state machine through the allocation-free client and validates each reply. A get must return its key's value
  * with the right length, and a scan must return at least one row.
@@ -110,7 +112,8 @@ public final class EmbeddedTarget implements Target, ReplyHandler, AutoCloseable
         for (int i = 0; i < batchSize; i++) {
             final int member = (int) ((key + (long) i * 7_919) % keys);
             batch.put(
-                AsyncKeyValue.DEFAULT_TABLE, bytes.key(member), 0, bytes.keyBytes(), bytes.value(member, ++valueVersion), 0, bytes.valueBytes(), 0);
+                AsyncKeyValue.DEFAULT_TABLE, bytes.key(member), 0, bytes.keyBytes(), bytes.value(member, ++valueVersion), 0, bytes.valueBytes(),
+                    NO_EXPIRY);
         }
         return client.command(scratch, 0, batch.length());
     }

@@ -16,6 +16,8 @@ import org.openjdk.jmh.annotations.State;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /** Benchmarks encoding and decoding a put command with a 16-byte key and a 100-byte value. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -41,7 +43,7 @@ public class CodecBenchmark {
     public int encodePut() {
         number = number + 1 & 0xFFFF;
         return commands.encodePut(
-            target, 0, KeyValueCommands.DEFAULT_TABLE, bytes.key(number), 0, KEY_BYTES, bytes.value(number, number), 0, VALUE_BYTES, 0);
+            target, 0, KeyValueCommands.DEFAULT_TABLE, bytes.key(number), 0, KEY_BYTES, bytes.value(number, number), 0, VALUE_BYTES, NO_EXPIRY);
     }
 
     /** Decodes every field, skipping over the key and value bytes. Returns a sum of the fields to prevent dead-code elimination. */

@@ -21,6 +21,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteOrder;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * A load target that sends to Aeron Cluster. It encodes commands directly into the publication's log buffer, and runs the client's media driver on
  * the calling thread. Owned by the generator thread.
@@ -60,7 +62,7 @@ final class AeronTarget implements Target, EgressListener {
     private int encodePut(final MutableDirectBuffer buffer, final int offset, final int key) {
         return commands.encodePut(
             buffer, offset, AsyncKeyValue.DEFAULT_TABLE, bytes.key(key), 0, bytes.keyBytes(), bytes.value(
-            key, ++valueVersion), 0, bytes.valueBytes(), 0);
+            key, ++valueVersion), 0, bytes.valueBytes(), NO_EXPIRY);
     }
 
     @Override

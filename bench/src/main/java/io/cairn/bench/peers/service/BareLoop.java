@@ -29,6 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * A baseline made of Cairn's own parts, without the engine. A put is encoded and checksummed, and then appended to the log and applied to the tree
  * under one lock. Reads take the same lock. No put waits for an fsync, and there are no snapshots and no recovery.
@@ -137,7 +139,8 @@ final class BareLoop implements SharedStore {
         public void put(final byte[] key, final byte[] value) {
             keyView.wrap(key);
             valueView.wrap(value);
-            final int length = commands.encodePut(command, 0, KeyValueCommands.DEFAULT_TABLE, keyView, 0, key.length, valueView, 0, value.length, 0);
+            final int length = commands.encodePut(command, 0, KeyValueCommands.DEFAULT_TABLE, keyView, 0, key.length, valueView, 0, value.length,
+                NO_EXPIRY);
             final int crc = Crc32c.compute(command, 0, length);
             lock.lock();
             try {

@@ -2,6 +2,7 @@ package com.example.graph;
 
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.TimeToLive;
 import org.janusgraph.diskstorage.BackendException;
 import org.janusgraph.diskstorage.StaticBuffer;
 import org.janusgraph.diskstorage.keycolumnvalue.StoreTransaction;
@@ -60,7 +61,7 @@ final class CairnTable implements OrderedKeyValueStore {
     @Override
     public void insert(final StaticBuffer key, final StaticBuffer value, final StoreTransaction tx, final Integer ttlSeconds)
         throws BackendException {
-        final Duration timeToLive = ttlSeconds == null || ttlSeconds == 0 ? Duration.ZERO : Duration.ofSeconds(ttlSeconds).minus(EXPIRY_LEAD);
+        final Duration timeToLive = ttlSeconds == null || ttlSeconds == 0 ? TimeToLive.NONE : Duration.ofSeconds(ttlSeconds).minus(EXPIRY_LEAD);
         ((CairnTransaction)tx).write(table, rows -> rows.put(bytes(key), bytes(value), timeToLive));
     }
 

@@ -8,6 +8,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.export.ExportReader;
 import io.cairn.engine.fixture.Members;
@@ -70,7 +71,7 @@ final class ExportTest {
             for (int i = 0; i < 20; i++) {
                 final byte[] value = new byte[i == 0 ? 0 : random.nextInt(valueBytes)];
                 random.nextBytes(value);
-                batch.put(table.id(), new byte[] {0, '\n', (byte)-i}, value, Duration.ofHours(i % 3));
+                batch.put(table.id(), new byte[] {0, '\n', (byte)-i}, value, i % 3 == 0 ? TimeToLive.NONE : Duration.ofHours(i % 3));
             }
             store.write(batch);
         }

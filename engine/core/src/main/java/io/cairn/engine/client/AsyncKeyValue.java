@@ -32,21 +32,24 @@ public interface AsyncKeyValue extends AutoCloseable {
     /**
      * Sets the value of a key, with an optional time to live.
      *
-     * @param ttlMs the time to live in milliseconds of log time; 0 for no expiry.
+     * @param ttlMs the time to live in milliseconds of log time, or {@link io.cairn.fsm.KeyValueCommands#NO_EXPIRY}.
+     * @throws IllegalArgumentException if {@code ttlMs} is 0.
      */
     long put(int tableId, Bytes key, Bytes value, long ttlMs);
 
     /**
      * Sets a key if it is absent. The reply has the status {@code NOT_MATCHED} if the key exists.
      *
-     * @param ttlMs the time to live in milliseconds of log time; 0 for no expiry.
+     * @param ttlMs the time to live in milliseconds of log time, or {@link io.cairn.fsm.KeyValueCommands#NO_EXPIRY}.
+     * @throws IllegalArgumentException if {@code ttlMs} is 0.
      */
     long putIfAbsent(int tableId, Bytes key, Bytes value, long ttlMs);
 
     /**
      * Sets a key if it has the expected value. The reply has the status {@code NOT_MATCHED} if the key is absent or has another value.
      *
-     * @param ttlMs the time to live in milliseconds of log time; 0 for no expiry.
+     * @param ttlMs the time to live in milliseconds of log time, or {@link io.cairn.fsm.KeyValueCommands#NO_EXPIRY}.
+     * @throws IllegalArgumentException if {@code ttlMs} is 0.
      */
     long compareAndSet(int tableId, Bytes key, Bytes expected, Bytes value, long ttlMs);
 

@@ -34,10 +34,10 @@ public interface BulkLoader extends AutoCloseable {
      * @throws IllegalArgumentException if the table is not one of this store.
      */
     default void put(final KeyValueTable table, final byte[] key, final byte[] value) {
-        put(table, key, value, Duration.ZERO);
+        put(table, key, value, TimeToLive.NONE);
     }
 
-    /** Adds a row with a time to live, which begins when the row is written. {@link Duration#ZERO} means no expiry. */
+    /** Adds a row with a time to live, which begins when the row is written. {@link TimeToLive#NONE} means no expiry. */
     void put(KeyValueTable table, byte[] key, byte[] value, Duration timeToLive);
 
     /** Adds a row that expires at a log time, like {@link WriteBatch#putUntil}. */
@@ -49,7 +49,7 @@ public interface BulkLoader extends AutoCloseable {
      * @throws IllegalArgumentException if the table has indexes, which a load would bypass.
      */
     default <K, V> void put(final TypedTable<K, V> table, final K key, final V value) {
-        put(table, key, value, Duration.ZERO);
+        put(table, key, value, TimeToLive.NONE);
     }
 
     /** Adds a row of a typed table with a time to live, which begins when the row is written. */

@@ -133,7 +133,7 @@ public interface KeyValueTable {
     /**
      * Sets the value of a key with a time to live.
      *
-     * @param timeToLive at least one millisecond, or {@link Duration#ZERO} for no expiry.
+     * @param timeToLive at least one millisecond, or {@link TimeToLive#NONE} for no expiry.
      * @return the log index of the command.
      */
     default long put(final byte[] key, final byte[] value, final Duration timeToLive) {
@@ -147,16 +147,16 @@ public interface KeyValueTable {
      */
     default long put(
         final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength) {
-        return put(key, keyOffset, keyLength, value, valueOffset, valueLength, Duration.ZERO);
+        return put(key, keyOffset, keyLength, value, valueOffset, valueLength, TimeToLive.NONE);
     }
 
-    /** Like {@link #put(DirectBuffer, int, int, DirectBuffer, int, int)}, with a time to live; {@link Duration#ZERO} for no expiry. */
+    /** Like {@link #put(DirectBuffer, int, int, DirectBuffer, int, int)}, with a time to live; {@link TimeToLive#NONE} for no expiry. */
     default long put(
         final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength,
         final Duration timeToLive) {
         final byte[] keyBytes = BufferParts.copy("key", key, keyOffset, keyLength);
         final byte[] valueBytes = BufferParts.copy("value", value, valueOffset, valueLength);
-        return timeToLive.isZero() ? put(keyBytes, valueBytes) : put(keyBytes, valueBytes, timeToLive);
+        return TimeToLive.NONE.equals(timeToLive) ? put(keyBytes, valueBytes) : put(keyBytes, valueBytes, timeToLive);
     }
 
     /**
@@ -164,7 +164,7 @@ public interface KeyValueTable {
      * failure the earlier batches stay, and the call can be repeated.
      */
     default void putAll(final Iterable<Row> rows) {
-        new PlainWrites(this).putAll(rows.iterator(), Duration.ZERO);
+        new PlainWrites(this).putAll(rows.iterator(), TimeToLive.NONE);
     }
 
     /** Like {@link #putAll(Iterable)}, without expiry. */
@@ -178,13 +178,13 @@ public interface KeyValueTable {
      * @return true if the key was set.
      */
     default boolean putIfAbsent(final byte[] key, final byte[] value) {
-        return call(table -> table.putIfAbsentAsync(key, value, Duration.ZERO));
+        return call(table -> table.putIfAbsentAsync(key, value));
     }
 
     /**
      * Sets a key with a time to live if it is absent.
      *
-     * @param timeToLive at least one millisecond, or {@link Duration#ZERO} for no expiry.
+     * @param timeToLive at least one millisecond, or {@link TimeToLive#NONE} for no expiry.
      * @return true if the key was set.
      */
     default boolean putIfAbsent(final byte[] key, final byte[] value, final Duration timeToLive) {
@@ -298,7 +298,7 @@ public interface KeyValueTable {
      * Sets a key with a time to live if it has the expected value.
      *
      * @param expected the required value; null if the key must be absent.
-     * @param timeToLive at least one millisecond, or {@link Duration#ZERO} for no expiry.
+     * @param timeToLive at least one millisecond, or {@link TimeToLive#NONE} for no expiry.
      * @return true if the key was set.
      */
     default boolean compareAndSet(final byte[] key, final byte[] expected, final byte[] value, final Duration timeToLive) {
@@ -358,11 +358,16 @@ public interface KeyValueTable {
 
     /** Asynchronous form of {@link #put(byte[], byte[])}. */
     default CompletableFuture<Long> putAsync(final byte[] key, final byte[] value) {
-        return putAsync(key, value, Duration.ZERO);
+        return putAsync(key, value, TimeToLive.NONE);
     }
 
     /** Asynchronous form of {@link #put(byte[], byte[], Duration)}. */
     CompletableFuture<Long> putAsync(byte[] key, byte[] value, Duration timeToLive);
+
+    /** Asynchronous form of {@link #putIfAbsent(byte[], byte[])}. */
+    default CompletableFuture<Boolean> putIfAbsentAsync(final byte[] key, final byte[] value) {
+        return putIfAbsentAsync(key, value, TimeToLive.NONE);
+    }
 
     /** Asynchronous form of {@link #putIfAbsent(byte[], byte[], Duration)}. */
     CompletableFuture<Boolean> putIfAbsentAsync(byte[] key, byte[] value, Duration timeToLive);
@@ -387,7 +392,7 @@ public interface KeyValueTable {
 
     /** Asynchronous form of {@link #compareAndSet(byte[], byte[], byte[])}. */
     default CompletableFuture<Boolean> compareAndSetAsync(final byte[] key, final byte[] expected, final byte[] value) {
-        return compareAndSetAsync(key, expected, value, Duration.ZERO);
+        return compareAndSetAsync(key, expected, value, TimeToLive.NONE);
     }
 
     /** Asynchronous form of {@link #compareAndSet(byte[], byte[], byte[], Duration)}. */

@@ -94,13 +94,13 @@ public interface Transaction {
 
     /** Sets the value of a key. */
     default void put(final byte[] key, final byte[] value) {
-        put(key, value, Duration.ZERO);
+        put(key, value, TimeToLive.NONE);
     }
 
     /**
      * Sets the value of a key with a time to live.
      *
-     * @param timeToLive measured from the commit; zero for no expiry.
+     * @param timeToLive measured from the commit; at least one millisecond, or {@link TimeToLive#NONE}.
      */
     void put(byte[] key, byte[] value, Duration timeToLive);
 
@@ -111,7 +111,7 @@ public interface Transaction {
      */
     default void put(
         final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength) {
-        put(key, keyOffset, keyLength, value, valueOffset, valueLength, Duration.ZERO);
+        put(key, keyOffset, keyLength, value, valueOffset, valueLength, TimeToLive.NONE);
     }
 
     /** Like {@link #put(byte[], byte[], Duration)}, for parts of buffers. */

@@ -12,6 +12,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.time.Duration;
 import java.util.Objects;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * A set of writes that are applied atomically if all its conditions hold. Add the conditions first, then the operations, which run in the order they
  * were added. All conditions are evaluated against the state before the batch. A batch may be written any number of times, and {@link #clear()}
@@ -223,23 +225,22 @@ public final class WriteBatch {
 
     /** Sets the value of a key. */
     public WriteBatch put(final byte[] key, final byte[] value) {
-        return put(AsyncKeyValue.DEFAULT_TABLE, key, value, Duration.ZERO);
+        return put(AsyncKeyValue.DEFAULT_TABLE, key, value, TimeToLive.NONE);
     }
 
     /** Sets the value of a key in the given table. */
     public WriteBatch put(final int tableId, final byte[] key, final byte[] value) {
-        return put(tableId, key, value, Duration.ZERO);
+        return put(tableId, key, value, TimeToLive.NONE);
     }
 
     /**
      * Sets the value of a key with a time to live.
      *
-     * @param timeToLive measured in whole milliseconds of log time; {@link Duration#ZERO} for no expiry.
+     * @param timeToLive measured in whole milliseconds of log time; {@link TimeToLive#NONE} for no expiry.
      */
     public WriteBatch put(final int tableId, final byte[] key, final byte[] value, final Duration timeToLive) {
         keyBuffer.wrap(Objects.requireNonNull(key, "key"));
         valueBuffer.wrap(Objects.requireNonNull(value, "value is null; use delete to remove a key"));
-        Objects.requireNonNull(timeToLive, "timeToLive is null; use Duration.ZERO for a key that never expires");
         batch.put(tableId, keyBuffer, 0, key.length, valueBuffer, 0, value.length, TimeToLive.ms(timeToLive));
         return operation();
     }
@@ -302,13 +303,14 @@ public final class WriteBatch {
     /** Sets the value of a key, without allocating. Both parts are copied at once. */
     public WriteBatch put(
         final DirectBuffer key, final int keyOffset, final int keyLength, final DirectBuffer value, final int valueOffset, final int valueLength) {
-        return put(AsyncKeyValue.DEFAULT_TABLE, key, keyOffset, keyLength, value, valueOffset, valueLength, 0);
+        return put(AsyncKeyValue.DEFAULT_TABLE, key, keyOffset, keyLength, value, valueOffset, valueLength, NO_EXPIRY);
     }
 
     /**
      * Sets the value of a key in the given table, without allocating.
      *
-     * @param ttlMs the time to live in milliseconds of log time; 0 for no expiry.
+     * @param ttlMs the time to live in milliseconds of log time, or {@link io.cairn.fsm.KeyValueCommands#NO_EXPIRY}.
+     * @throws IllegalArgumentException if {@code ttlMs} is 0.
      */
     public WriteBatch put(
         final int tableId,

@@ -8,6 +8,8 @@ import io.cairn.fsm.page.OptimisticTree;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /** Runs a table's blocking calls on parts of buffers, without allocating. */
 final class BufferCalls {
     private BufferCalls() {
@@ -19,7 +21,7 @@ final class BufferCalls {
         BufferParts.check("key", key, keyOffset, keyLength);
         BufferParts.check("value", value, valueOffset, valueLength);
         try (KeyCall call = table.calls.beginWrite()) {
-            preload(table, call, key, keyOffset, keyLength, ttlMs == 0 ? valueLength : LiveReader.NO_PLAIN_PUT);
+            preload(table, call, key, keyOffset, keyLength, ttlMs == NO_EXPIRY ? valueLength : LiveReader.NO_PLAIN_PUT);
             return table.calls.writer.write(call.put(table.id(), key, keyOffset, keyLength, value, valueOffset, valueLength, ttlMs));
         }
     }

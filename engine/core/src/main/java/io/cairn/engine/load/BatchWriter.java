@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes a loader's rows in their order, one batch at a time. A row's tag is its time to live in milliseconds, its negated expiry time, or 0 if it
- * never expires. One thread writes at a time.
+ * Writes a loader's rows in their order, one batch at a time. A row's tag is its time to live in milliseconds, which may be {@code NO_EXPIRY}, or
+ * its negated expiry time. One thread writes at a time.
  */
 final class BatchWriter {
     /** Large enough to share an fsync or a round trip among many rows, and small enough to delay other writers by about a millisecond. */

@@ -24,6 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * The {@link BulkLoader} of embedded and remote stores. Thread-safe.
  *
@@ -97,7 +99,7 @@ public final class StoreLoader implements BulkLoader, SpillSource {
         if (expiryMs <= 0) {
             throw new IllegalArgumentException("an expiry is in milliseconds since the epoch, not " + expiryMs + "; Long.MAX_VALUE for never");
         }
-        add(table, key, value, expiryMs == Long.MAX_VALUE ? 0 : -expiryMs);
+        add(table, key, value, expiryMs == Long.MAX_VALUE ? NO_EXPIRY : -expiryMs);
     }
 
     private void add(final KeyValueTable table, final byte[] key, final byte[] value, final long tag) {

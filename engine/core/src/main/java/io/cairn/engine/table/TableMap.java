@@ -5,6 +5,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.attempt.AttemptTable;
@@ -15,7 +16,6 @@ import io.cairn.engine.client.typed.TypedRows;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Limits;
 
-import java.time.Duration;
 import java.util.AbstractMap;
 import java.util.Arrays;
 import java.util.Collection;
@@ -144,7 +144,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
             final byte[] stored = read(key);
             final byte[] wanted = change.apply(stored);
             if (wanted == stored || (wanted == null ? writes.compareAndDelete(key, stored) :
-                writes.compareAndSet(key, stored, wanted, Duration.ZERO))) {
+                writes.compareAndSet(key, stored, wanted, TimeToLive.NONE))) {
                 return stored;
             }
         }
@@ -213,14 +213,14 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     /** Like {@link #put}, without reading the previous value. Returns the new row. */
     Row set(final byte[] key, final V value) {
         final Row row = new Row(key, table.encodeToKeep(value));
-        writes.put(key, row.value(), Duration.ZERO);
+        writes.put(key, row.value(), TimeToLive.NONE);
         return row;
     }
 
     @Override
     public void putAll(final Map<? extends K, ? extends V> rows) {
         writes.putAll(
-            rows.entrySet().stream().map(row -> new Row(encodeNewKey(row.getKey()), table.encode(row.getValue()))).iterator(), Duration.ZERO);
+            rows.entrySet().stream().map(row -> new Row(encodeNewKey(row.getKey()), table.encode(row.getValue()))).iterator(), TimeToLive.NONE);
     }
 
     @Override

@@ -30,6 +30,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 import static io.cairn.engine.transaction.KeptRow.NEVER;
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 
 /** The read set and write set of one transaction attempt on one table. */
 final class TransactionTable implements Transaction, AttemptTable {
@@ -123,7 +124,7 @@ final class TransactionTable implements Transaction, AttemptTable {
     public Row getRow(final byte[] key) {
         final byte[] own = copy(key, "key");
         final Write current = visibleRow(own);
-        if (current.ttlMs != 0) {
+        if (current.ttlMs != NO_EXPIRY) {
             throw new IllegalStateException("this transaction gave the key a time to live, so its expiry is unknown until the commit; use get");
         }
         return current.toRow(own.clone());
@@ -132,7 +133,7 @@ final class TransactionTable implements Transaction, AttemptTable {
     /** Returns the transaction's own write of the key if there is one, and otherwise the stored row as a {@code Write}. */
     private Write visibleRow(final byte[] key) {
         final Write write = writes.get(key);
-        return write != null ? write : new Write(reads.read(key, true), 0);
+        return write != null ? write : new Write(reads.read(key, true), NO_EXPIRY);
     }
 
     @Override
@@ -182,7 +183,7 @@ final class TransactionTable implements Transaction, AttemptTable {
 
     @Override
     public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        final long ttlMs = TimeToLive.ms(Objects.requireNonNull(timeToLive, "timeToLive"));
+        final long ttlMs = TimeToLive.ms(timeToLive);
         writes.add(copy(key, "key"), keep(value, NEVER), ttlMs);
     }
 
@@ -193,7 +194,7 @@ final class TransactionTable implements Transaction, AttemptTable {
         transaction.checkActive();
         final byte[] ownKey = BufferParts.copy("key", key, keyOffset, keyLength);
         BufferParts.check("value", value, valueOffset, valueLength);
-        final long ttlMs = TimeToLive.ms(Objects.requireNonNull(timeToLive, "timeToLive"));
+        final long ttlMs = TimeToLive.ms(timeToLive);
         writes.add(ownKey, transaction.memory().keepValue(value, valueOffset, valueLength, NEVER), ttlMs);
     }
 
@@ -232,12 +233,12 @@ final class TransactionTable implements Transaction, AttemptTable {
     @Override
     public void putLeased(final byte[] key, final byte[] value, final long leaseId) {
         transaction.requireLease(leaseId);
-        writes.add(copy(key, "key"), keep(value, leaseId), 0);
+        writes.add(copy(key, "key"), keep(value, leaseId), NO_EXPIRY);
     }
 
     @Override
     public void delete(final byte[] key) {
-        writes.add(copy(key, "key"), KeptRow.ABSENT, 0);
+        writes.add(copy(key, "key"), KeptRow.ABSENT, NO_EXPIRY);
     }
 
     @Override

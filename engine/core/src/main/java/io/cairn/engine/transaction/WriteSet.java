@@ -14,6 +14,8 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * The buffered writes of a transaction to one table: the last write of each key, and the deleted ranges. A range turns the earlier writes within it
  * into deletes, so the commit can apply all ranges first.
@@ -32,7 +34,7 @@ final class WriteSet {
     /** A put has a time to live, the expiry of its row, or neither. A delete has an absent row. */
     static final class Write {
         /** Stands for the keys of a deleted range. */
-        private static final Write IN_RANGE = new Write(KeptRow.ABSENT, 0);
+        private static final Write IN_RANGE = new Write(KeptRow.ABSENT, NO_EXPIRY);
 
         final KeptRow row;
         final long ttlMs;
@@ -50,7 +52,7 @@ final class WriteSet {
 
         /** Returns null for a delete. The value is a copy. */
         Row toRow(final byte[] key) {
-            return ttlMs == 0 ? row.toRow(key) : new Row(key, row.copyValue(), Transaction.EXPIRY_UNKNOWN);
+            return ttlMs == NO_EXPIRY ? row.toRow(key) : new Row(key, row.copyValue(), Transaction.EXPIRY_UNKNOWN);
         }
     }
 
@@ -73,7 +75,7 @@ final class WriteSet {
 
     void deleteRange(final KeyBounds bounds) {
         callCount++;
-        keysIn(bounds).forEach(key -> add(key, KeptRow.ABSENT, 0));
+        keysIn(bounds).forEach(key -> add(key, KeptRow.ABSENT, NO_EXPIRY));
         deleteStoredRows(bounds);
     }
 

@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 import static io.cairn.engine.client.AsyncKeyValue.DEFAULT_TABLE;
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -185,7 +186,7 @@ final class AsyncGetTest {
     }
 
     private void put(final String key, final String value, final long ttlMs) {
-        assertTrue(client.put(DEFAULT_TABLE, bytes(key), bytes(value), ttlMs) >= 0);
+        assertTrue(client.put(DEFAULT_TABLE, bytes(key), bytes(value), ttlMs == 0 ? NO_EXPIRY : ttlMs) >= 0);
     }
 
     private long get(final String key) {

@@ -9,6 +9,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
@@ -35,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -101,7 +103,7 @@ final class BufferCallsTest {
         if (length == DELETED) {
             assertTrue(table.deleteKey(buffer, 1, keyLength));
         } else {
-            table.put(buffer, 1, keyLength, buffer, 1 + keyLength, length, length == EXPIRING ? Duration.ofMillis(1) : Duration.ZERO);
+            table.put(buffer, 1, keyLength, buffer, 1 + keyLength, length, length == EXPIRING ? Duration.ofMillis(1) : TimeToLive.NONE);
         }
         acknowledged.set(key, version);
     }
@@ -186,7 +188,7 @@ final class BufferCallsTest {
             table.put("b", "X");
             table.raw().put(rows, 0, 1, rows, 1, 1);
             table.raw().put(rows, 2, 1, rows, 3, 1);
-            cairn.write(new WriteBatch().put(table.raw().id(), rows, 4, 1, rows, 5, 1, 0));
+            cairn.write(new WriteBatch().put(table.raw().id(), rows, 4, 1, rows, 5, 1, NO_EXPIRY));
             assertEquals(List.of(Map.entry("a", "X"), Map.entry("c", "X")), table.by(byText).findAll("X"));
 
             assertTrue(table.raw().deleteKey(rows, 0, 1));

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -133,7 +134,7 @@ final class CallerArraysTest {
 
     private byte[] encodedPut() {
         final UnsafeBuffer buffer = new UnsafeBuffer(new byte[128]);
-        final int length = new KeyValueCommands().encodePut(buffer, 0, 0, new UnsafeBuffer(key), 0, 1, new UnsafeBuffer(value), 0, 1, 0);
+        final int length = new KeyValueCommands().encodePut(buffer, 0, 0, new UnsafeBuffer(key), 0, 1, new UnsafeBuffer(value), 0, 1, NO_EXPIRY);
         return Arrays.copyOf(buffer.byteArray(), length);
     }
 

@@ -9,6 +9,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.OpenTransaction;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.TypedTable;
@@ -88,7 +89,7 @@ final class RangeCountTest {
         for (int i = 0; i < BATCHES; i++) {
             final WriteBatch batch = new WriteBatch();
             for (int row = 0; row < 100; row++) {
-                batch.put(0, key(), VALUE, random.nextInt(4) == 0 ? Duration.ZERO : TIME_TO_LIVE);
+                batch.put(0, key(), VALUE, random.nextInt(4) == 0 ? TimeToLive.NONE : TIME_TO_LIVE);
             }
             writer.write(batch);
         }

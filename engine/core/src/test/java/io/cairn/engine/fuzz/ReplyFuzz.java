@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
@@ -38,7 +39,7 @@ public final class ReplyFuzz implements FuzzTarget {
         try (MachineFixture machine = new MachineFixture(512, 1 << 10)) {
             for (int i = 0; i < 4; i++) {
                 final UnsafeBuffer key = new UnsafeBuffer(("key" + i).getBytes(StandardCharsets.US_ASCII));
-                machine.apply(to, 0, commands.encodePut(to, 0, 0, key, 0, 4, key, 3, 1, i * 100L), reply);
+                machine.apply(to, 0, commands.encodePut(to, 0, 0, key, 0, 4, key, 3, 1, i == 0 ? NO_EXPIRY : i * 100L), reply);
             }
             final UnsafeBuffer key = new UnsafeBuffer("key1".getBytes(StandardCharsets.US_ASCII));
             machine.machine().query(to, 0, commands.encodeGet(to, 0, 0, key, 0, 4), 0, reply.reset());

@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -94,7 +95,7 @@ public final class SnapshotFuzz implements FuzzTarget {
             final UnsafeBuffer key = new UnsafeBuffer(("key-".repeat(i % 8 == 3 ? 40 : 1) + i).getBytes(StandardCharsets.US_ASCII));
             final UnsafeBuffer value = new UnsafeBuffer(new byte[i % 7 == 0 ? 900 : i == 10 ? 520 : i == 15 || i == 16 ? 260 : 20]);
             machine.apply(command, 0, commands.encodePut(
-                command, 0, 0, key, 0, key.capacity(), value, 0, value.capacity(), i % 3 == 0 ? 5_000 : 0), reply);
+                command, 0, 0, key, 0, key.capacity(), value, 0, value.capacity(), i % 3 == 0 ? 5_000 : NO_EXPIRY), reply);
         }
     }
 
@@ -244,7 +245,7 @@ public final class SnapshotFuzz implements FuzzTarget {
             final LogEntry entry = new LogEntry();
             for (int i = 0; i < COMMANDS; i++) {
                 final UnsafeBuffer key = new UnsafeBuffer(("key-" + i * 5).getBytes(StandardCharsets.US_ASCII));
-                final int length = i % 2 == 0 ? commands.encodePut(command, 0, 0, key, 0, key.capacity(), key, 0, key.capacity(), 0) :
+                final int length = i % 2 == 0 ? commands.encodePut(command, 0, 0, key, 0, key.capacity(), key, 0, key.capacity(), NO_EXPIRY) :
                     commands.encodeDelete(command, 0, 0, key, 0, key.capacity());
                 final long timestampMs = 1_000_000 + i * 4_000L;
                 sessions.expire(timestampMs);

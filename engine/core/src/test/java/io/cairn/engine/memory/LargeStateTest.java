@@ -4,6 +4,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Parity;
 import io.cairn.fsm.ReadView;
@@ -22,7 +23,6 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -237,7 +237,7 @@ final class LargeStateTest {
             for (int first = 0; first < keys; first += BATCH_KEYS) {
                 final WriteBatch batch = new WriteBatch();
                 for (int number = first; number < first + BATCH_KEYS; number++) {
-                    batch.put(0, key(number), value(number, version), Duration.ZERO);
+                    batch.put(0, key(number), value(number, version), TimeToLive.NONE);
                 }
                 store.write(batch);
                 assertTrue(cache.dirtyBytes() <= cache.capacityBytes(), cache.dirtyBytes() + " dirty bytes");

@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -59,7 +60,7 @@ final class ClientAuthenticationTest {
         final UnsafeBuffer bytes = new UnsafeBuffer(key.getBytes(UTF_8));
         final UnsafeBuffer command = new UnsafeBuffer(new byte[256]);
         final int length = new KeyValueCommands().encodePut(
-            command, 0, KeyValueCommands.DEFAULT_TABLE, bytes, 0, bytes.capacity(), bytes, 0, bytes.capacity(), 0);
+            command, 0, KeyValueCommands.DEFAULT_TABLE, bytes, 0, bytes.capacity(), bytes, 0, bytes.capacity(), NO_EXPIRY);
         return RawClient.request(1, IngressDescriptor.COMMAND, Arrays.copyOf(command.byteArray(), length));
     }
 

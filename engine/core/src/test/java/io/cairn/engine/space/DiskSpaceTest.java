@@ -6,6 +6,7 @@ import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.CompactionStatus;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.status.CountersView;
@@ -18,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -63,7 +63,7 @@ final class DiskSpaceTest {
             for (int first = 0; first < mebibytes * KEYS_PER_MIB; first += BATCH_KEYS) {
                 final WriteBatch batch = new WriteBatch();
                 for (int i = first; i < first + BATCH_KEYS; i++) {
-                    batch.put(0, key(i % (stateMebibytes * KEYS_PER_MIB)), value(i), Duration.ZERO);
+                    batch.put(0, key(i % (stateMebibytes * KEYS_PER_MIB)), value(i), TimeToLive.NONE);
                 }
                 store.write(batch);
             }

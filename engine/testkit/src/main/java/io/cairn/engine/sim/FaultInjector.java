@@ -9,6 +9,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.util.List;
 import java.util.SplittableRandom;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * Injects faults at critical moments: a crash right after a vote or acknowledgement, the loss of a newly elected leader, and a power loss of all
  * members right after a client reply. It also injects request floods and bit flips on running members. Single-threaded.
@@ -217,7 +219,7 @@ final class FaultInjector {
     private long sendPut(final AsyncKeyValue client, final SplittableRandom faultRandom) {
         final int keyLength = text.putStringWithoutLengthAscii(0, "f" + faultRandom.nextInt(FLOOD_KEYS));
         text.putLong(8, faultRandom.nextLong());
-        final int ttlMs = mix.variant().isPermanentKeys() ? 0 : 1 + faultRandom.nextInt(2_000);
+        final long ttlMs = mix.variant().isPermanentKeys() ? NO_EXPIRY : 1 + faultRandom.nextInt(2_000);
         return client.put(0, key.wrap(text, 0, keyLength), value.wrap(text, 8, FLOOD_VALUE_LENGTH), ttlMs);
     }
 

@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * A workload of puts, gets, compare-and-sets, deletes and increments on a few keys, recorded for the linearizability check. It also exercises a key
  * with a time to live. Single-threaded.
@@ -119,9 +121,10 @@ final class KeyValueWorkload implements Workload {
         final int keyLength = key.putStringWithoutLengthAscii(0, keyText);
         return switch (kind) {
             case PUT ->
-                commands.encodePut(command, 0, 0, key, 0, keyLength, bytes(value), 0, value.length(), isOnExpiringKey ? expiringKey.ttlMs() : 0);
+                commands.encodePut(command, 0, 0, key, 0, keyLength, bytes(value), 0, value.length(),
+                    isOnExpiringKey ? expiringKey.ttlMs() : NO_EXPIRY);
             case CAS -> commands.encodeCompareAndSet(command, 0, 0, new Bytes().wrap(key, 0, keyLength),
-                new Bytes().wrap(bytes(expected), 0, expected.length()), new Bytes().wrap(bytes(value), 0, value.length()), 0);
+                new Bytes().wrap(bytes(expected), 0, expected.length()), new Bytes().wrap(bytes(value), 0, value.length()), NO_EXPIRY);
             case DELETE -> commands.encodeDelete(command, 0, 0, key, 0, keyLength);
             case INCR -> commands.encodeIncrement(command, 0, 0, key, 0, keyLength, 1);
             default -> commands.encodeGet(command, 0, 0, key, 0, keyLength);

@@ -12,6 +12,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * Adds two kinds of command to another workload: puts of unique keys for {@link AcknowledgedWrites}, and state-dependent commands whose effects a
  * {@link Mirror} must reproduce. Their keys are disjoint from those of the base workload. Single-threaded.
@@ -74,7 +76,7 @@ final class MixedWorkload implements Workload {
         final int length = key.capacity();
         return switch (kind) {
             case BASE -> base.encode(buffer);
-            case UNIQUE_PUT -> commands.encodePut(buffer, 0, 0, key, 0, length, value, 0, value.capacity(), 0);
+            case UNIQUE_PUT -> commands.encodePut(buffer, 0, 0, key, 0, length, value, 0, value.capacity(), NO_EXPIRY);
             case PUT_IF_ABSENT -> commands.encodePutIfAbsent(buffer, 0, table(), key, 0, length, value, 0, value.capacity(), ttlMs());
             case INCREMENT -> commands.encodeIncrement(buffer, 0, table(), key, 0, length, 1);
             case DELETE_RANGE -> commands.encodeDeleteRange(buffer, 0, table(), key, 0, length, value, 0, value.capacity(), keysMax());
@@ -134,7 +136,7 @@ final class MixedWorkload implements Workload {
     }
 
     private long ttlMs() {
-        return random.nextBoolean() ? 0 : 1 + random.nextInt(TTL_MAX_MS);
+        return random.nextBoolean() ? NO_EXPIRY : 1 + random.nextInt(TTL_MAX_MS);
     }
 
     @Override

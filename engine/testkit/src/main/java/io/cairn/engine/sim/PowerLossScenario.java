@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /**
  * Has {@link Mirror}s resume across crashes and power losses of a single node that acknowledges writes before their fsync. It runs a new node,
  * because the other checkers require that no committed entry is ever undone. Single-threaded.
@@ -78,7 +80,7 @@ final class PowerLossScenario {
     private void put(final CallerWrites writes) {
         final UnsafeBuffer key = bytes("key" + random.nextInt(KEYS));
         final UnsafeBuffer value = bytes(random.nextLong() + "x".repeat(random.nextInt(VALUE_BYTES)));
-        final int length = new KeyValueCommands().encodePut(command, 0, 0, key, 0, key.capacity(), value, 0, value.capacity(), 0);
+        final int length = new KeyValueCommands().encodePut(command, 0, 0, key, 0, key.capacity(), value, 0, value.capacity(), NO_EXPIRY);
         final LocalWrite write = writes.write(command, length);
         runUntil(() -> writes.isDone(write));
     }

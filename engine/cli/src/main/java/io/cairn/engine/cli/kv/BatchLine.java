@@ -22,6 +22,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /** One input line of {@code kv batch}, with its encoded request, its progress and its response. Used only by the thread that runs the batch. */
 final class BatchLine {
     /** The progress of a line's request. */
@@ -116,12 +118,12 @@ final class BatchLine {
         }
         final UnsafeBuffer value = new UnsafeBuffer(arguments > 1 ? fields.get(2) : new byte[0]);
         requestLength = switch (verb) {
-            case PUT -> ENCODER.encodePut(request, 0, TABLE, key, 0, key.capacity(), value, 0, value.capacity(), 0);
+            case PUT -> ENCODER.encodePut(request, 0, TABLE, key, 0, key.capacity(), value, 0, value.capacity(), NO_EXPIRY);
             case GET -> ENCODER.encodeGet(request, 0, TABLE, key, 0, key.capacity());
             case DEL -> ENCODER.encodeDelete(request, 0, TABLE, key, 0, key.capacity());
             case INCR -> ENCODER.encodeIncrement(request, 0, TABLE, key, 0, key.capacity(), arguments > 1 ? parseNumber(fields.get(2)) : 1);
             default -> ENCODER.encodeCompareAndSet(
-                request, 0, TABLE, bytes(key), bytes(value), bytes(new UnsafeBuffer(fields.get(3))), 0);
+                request, 0, TABLE, bytes(key), bytes(value), bytes(new UnsafeBuffer(fields.get(3))), NO_EXPIRY);
         };
     }
 

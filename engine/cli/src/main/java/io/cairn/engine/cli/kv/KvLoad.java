@@ -48,7 +48,7 @@ final class KvLoad {
     /**
      * Loads all lines into the table.
      *
-     * @param ttlMs the time to live of each key; 0 for no expiry.
+     * @param ttlMs the time to live of each key, or {@code NO_EXPIRY}.
      * @param sorted null to load the lines in their order.
      */
     void run(final KvTarget node, final int tableId, final long ttlMs, final SortedLineWriter.Destination sorted) {

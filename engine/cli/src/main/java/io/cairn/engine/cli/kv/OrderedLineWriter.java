@@ -33,7 +33,7 @@ final class OrderedLineWriter implements LineWriter, ReplyHandler {
     private int rejectedStatus;
     private long rejectedLine = Long.MAX_VALUE;
 
-    /** @param ttlMs the time to live of each key; 0 for no expiry. */
+    /** @param ttlMs the time to live of each key, or {@code NO_EXPIRY}. */
     OrderedLineWriter(final String name, final KvTarget node, final int tableId, final long ttlMs, final LoadReport report) {
         this.name = name;
         this.node = node;

@@ -4,13 +4,15 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
+
 /** The {@code --ttl} option, shared by the commands that write keys. */
 public final class TtlOption {
     private static final long NS_PER_MS = 1_000_000;
 
     @Option(names = "--ttl", paramLabel = "DURATION", converter = Millis.class,
         description = "Time to live of the keys that are set, such as 30s, 15m or 7d (default: they never expire).")
-    private long ms;
+    private long ms = NO_EXPIRY;
 
     /** Parses a time to live into milliseconds. A unit is required, because a bare number would be read as nanoseconds. */
     public static final class Millis implements ITypeConverter<Long> {
@@ -24,7 +26,7 @@ public final class TtlOption {
         }
     }
 
-    /** Returns the time to live in milliseconds, or 0 if the keys never expire. */
+    /** Returns the time to live in milliseconds, or {@code NO_EXPIRY} if the keys never expire. */
     public long ms() {
         return ms;
     }

@@ -6,6 +6,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.fsm.Limits;
@@ -20,7 +21,7 @@ public record PlainWrites(KeyValueTable table) implements RowWrites {
 
     @Override
     public long put(final byte[] key, final byte[] value, final Duration timeToLive) {
-        return Duration.ZERO.equals(timeToLive) ? table.put(key, value) : table.put(key, value, timeToLive);
+        return TimeToLive.NONE.equals(timeToLive) ? table.put(key, value) : table.put(key, value, timeToLive);
     }
 
     @Override

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
@@ -25,7 +26,7 @@ final class KeyCallsTest {
     private Call<Void> call;
 
     private KeyCall take() {
-        return pool.take().put(1, BYTES, BYTES, 0);
+        return pool.take().put(1, BYTES, BYTES, NO_EXPIRY);
     }
 
     private KeyCall takeAndComplete(final int status, final boolean isReleased) {

@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.fixture.StoreRig;
@@ -114,7 +115,7 @@ final class StoreExportTest {
         source.createTable("recreated");
         final TypedTable<Long, byte[]> users = source.table("users", KeyCodec.LONG, Codec.BYTES);
         for (long id = 0; id < 100; id++) {
-            users.put(id, new byte[3_000], Duration.ofHours(id));
+            users.put(id, new byte[3_000], id == 0 ? TimeToLive.NONE : Duration.ofHours(id));
         }
         final ByteArrayOutputStream out = new ByteArrayOutputStream() {
             @Override

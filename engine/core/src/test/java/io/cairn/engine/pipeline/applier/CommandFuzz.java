@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -60,8 +61,8 @@ public final class CommandFuzz implements FuzzTarget {
         entry(commandsOnly, 0, to, commands.encodeCreateTable(to, 0, key, 0, 3));
         entry(commandsOnly, 0, to, commands.encodePut(to, 0, 0, key, 0, 3, value, 0, 2, 100));
         entry(commandsOnly, 0, to, commands.encodeIncrement(to, 0, 0, key, 0, 3, 1));
-        entry(commandsOnly, 0, to, commands.encodeCompareAndSet(to, 0, 0, keyBytes, valueBytes, keyBytes, 0));
-        entry(commandsOnly, 0, to, commands.encodePutIfAbsent(to, 0, 3, key, 0, 3, value, 0, 2, 0));
+        entry(commandsOnly, 0, to, commands.encodeCompareAndSet(to, 0, 0, keyBytes, valueBytes, keyBytes, NO_EXPIRY));
+        entry(commandsOnly, 0, to, commands.encodePutIfAbsent(to, 0, 3, key, 0, 3, value, 0, 2, NO_EXPIRY));
         final KeyValueBatch batch = new KeyValueBatch().begin(to, 0).ifAbsent(0, value, 0, 2).ifEqual(0, key, 0, 3, value, 0, 2)
             .put(0, value, 0, 2, key, 0, 3, 7).delete(0, key, 0, 3);
         entry(commandsOnly, 0, to, batch.length());
@@ -72,7 +73,7 @@ public final class CommandFuzz implements FuzzTarget {
         entry(commandsOnly, 0, to, commands.encodeDelete(to, 0, 0, key, 0, 3));
         entry(commandsOnly, 0, to, commands.encodeDropTable(to, 0, key, 0, 3));
         final ByteArrayOutputStream queries = new ByteArrayOutputStream();
-        entry(queries, 0, to, commands.encodePut(to, 0, 0, key, 0, 3, value, 0, 2, 0));
+        entry(queries, 0, to, commands.encodePut(to, 0, 0, key, 0, 3, value, 0, 2, NO_EXPIRY));
         entry(queries, 5, to, commands.encodeGet(to, 0, 0, key, 0, 3));
         final ScanRange range = new ScanRange().rowsMax(3).reverse(true);
         range.prefix().wrap(key, 0, 1);
@@ -115,7 +116,7 @@ public final class CommandFuzz implements FuzzTarget {
         final RowDigest.Range rows = new RowDigest.Range().clear(true);
         rows.add(digests, key, 0, 3, digest, 600, Long.MAX_VALUE);
         final ByteArrayOutputStream entries = new ByteArrayOutputStream();
-        entry(entries, 0, to, new KeyValueCommands().encodePut(to, 0, 0, key, 0, 3, value, 0, 600, 0));
+        entry(entries, 0, to, new KeyValueCommands().encodePut(to, 0, 0, key, 0, 3, value, 0, 600, NO_EXPIRY));
         final KeyValueBatch batch = new KeyValueBatch().begin(to, 0).ifDigest(0, key, 0, 3, digests, digest, 600, RowDigest.ANY_EXPIRY)
             .ifDigest(0, key, 0, 3, digests, digest, 600, Long.MAX_VALUE).ifRange(0, key, 0, 1, value, 0, 1, digests, rows);
         entry(entries, 5, to, batch.length());
