@@ -139,6 +139,16 @@ final class WatchCommandTest {
     }
 
     @Test
+    void shouldResumeAfterThePositionOfAnExport(@TempDir final Path files) {
+        final StreamPosition exported = positionIn(
+            CliRun.of("export", "--cluster", members.endpoint(0), "--json", files.resolve("export").toString()).out);
+        try (KeyValueStore store = members.engine(members.leader()).keyValueStore()) {
+            store.put("later".getBytes(UTF_8), "x".getBytes(UTF_8));
+        }
+        assertEquals("put\tdefault\tlater\tx\n", watch("--after=" + exported, "--limit=1"));
+    }
+
+    @Test
     void shouldResumeAfterThePositionOfALine() {
         final String position = CliRun.of("watch", "--cluster", members.endpoint(0), "--from=1", "--limit=1").out.split("\t")[0];
         assertEquals("increment\tdefault\tn\t3\n", watch("--after=" + position, "--limit=1"));
