@@ -114,7 +114,7 @@ final class ExampleMachinesTest {
             assertEquals(ApplyStatus.USER_ERROR_FIRST, client.command(new byte[] {(byte)200, 1, 5}).status());
             assertEquals(ApplyStatus.USER_ERROR_FIRST, client.command(new byte[] {1, (byte)200, 5}).status());
             assertEquals(ApplyStatus.USER_ERROR_FIRST, client.query(new byte[] {(byte)200}).status());
-            assertEquals(ApplyStatus.USER_FIRST, client.command(new byte[] {0, 1, (byte)200}).status(), "a negative amount takes the payee's money");
+            assertEquals(ApplyStatus.NOT_MATCHED, client.command(new byte[] {0, 1, (byte)200}).status(), "a negative amount takes the payee's money");
         }
     }
 

@@ -34,7 +34,7 @@ final class Messages {
     static final int BOOK = 8;
     static final int BOOK_FIELDS = 5;
 
-    static final int NO_SUCH_ORDER = ApplyStatus.USER_FIRST;
+    static final int NO_SUCH_ORDER = ApplyStatus.NOT_FOUND;
 
     static final int TYPE = 0;
     static final int TRADER = 4;
