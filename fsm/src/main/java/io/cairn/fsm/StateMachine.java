@@ -37,6 +37,8 @@ public interface StateMachine extends AutoCloseable {
 
     /**
      * Applies one committed command. If the command cannot be decoded, reply with {@link ApplyStatus#BAD_COMMAND} and leave the state unchanged.
+     * Reply to a command that changed the state with {@link ApplyStatus#OK} or a status from {@link ApplyStatus#USER_FIRST} upwards, and to a refused
+     * one with any other, because change streams deliver only the former.
      *
      * @param entry the log entry that holds the command; valid only during the call.
      * @param reply receives the status and at most {@link Reply#capacity()} bytes; the caller has already reset it.

@@ -24,10 +24,9 @@ import java.util.function.Consumer;
  * }
  * }</pre>
  *
- * <p>Commands are delivered as they were logged, in order and once each. {@link KeyValueChanges} decodes key-value commands. By default an embedded
- * engine's stream includes commands that had no effect: those whose condition failed, and retries within a session (see {@link #sessionId()} and
- * {@link #serial()}). A cluster's stream omits them, and so does an embedded one if the handler {@link Handler#wantsEffectsOnly asks for that}. Such
- * a filtered stream treats a command whose outcome is unknown as compacted. To resume after a restart, subscribe from the saved {@link #position()}.
+ * <p>A stream delivers the commands that took effect, in order and once each; {@link Handler#wantsEffectsOnly} says which those are. It treats a
+ * command whose outcome is unknown as compacted. {@link KeyValueChanges} decodes key-value commands. To resume after a restart, subscribe from the
+ * saved {@link #position()}.
  *
  * <p>Use a stream from one thread at a time. An embedded stream pins its current segment until {@link #poll} moves past it or the stream is closed. A
  * stalled reader therefore keeps one segment from being recycled, but never blocks the engine. Closing the engine or client closes its streams, after
@@ -81,16 +80,23 @@ public final class ChangeStream implements AutoCloseable {
     @FunctionalInterface
     public interface Handler {
         /**
-         * Called for each committed command.
+         * Called for each command that took effect. A key-value command may be rewritten to say what it did: a range delete with a limit names the
+         * range that it removed, and a batch may lack its conditions.
          *
          * @param timestampMs the log time of the entry.
          * @param command the buffer that holds the state machine's command; valid only during this call.
          */
         void onChange(long index, long term, long timestampMs, DirectBuffer command, int offset, int length);
 
-        /** Returns true if an embedded engine should omit commands that changed nothing, as a cluster's stream always does. False by default. */
+        /**
+         * Returns true, the default, to receive only the commands that took effect: those that the state machine executed, and answered with
+         * {@link io.cairn.fsm.ApplyStatus#OK} or a status from {@link io.cairn.fsm.ApplyStatus#USER_FIRST} upwards.
+         *
+         * <p>Return false to receive every committed command as it was logged, also retries, refused commands and those whose condition failed. Only
+         * the stream of a {@link StorageEngine} has those.
+         */
         default boolean wantsEffectsOnly() {
-            return false;
+            return true;
         }
 
         /**
@@ -125,6 +131,7 @@ public final class ChangeStream implements AutoCloseable {
      *     before its cluster was restored or rebuilt. The first poll with an id from that time waits for a lookup.
      * @throws io.cairn.engine.client.EngineException if an entry fails its checksum, or the cluster permanently refuses this stream.
      * @throws io.cairn.wal.WalException if the log is damaged at the next entry.
+     * @throws IllegalArgumentException if the handler asks a remote stream for commands without effect.
      */
     public synchronized int poll(final Handler to, final int limit) {
         if (isStartAmbiguous && !isClosed) {
@@ -134,7 +141,7 @@ public final class ChangeStream implements AutoCloseable {
         }
         handler = to;
         checkTables();
-        final int passed = to.wantsEffectsOnly() || to.wantsDetails() ? changes.pollEffects(delivery, limit) : changes.poll(delivery, limit);
+        final int passed = to.wantsEffectsOnly() || to.wantsDetails() ? changes.pollEffects(delivery, limit) : changes.pollAll(delivery, limit);
         if (passed == COMPACTED && throwsIfCompacted) {
             throw new PositionLostException("entry " + nextIndex() + " is no longer in the log, or its outcome is not: " +
                 "read the current state and start again from there; log.trailing.bytes keeps more of the log");
@@ -249,8 +256,8 @@ public final class ChangeStream implements AutoCloseable {
     }
 
     /**
-     * Returns the sequence number of the command being delivered within its session, or 0 if it has no session. Valid only inside the handler. If
-     * several entries have the same number, only the first took effect.
+     * Returns the sequence number of the command being delivered within its session, or 0 if it has no session. Valid only inside the handler. A
+     * retry, which only a handler that {@linkplain Handler#wantsEffectsOnly asks for it} receives, has the number of its original.
      */
     public long serial() {
         return changes.sequenceNumber();

@@ -112,11 +112,6 @@ public final class KeyValueChanges implements ChangeStream.Handler {
     }
 
     @Override
-    public boolean wantsEffectsOnly() {
-        return true;
-    }
-
-    @Override
     public void onChange(
         final long index, final long term, final long timestampMs, final DirectBuffer command, final int offset, final int length) {
         changes.wrap(commandBytes.wrap(command, offset, length), index == detailsIndex ? detailBytes : detailBytes.clear());

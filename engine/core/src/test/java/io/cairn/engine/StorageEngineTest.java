@@ -152,7 +152,7 @@ final class StorageEngineTest {
             }
             final List<Long> indices = new ArrayList<>();
             try (ChangeStream stream = engine.subscribe(1)) {
-                while (stream.nextIndex() <= engine.committedIndex()) {
+                while (stream.nextIndex() <= engine.appliedIndex()) {
                     assertTrue(stream.poll((index, term, ts, b, o, l) -> indices.add(index), 7) > 0);
                 }
             }

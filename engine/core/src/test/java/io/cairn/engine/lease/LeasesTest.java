@@ -11,6 +11,7 @@ import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.TransactionConflictException;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.AllCommands;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.lease.queue.QueueEntry;
 import io.cairn.fsm.lease.LeaseCommands;
@@ -197,7 +198,7 @@ final class LeasesTest {
         lease.locksTable().deleteOnceWritten(late);
         try (ChangeStream commands = cairn.engine().subscribe(index + 1).requireHistory(cairn.engine().historyId())) {
             while (deletes.isEmpty()) {
-                commands.poll((at, term, timeMs, command, offset, length) -> deletes.add(at), 10, Duration.ofSeconds(1));
+                commands.poll(new AllCommands((at, term, timeMs, command, offset, length) -> deletes.add(at)), 10, Duration.ofSeconds(1));
             }
         }
         assertTrue(cairn.write(late.enqueue(bytes(""))).isApplied());

@@ -1,6 +1,5 @@
 package io.cairn.engine.machine;
 
-import io.cairn.engine.ChangeStream;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.EngineException;
@@ -90,17 +89,7 @@ final class MachineErrorsTest {
         }
         final List<String> commands = new ArrayList<>();
         try (StorageEngine engine = launchFiller()) {
-            engine.subscribe(1).poll(new ChangeStream.Handler() {
-                @Override
-                public void onChange(final long index, final long term, final long timeMs, final DirectBuffer in, final int at, final int length) {
-                    commands.add(in.getStringWithoutLengthAscii(at, length));
-                }
-
-                @Override
-                public boolean wantsEffectsOnly() {
-                    return true;
-                }
-            }, 100);
+            engine.subscribe(1).poll((index, term, timeMs, in, at, length) -> commands.add(in.getStringWithoutLengthAscii(at, length)), 100);
         }
         assertEquals(List.of("8000000", "16"), commands);
     }

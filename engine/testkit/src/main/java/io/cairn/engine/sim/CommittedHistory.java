@@ -27,6 +27,12 @@ final class CommittedHistory implements ChangeStream.Handler {
         return count != ChangeStream.COMPACTED;
     }
 
+    /** Members must also agree on the commands that have no effect, and on those that they have not applied yet. */
+    @Override
+    public boolean wantsEffectsOnly() {
+        return false;
+    }
+
     @Override
     public void onChange(
         final long index, final long term, final long timestampMs, final DirectBuffer command, final int offset, final int length) {

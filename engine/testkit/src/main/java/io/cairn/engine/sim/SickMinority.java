@@ -33,6 +33,18 @@ final class SickMinority {
     private static final int WINDOW = 8;
     private static final int KEYS = 8;
     private static final int VALUE_BYTES = 2_048;
+    /** Follows the commit index, because this watch, unlike a client's, does not leave a member that is slow to apply. */
+    private static final ChangeStream.Handler EVERY_COMMIT = new ChangeStream.Handler() {
+        @Override
+        public boolean wantsEffectsOnly() {
+            return false;
+        }
+
+        @Override
+        public void onChange(final long index, final long term, final long timeMs, final DirectBuffer command, final int offset, final int length) {
+            // Only the stream's progress is checked.
+        }
+    };
 
     private final SimulatedCluster cluster;
     private final List<SimulatedMember> members;
@@ -190,7 +202,7 @@ final class SickMinority {
         }
         final long before = watchedIndex;
         try {
-            if (watch.poll((index, term, timestampMs, command, offset, length) -> { }, WRITES) == ChangeStream.COMPACTED) {
+            if (watch.poll(EVERY_COMMIT, WRITES) == ChangeStream.COMPACTED) {
                 // A real watcher would reload the state here, so skip ahead to the applied index.
                 watchedIndex = Math.max(watchedIndex, watchEngine.appliedIndex());
                 openWatch(watchMember);

@@ -29,20 +29,19 @@ public interface Changes extends ChangeCursor, AutoCloseable {
     }
 
     /**
-     * Passes the commands in up to {@code limit} committed entries to {@code handler}, which may close this stream. If the handler throws, the poll
-     * ends and the same entry is delivered again by the next one.
+     * Passes the commands that took effect in up to {@code limit} applied entries to {@code handler}, which may close this stream. A range delete is
+     * narrowed to the keys that it removed. If the handler throws, the poll ends and the same entry is delivered again by the next one.
      *
-     * @return the number of entries consumed (0 if no more are committed), {@link #COMPACTED} or {@link #CLOSED}.
+     * @return the number of entries consumed (0 if there are no new ones), {@link #COMPACTED} or {@link #CLOSED}.
      */
-    int poll(Handler handler, int limit);
+    int pollEffects(Handler handler, int limit);
 
     /**
-     * Like {@link #poll}, but skips commands that changed nothing, and narrows range deletes to the keys that they removed. A remote member always
-     * sends commands in this form.
+     * Like {@link #pollEffects}, but passes every committed command as it was logged, and no details.
+     *
+     * @throws IllegalArgumentException if the stream is remote, because members send only effects.
      */
-    default int pollEffects(final Handler handler, final int limit) {
-        return poll(handler, limit);
-    }
+    int pollAll(Handler handler, int limit);
 
     /**
      * Parks after an empty poll until more entries may be available, the timeout passes, or the thread is unparked. May return early, and may run

@@ -54,7 +54,7 @@ public final class LogChanges implements Changes {
      * @throws io.cairn.wal.WalException if the log is damaged at the next entry.
      */
     @Override
-    public int poll(final Handler handler, final int limit) {
+    public int pollAll(final Handler handler, final int limit) {
         return poll(handler, limit, false);
     }
 

@@ -32,7 +32,13 @@ final class RemoteChanges implements Changes {
     }
 
     @Override
-    public int poll(final Handler handler, final int limit) {
+    public int pollAll(final Handler handler, final int limit) {
+        throw new IllegalArgumentException("a cluster sends only the commands that took effect, but this handler's wantsEffectsOnly is false; " +
+            "remove that override, or subscribe to a member's StorageEngine");
+    }
+
+    @Override
+    public int pollEffects(final Handler handler, final int limit) {
         if (isClosed) {
             return CLOSED;
         }

@@ -9,6 +9,7 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.embedded.EmbeddedClient;
+import io.cairn.engine.fixture.AllCommands;
 import io.cairn.engine.fixture.WordCountMachine;
 import io.cairn.fsm.KeyValueCommands;
 import org.agrona.DirectBuffer;
@@ -72,7 +73,7 @@ final class ChangeStreamTest {
                 values.clear();
             }
             final MutableLong logged = new MutableLong();
-            commands.poll((index, term, timestampMs, command, offset, length) -> logged.increment(), 1_000);
+            commands.poll(new AllCommands((index, term, timestampMs, command, offset, length) -> logged.increment()), 1_000);
             assertEquals(300, logged.get());
         }
     }
@@ -195,7 +196,7 @@ final class ChangeStreamTest {
     }
 
     @Test
-    void shouldShowACommandThatWasSentAgainUnderItsSerial() {
+    void shouldShowARetryUnderItsSerialWhenAskedForAllCommands() {
         final List<Long> serials = new ArrayList<>();
         try (StorageEngine engine = StorageEngine.launch(context().set("threading.mode", "invoker"));
              EmbeddedClient client = engine.newSessionClient("s")) {
@@ -212,7 +213,7 @@ final class ChangeStreamTest {
             }
             try (ChangeStream stream = engine.subscribe(1)) {
                 while (stream.nextIndex() <= engine.committedIndex()) {
-                    stream.poll((index, term, ts, b, o, l) -> serials.add(stream.serial()), 100);
+                    stream.poll(new AllCommands((index, term, ts, b, o, l) -> serials.add(stream.serial())), 100);
                 }
             }
         }

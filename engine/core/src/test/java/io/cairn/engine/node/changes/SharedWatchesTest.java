@@ -77,21 +77,7 @@ final class SharedWatchesTest {
             final List<String> seen = new ArrayList<>();
             final KeyValueChanges handler = new KeyValueChanges(
                 tableId, bytes(prefix), change -> seen.add(change.index() + " " + change.kind() + " " + new String(change.key(), UTF_8)));
-            return new Watch(stream, hasDetails ? handler : withoutDetails(handler), seen);
-        }
-
-        private static ChangeStream.Handler withoutDetails(final KeyValueChanges changes) {
-            return new ChangeStream.Handler() {
-                @Override
-                public boolean wantsEffectsOnly() {
-                    return true;
-                }
-
-                @Override
-                public void onChange(final long index, final long term, final long timeMs, final DirectBuffer bytes, final int at, final int length) {
-                    changes.onChange(index, term, timeMs, bytes, at, length);
-                }
-            };
+            return new Watch(stream, hasDetails ? handler : handler::onChange, seen);
         }
 
         boolean hasPassed(final long index) {
