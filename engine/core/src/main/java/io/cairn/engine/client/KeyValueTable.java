@@ -178,7 +178,7 @@ public interface KeyValueTable {
      * @return true if the key was set.
      */
     default boolean putIfAbsent(final byte[] key, final byte[] value) {
-        return call(table -> table.putIfAbsentAsync(key, value));
+        return call(table -> table.putIfAbsentAsync(key, value, TimeToLive.NONE));
     }
 
     /**
@@ -363,11 +363,6 @@ public interface KeyValueTable {
 
     /** Asynchronous form of {@link #put(byte[], byte[], Duration)}. */
     CompletableFuture<Long> putAsync(byte[] key, byte[] value, Duration timeToLive);
-
-    /** Asynchronous form of {@link #putIfAbsent(byte[], byte[])}. */
-    default CompletableFuture<Boolean> putIfAbsentAsync(final byte[] key, final byte[] value) {
-        return putIfAbsentAsync(key, value, TimeToLive.NONE);
-    }
 
     /** Asynchronous form of {@link #putIfAbsent(byte[], byte[], Duration)}. */
     CompletableFuture<Boolean> putIfAbsentAsync(byte[] key, byte[] value, Duration timeToLive);

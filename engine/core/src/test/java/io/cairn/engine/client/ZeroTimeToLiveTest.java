@@ -54,6 +54,7 @@ final class ZeroTimeToLiveTest {
         calls.put("put of buffers", ttl -> table.put(key, 0, KEY.length, value, 0, 1, ttl));
         calls.put("putAsync", ttl -> table.putAsync(KEY, VALUE, ttl).join());
         calls.put("putIfAbsent", ttl -> table.putIfAbsent(KEY, VALUE, ttl));
+        calls.put("putIfAbsentAsync", ttl -> table.putIfAbsentAsync(KEY, VALUE, ttl).join());
         calls.put("compareAndSet", ttl -> table.compareAndSet(KEY, null, VALUE, ttl));
         calls.put("batch", ttl -> cairn.write(new WriteBatch().put(table.id(), KEY, VALUE, ttl)));
         calls.put("transaction", ttl -> cairn.runTransaction(tx -> tx.table(table).put(KEY, VALUE, ttl)));
@@ -65,8 +66,6 @@ final class ZeroTimeToLiveTest {
             }
         });
         check(table, calls);
-        assertTrue(table.putIfAbsentAsync(KEY, VALUE).join());
-        assertEquals(Long.MAX_VALUE, table.getRow(KEY).expiryMs());
     }
 
     @Test
