@@ -123,9 +123,9 @@ public final class ApplyStatus {
             case TABLES_FULL -> "there are " + Limits.TABLES_MAX + " tables already; drop one first";
             case NOT_A_NUMBER -> "the value is not a decimal 64-bit integer";
             case OVERFLOW -> "the sum does not fit into 64 bits";
-            case BATCH_TOO_LARGE -> "a batch has at most wal.record.max bytes, and counts at most " + Limits.BATCH_COUNTED_KEYS_MAX +
-                " keys; a cluster allows " + Limits.CLUSTER_BATCH_ROWS_MAX + " operations and conditions together (until all members are upgraded, " +
-                Limits.BATCH_OPERATIONS_MAX + " of each); a cluster or an increment allows " + Limits.BATCH_RANGES_MAX + " range deletes; " +
+            case BATCH_TOO_LARGE -> "a batch has at most wal.record.max bytes; a cluster allows " + Limits.CLUSTER_BATCH_ROWS_MAX +
+                " operations and conditions together (until all members are upgraded, " + Limits.BATCH_OPERATIONS_MAX + " of each, and " +
+                Limits.BATCH_COUNTED_KEYS_MAX + " counted keys); a cluster or an increment allows " + Limits.BATCH_RANGES_MAX + " range deletes; " +
                 "its checked reads may cover " + (Limits.BATCH_DIGESTED_BYTES_MAX >> 20) + " MiB, or " +
                 (Limits.CLUSTER_BATCH_DIGESTED_BYTES_MAX >> 20) + " MiB in a cluster; the pages that it changes must fit the node's memory; split it";
             case STATE_FULL -> "the state has no room; delete keys, or raise state.memory.max and open again " +

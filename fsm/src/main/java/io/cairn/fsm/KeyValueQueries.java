@@ -35,7 +35,7 @@ final class KeyValueQueries {
     private final CommandReader reader;
     private final ScanCursor cursor = new ScanCursor();
     private final Conditions conditions = new Conditions();
-
+    private final KeyCounter counter;
     private final PageArena arena;
     private MultiGetQuery multiGet;
 
@@ -43,6 +43,12 @@ final class KeyValueQueries {
         this.tables = tables;
         this.arena = arena;
         reader = new CommandReader(Limits.KEY_BYTES_MAX);
+        counter = new KeyCounter(tables, reader.batch()::onProgress);
+    }
+
+    /** Sets what runs between the rows and pages that a count or a condition reads. */
+    void betweenRows(final Runnable action) {
+        reader.batch().betweenRows(action);
     }
 
     void query(final DirectBuffer request, final int offset, final int length, final long logTimeMs, final Reply reply) {
@@ -65,7 +71,7 @@ final class KeyValueQueries {
             reply.only(ApplyStatus.MALFORMED);
             return;
         }
-        if (batch.isLarge() || !batch.fitsCluster()) {
+        if (batch.hasManyRows() || !batch.fitsCluster()) {
             reply.only(ApplyStatus.BATCH_TOO_LARGE);
             return;
         }
@@ -77,7 +83,7 @@ final class KeyValueQueries {
                 reply.only(ApplyStatus.UNKNOWN_TABLE);
                 return;
             }
-            if (!conditions.isMet(table, batch, logTimeMs)) {
+            if (!conditions.isMet(table, counter, batch, logTimeMs)) {
                 reply.only(ApplyStatus.NOT_MATCHED);
                 reply.appendInt(i);
                 return;
@@ -123,7 +129,7 @@ final class KeyValueQueries {
     }
 
     private void count(final long logTimeMs, final Reply reply) {
-        final long count = KeyCounter.count(tables, reader.tableId(), reader.key(), reader.second(), logTimeMs, reader.number());
+        final long count = counter.count(reader.tableId(), reader.key(), reader.second(), logTimeMs, reader.number());
         if (count < 0) {
             reply.only(ApplyStatus.NOT_MATCHED);
         } else if (!reply.appendLong(count)) {

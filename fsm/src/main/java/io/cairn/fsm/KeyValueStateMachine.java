@@ -31,6 +31,8 @@ import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.LookupBatch;
 import org.agrona.DirectBuffer;
 
+import java.util.function.Predicate;
+
 /**
  * The built-in state machine: an ordered key-value map that executes the commands and queries of {@code kv-command.xml} on
  * {@link io.cairn.fsm.page.Tables}. Its only clock is the timestamp of the entry being applied. Each entry first evicts a bounded number of expired
@@ -127,7 +129,7 @@ public final class KeyValueStateMachine implements StateMachine {
     }
 
     /**
-     * Sets what the applying thread runs between the rows of a batch. It may call only this machine's admission methods.
+     * Sets what the applying thread runs between the rows of a batch or a count. It may call only this machine's admission methods.
      *
      * @hidden
      */
@@ -329,6 +331,11 @@ public final class KeyValueStateMachine implements StateMachine {
         return name.buffer().getStringWithoutLengthAscii(name.offset(), name.length());
     }
 
+    /** Lasts until the next restore. */
+    void checkCountsWith(final Predicate<BatchReader> check) {
+        batches.checkCountsWith(check);
+    }
+
     void bufferPuts(final WriteBuffer value) {
         buffer = value;
     }
@@ -359,8 +366,9 @@ public final class KeyValueStateMachine implements StateMachine {
         notes = new IndexNotes(tables);
         operations = new KeyValueOperations(context.tables().arena(), tables, expiries);
         lookups = new LookupBatch(context.tables().arena());
-        batches = new BatchOperations(tables, operations, leases, lookups, context.tables().arena().memory());
+        batches = new BatchOperations(tables, operations, leases, lookups, context.tables().arena().memory(), reader.batch()::onProgress);
         queries = new KeyValueQueries(tables, context.tables().arena());
+        queries.betweenRows(reader.batch()::onProgress);
     }
 
     private void expect(final int tableId, final Bytes key) {

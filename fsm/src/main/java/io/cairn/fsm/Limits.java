@@ -32,8 +32,8 @@ public final class Limits {
      */
     public static final int BATCH_RANGES_MAX = 256;
     /**
-     * The maximum total of the key counts in a batch's count conditions. The Applier has to visit each counted key. From feature level 6 on, each
-     * condition on a single key allows one more.
+     * The maximum total of the key counts in a batch's count conditions below feature level 9, where the Applier visits each counted key. From
+     * level 6 on, each condition on a single key allows one more. Level 9 has no such limit.
      */
     public static final int BATCH_COUNTED_KEYS_MAX = 1 << 20;
     /** The maximum number of operations and conditions together in a cluster, which bounds the time that a batch occupies a member. */

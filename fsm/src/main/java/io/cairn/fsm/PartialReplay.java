@@ -54,6 +54,8 @@ final class PartialReplay {
     private final IntHashSet unknownTables = new IntHashSet();
     /** The tables that may have a unique index in force, although the table of the indexes is unknown. */
     private final IntHashSet maybeUniqueIds = new IntHashSet();
+    /** The count conditions of the current batch that hold, by the offsets at which they end. */
+    private final IntHashSet heldCounts = new IntHashSet();
     /** True once an entry may or may not have created or dropped a table, after which the ids of new tables are unknown. */
     private boolean areNewTablesUnknown;
     private UserTables overlay;
@@ -168,18 +170,34 @@ final class PartialReplay {
 
     private boolean loadConditions(final BatchReader batch) {
         boolean areKnown = !batch.hasLeaseConditions();
+        heldCounts.clear();
+        machine.checkCountsWith(condition -> heldCounts.contains(condition.position()));
         batch.firstCondition();
         for (int i = 0; i < batch.conditions() && areKnown; i++) {
             batch.nextCondition();
             final byte[] key = batch.key().toArray();
-            if (batch.kind() == BatchReader.COUNT || batch.isRangeDigest()) {
-                final long expectedRows = batch.isRangeDigest() ? batch.digest().range().rows() : batch.number();
-                areKnown = load(batch.tableId(), KeySpan.between(key, batch.value().toArray()), expectedRows + 1);
+            if (batch.kind() == BatchReader.COUNT) {
+                areKnown = checkCount(batch, KeySpan.between(key, batch.value().toArray()));
+            } else if (batch.isRangeDigest()) {
+                areKnown = load(batch.tableId(), KeySpan.between(key, batch.value().toArray()), batch.digest().range().rows() + 1L);
             } else {
                 areKnown = load(batch.tableId(), KeySpan.of(key), 1);
             }
         }
         return areKnown;
+    }
+
+    /** Decides a count condition without copying its rows, which may exceed the memory. Returns false if they are unknown. */
+    private boolean checkCount(final BatchReader condition, final KeySpan range) {
+        if (overlay.tree(condition.tableId()) == null) {
+            return isKnown(condition.tableId());
+        }
+        final PartialRows.Count found = new PartialRows.Count(condition.number());
+        rows.visit(condition.tableId(), range, false, timeMs, found);
+        if (found.rows == condition.number()) {
+            heldCounts.add(condition.position());
+        }
+        return !found.isLost && isKnown(condition.tableId());
     }
 
     private boolean loadOperands(final BatchReader batch) {

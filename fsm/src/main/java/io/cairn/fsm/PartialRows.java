@@ -56,6 +56,28 @@ record PartialRows(StoredTrees stored, int defaultTreeId, Map<Integer, Coverage>
         }
     }
 
+    /** Counts the start of a range, until it exceeds a number of rows or reaches a lost range. */
+    static final class Count implements RowVisitor {
+        long rows;
+        boolean isLost;
+        private final long rowsMax;
+
+        Count(final long rowsMax) {
+            this.rowsMax = rowsMax;
+        }
+
+        @Override
+        public boolean onRow(final byte[] key, final byte[] value) {
+            return ++rows <= rowsMax;
+        }
+
+        @Override
+        public boolean onLost(final KeySpan range) {
+            isLost = true;
+            return false;
+        }
+    }
+
     /** Leaves out expired rows. Leases are not followed, so nobody knows whether the row of one still exists. */
     private record Unexpired(long timeMs, RowVisitor visitor) implements RowVisitor {
         @Override

@@ -137,14 +137,26 @@ public final class BatchReader {
 
     /** Returns true if the batch exceeds a limit of the feature levels below {@link FeatureLevel#LARGE_BATCHES}. */
     public boolean isLarge() {
-        return Math.max(conditions, operations) > Limits.BATCH_OPERATIONS_MAX || Math.max(rangeConditions, rangeDeletes) > Limits.BATCH_RANGES_MAX ||
-            countedKeys > Limits.BATCH_COUNTED_KEYS_MAX;
+        return hasManyRows() || countedKeys > Limits.BATCH_COUNTED_KEYS_MAX;
+    }
+
+    /** Like {@link #isLarge}, whatever the batch counts. */
+    public boolean hasManyRows() {
+        return Math.max(conditions, operations) > Limits.BATCH_OPERATIONS_MAX || Math.max(rangeConditions, rangeDeletes) > Limits.BATCH_RANGES_MAX;
+    }
+
+    /** Returns true if the batch counts more keys than the feature levels below {@link FeatureLevel#GUARDED_STATE} allow. */
+    public boolean countsManyKeys() {
+        // Without digests, a transaction has a condition for each row that it scanned, so its bytes already bound the keys that it counts.
+        return countedKeys - (conditions - rangeConditions) > Limits.BATCH_COUNTED_KEYS_MAX;
     }
 
     /** Returns false if the rules of this entry do not know a batch of this size, or its conditions. */
     public boolean isAllowedIn(final LogEntry entry) {
         final int level = entry.featureLevel();
-        return (ReplayRules.appliesLargeBatches(level) || !isLarge()) && (level >= FeatureLevel.CHECKED_WRITES || !hasDigests);
+        final boolean isSizeAllowed = ReplayRules.appliesLargeBatches(level) || !isLarge();
+        final boolean areCountsAllowed = ReplayRules.countsAlongEdges(level) || !countsManyKeys();
+        return isSizeAllowed && areCountsAllowed && (level >= FeatureLevel.CHECKED_WRITES || !hasDigests);
     }
 
     public boolean fitsCluster() {
@@ -385,10 +397,7 @@ public final class BatchReader {
                 digestedBytes += isRange ? digest.rangeCostBytes() : digest.valueLength();
             }
         }
-        // Without digests, a transaction has a condition for each row that it scanned, so its bytes already bound the keys that it counts.
-        final boolean isTooLarge = countedKeys - (conditions - rangeConditions) > Limits.BATCH_COUNTED_KEYS_MAX ||
-            digestedBytes > Limits.BATCH_DIGESTED_BYTES_MAX;
-        return isTooLarge ? ApplyStatus.BATCH_TOO_LARGE : ApplyStatus.OK;
+        return digestedBytes > Limits.BATCH_DIGESTED_BYTES_MAX ? ApplyStatus.BATCH_TOO_LARGE : ApplyStatus.OK;
     }
 
     private int checkOperations(final int valueBytesMax) {

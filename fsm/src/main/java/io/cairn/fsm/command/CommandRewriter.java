@@ -38,13 +38,14 @@ public final class CommandRewriter {
 
     /**
      * Converts the absolute expiry times in a batch to TTLs, which consumers can decode, and drops the conditions of such a
-     * batch, or of one that requires a lease or a digest. Other commands are unchanged.
+     * batch, or of one that requires a lease, a digest or a count that earlier releases refuse to decode. Other commands are unchanged.
      *
      * @param timestampMs the log time of the command's entry.
      */
     public void resolveExpiries(final Bytes command, final long timestampMs) {
         final BatchReader batch = reader.batch();
-        if (read(command) == BatchDecoder.TEMPLATE_ID && (batch.hasExpiryTimes() || batch.hasLeaseConditions() || batch.hasDigests())) {
+        final boolean isBatch = read(command) == BatchDecoder.TEMPLATE_ID;
+        if (isBatch && (batch.hasExpiryTimes() || batch.hasLeaseConditions() || batch.hasDigests() || batch.countsManyKeys())) {
             batch.timestampMs(timestampMs);
             command.wrap(buffer, 0, copyOperations(batch));
         }

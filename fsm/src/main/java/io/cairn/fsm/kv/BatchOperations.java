@@ -10,6 +10,9 @@ import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.page.BTreeCursor;
 import io.cairn.fsm.page.LookupBatch;
 import io.cairn.fsm.page.PageMemory;
+import io.cairn.fsm.rules.ReplayRules;
+
+import java.util.function.Predicate;
 
 /**
  * Applies a batch atomically. Tables, conditions and increments are checked first, so that no operation can fail once the batch starts to modify the
@@ -27,15 +30,26 @@ public final class BatchOperations {
     private final IncrementChecker increments;
     private final LookupBatch lookups;
     private final PageMemory memory;
+    private final KeyCounter counter;
+    /** Null unless the tables lack some of the rows. */
+    private Predicate<BatchReader> countCheck;
 
+    /** @param onProgress runs for each page or row that a count reads. */
     public BatchOperations(
-        final UserTables tables, final KeyValueOperations operations, final LeaseTable leases, final LookupBatch lookups, final PageMemory memory) {
+        final UserTables tables, final KeyValueOperations operations, final LeaseTable leases, final LookupBatch lookups, final PageMemory memory,
+        final Runnable onProgress) {
         this.leases = leases;
         this.memory = memory;
         this.lookups = lookups;
         this.tables = tables;
         this.operations = operations;
         increments = new IncrementChecker(tables);
+        counter = new KeyCounter(tables, onProgress);
+    }
+
+    /** Leaves the count conditions to a caller that knows rows which the tables lack. */
+    public void checkCountsWith(final Predicate<BatchReader> check) {
+        countCheck = check;
     }
 
     /**
@@ -54,7 +68,7 @@ public final class BatchOperations {
             reply.only(ApplyStatus.UNKNOWN_TABLE);
             return;
         }
-        final int failed = firstFailedCondition(batch, entry.timestampMs());
+        final int failed = firstFailedCondition(batch, entry);
         if (failed >= 0) {
             reply.only(ApplyStatus.NOT_MATCHED);
             reply.appendInt(failed);
@@ -168,21 +182,25 @@ public final class BatchOperations {
         return true;
     }
 
-    private int firstFailedCondition(final BatchReader batch, final long timestampMs) {
+    private int firstFailedCondition(final BatchReader batch, final LogEntry entry) {
         batch.firstCondition();
         for (int i = 0; i < batch.conditions(); i++) {
             batch.nextCondition();
-            if (!isConditionMet(batch, timestampMs)) {
+            if (!isConditionMet(batch, entry)) {
                 return i;
             }
         }
         return -1;
     }
 
-    private boolean isConditionMet(final BatchReader batch, final long timestampMs) {
+    private boolean isConditionMet(final BatchReader batch, final LogEntry entry) {
         if (batch.kind() == BatchReader.LEASE) {
             return leases.isAlive(batch.number());
         }
-        return conditions.isMet(tables.readTable(batch.tableId()), batch, timestampMs);
+        if (batch.kind() == BatchReader.COUNT && countCheck != null) {
+            return countCheck.test(batch);
+        }
+        final KeyCounter allowed = ReplayRules.countsAlongEdges(entry.featureLevel()) ? counter : null;
+        return conditions.isMet(tables.readTable(batch.tableId()), allowed, batch, entry.timestampMs());
     }
 }

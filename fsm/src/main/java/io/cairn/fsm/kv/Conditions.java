@@ -18,13 +18,19 @@ public final class Conditions {
     private static final int ABSENT = ConditionType.ABSENT.value();
     private static final int PRESENT = ConditionType.PRESENT.value();
     private static final int EQUAL = ConditionType.EQUAL.value();
+    /** Reading this many keys costs less than the edges of a range that turns out to be large. */
+    private static final int READ_KEYS_MAX = 64;
 
     private final ValueView view = new ValueView();
     private final RowDigest digests = new RowDigest();
     private final RowDigest.Range found = new RowDigest.Range();
 
-    /** Evaluates the batch's current condition, which must not be that of a lease. */
-    public boolean isMet(final ReadTable table, final BatchReader batch, final long timestampMs) {
+    /**
+     * Evaluates the batch's current condition, which must not be that of a lease.
+     *
+     * @param counter counts along the edges of a range; null to read the keys, as entries of the lower feature levels do.
+     */
+    public boolean isMet(final ReadTable table, final KeyCounter counter, final BatchReader batch, final long timestampMs) {
         if (batch.isValueDigest()) {
             return hasDigest(table, batch, timestampMs);
         }
@@ -32,7 +38,8 @@ public final class Conditions {
             return hasRows(table.cursor(), batch, timestampMs);
         }
         if (batch.kind() == BatchReader.COUNT) {
-            return hasCount(table.cursor(), batch.key(), batch.value(), batch.number(), timestampMs);
+            return counter == null || batch.number() <= READ_KEYS_MAX ? hasCount(table.cursor(), batch, timestampMs) :
+                counter.count(batch.tableId(), batch.key(), batch.value(), timestampMs, Long.MAX_VALUE) == batch.number();
         }
         if (batch.kind() == ABSENT || batch.kind() == PRESENT) {
             return isPresent(table, batch.key(), timestampMs) == (batch.kind() == PRESENT);
@@ -126,10 +133,12 @@ public final class Conditions {
         return table.find(key.buffer(), key.offset(), key.length(), view) && StoredValue.expiryMs(view.head(), 0) == expiryMs;
     }
 
-    /** Returns true if a range contains exactly {@code expected} unexpired keys. Stops scanning as soon as that count is exceeded. */
-    private boolean hasCount(final BTreeCursor cursor, final Bytes from, final Bytes to, final long expected, final long timestampMs) {
+    /** Returns true if a range has exactly the expected number of unexpired keys. Stops reading as soon as that is exceeded. */
+    private boolean hasCount(final BTreeCursor cursor, final BatchReader batch, final long timestampMs) {
+        final long expected = batch.number();
         long count = 0;
-        for (boolean isOn = seek(cursor, from); isOn && count <= expected && isBeforeEnd(cursor.key(), to); isOn = cursor.next()) {
+        for (boolean isOn = seek(cursor, batch.key()); isOn && count <= expected && isBeforeEnd(cursor.key(), batch.value()); isOn = cursor.next()) {
+            batch.onProgress();
             cursor.value(view);
             count += StoredValue.isExpired(view.head(), 0, timestampMs) ? 0 : 1;
         }

@@ -54,7 +54,7 @@ public final class ExpiryIndex {
         rows = existing == null ? tables.create(UserTables.EXPIRIES_TABLE_NAME) : existing;
         cursor = rows.cursor();
         sweep = new ExpirySweep(rows);
-        expired = new ExpiredKeys(cursor);
+        expired = ExpiredKeys.forRangeDeletes(cursor);
         nextMs = firstMs();
     }
 

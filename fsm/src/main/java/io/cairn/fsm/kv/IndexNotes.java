@@ -81,7 +81,7 @@ public final class IndexNotes {
                 final IndexedTable table = tables.find(command.tableId());
                 yield table != null && table.isUnique;
             }
-            case BatchDecoder.TEMPLATE_ID -> refuses(command.batch());
+            case BatchDecoder.TEMPLATE_ID -> command.batch().isAllowedIn(entry) && refuses(command.batch());
             default -> false;
         };
     }

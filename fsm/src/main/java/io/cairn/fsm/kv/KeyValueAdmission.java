@@ -192,6 +192,9 @@ public final class KeyValueAdmission {
     }
 
     private int featureLevel(final BatchReader batch, final BatchCensus census) {
+        if (batch.countsManyKeys()) {
+            return FeatureLevel.GUARDED_STATE;
+        }
         if (batch.hasDigests()) {
             return FeatureLevel.CHECKED_WRITES;
         }

@@ -22,6 +22,8 @@ public final class BTreeCursor {
     private final TreePath path;
     private final KeyBuffer key;
     private final UnsafeBuffer keyView = new UnsafeBuffer(0, 0);
+    /** Null until it is needed. */
+    private RangeCounter counter;
     private long version = -1;
     private int index;
     private int count;
@@ -65,12 +67,16 @@ public final class BTreeCursor {
     /**
      * Counts the entries from an inclusive to an exclusive bound. The cursor does not move. An empty bound leaves that end open.
      *
+     * @param onProgress runs for each page that is read.
      * @return -1 if more than {@code extraPagesMax} pages would be read below branches that have no entry count, as in page format 1.
      * @hidden
      */
-    public long count(final DirectBuffer from, final DirectBuffer to, final long extraPagesMax) {
+    public long count(final DirectBuffer from, final DirectBuffer to, final long extraPagesMax, final Runnable onProgress) {
         root.checkReadable();
-        return new RangeCounter(arena, extraPagesMax).count(root.pageId, KeyBuffer.ofBound(arena, from), KeyBuffer.ofBound(arena, to));
+        if (counter == null) {
+            counter = new RangeCounter(arena);
+        }
+        return counter.count(root.pageId, from, to, extraPagesMax, onProgress);
     }
 
     /** Moves to the first entry. Returns false if the tree is empty. */

@@ -1,32 +1,53 @@
 package io.cairn.fsm.page;
 
+import org.agrona.DirectBuffer;
+
 /**
  * Counts the entries of one range by following its two bounds from the root. A subtree between the bounds adds its {@linkplain SubtreeSizes entry
  * count}, which is in its own header. So each branch on the way reads the headers of the children inside the range, or of those outside if they are
  * fewer. A branch whose count is unknown is the sum of its children.
  *
- * <p>No guard is held across more than a few pages, so a count never keeps the cache from reusing its frames. Used once, by the tree's thread.
+ * <p>No guard is held across more than a few pages, so a count never keeps the cache from reusing its frames. Owned by the tree's thread.
  */
 final class RangeCounter {
     private static final int PAGES_PER_GUARD_MAX = 16;
 
     private final PageArena arena;
     private final PageRuns runs;
+    private final KeyBuffer fromKey;
+    private final KeyBuffer toKey;
     /** How many more pages may be read because a count is unknown. Once it is negative, all results are meaningless. */
     private long extraPagesLeft;
+    private Runnable onProgress;
 
-    RangeCounter(final PageArena arena, final long extraPagesMax) {
+    RangeCounter(final PageArena arena) {
         this.arena = arena;
         runs = new PageRuns(arena.memory());
-        extraPagesLeft = extraPagesMax;
+        fromKey = new KeyBuffer(arena);
+        toKey = new KeyBuffer(arena);
     }
 
-    /** Returns the number of entries, or -1 if that takes too many extra pages. A null bound leaves that end open. */
-    long count(final int rootPageId, final KeyBuffer from, final KeyBuffer to) {
-        final long count = rootPageId == PageArena.NULL_PAGE ? 0 : countBelow(rootPageId, from, to);
+    /**
+     * Returns the number of entries, or -1 if that takes too many extra pages. An empty bound leaves that end open.
+     *
+     * @param progress runs once for each page that was read, outside the guard.
+     */
+    long count(final int rootPageId, final DirectBuffer from, final DirectBuffer to, final long extraPagesMax, final Runnable progress) {
+        extraPagesLeft = extraPagesMax;
+        onProgress = progress;
+        final long count = rootPageId == PageArena.NULL_PAGE ? 0 : countBelow(rootPageId, load(fromKey, from), load(toKey, to));
         return extraPagesLeft < 0 ? -1 : count;
     }
 
+    private static KeyBuffer load(final KeyBuffer key, final DirectBuffer bound) {
+        if (bound.capacity() == 0) {
+            return null;
+        }
+        key.load(bound, 0, bound.capacity());
+        return key;
+    }
+
+    /** A null bound leaves that end open. */
     private long countBelow(final int pageId, final KeyBuffer from, final KeyBuffer to) {
         final long total;
         final int children;
@@ -34,6 +55,7 @@ final class RangeCounter {
         final int last;
         final int firstId;
         final int lastId;
+        onProgress.run();
         final int guard = arena.enter();
         try {
             final long page = arena.address(pageId);
@@ -73,6 +95,7 @@ final class RangeCounter {
         long sum = 0;
         for (int slot = begin; slot < end && extraPagesLeft >= 0;) {
             int unknownId = PageArena.NULL_PAGE;
+            final int firstSlot = slot;
             final int guard = arena.enter();
             try {
                 final long branch = arena.address(branchId);
@@ -84,6 +107,9 @@ final class RangeCounter {
                 }
             } finally {
                 arena.exit(guard);
+            }
+            for (int i = firstSlot; i < slot; i++) {
+                onProgress.run();
             }
             sum += unknownId == PageArena.NULL_PAGE ? 0 : countBelow(unknownId, null, null);
         }

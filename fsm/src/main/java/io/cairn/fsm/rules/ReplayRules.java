@@ -105,6 +105,14 @@ public final class ReplayRules {
         return level >= FeatureLevel.CHECKED_WRITES;
     }
 
+    /**
+     * If false, a count condition reads its keys, and a batch that counts more than {@code Limits.BATCH_COUNTED_KEYS_MAX} is a bad command. The two
+     * ways of counting differ for an expired key that has lost its row of the expiry index (see {@link #raisesExpiryIds}).
+     */
+    public static boolean countsAlongEdges(final int level) {
+        return level >= FeatureLevel.GUARDED_STATE;
+    }
+
     /** If false, a name starts again at sequence number 1 after its session has ended, and a retry is not compared with the original command. */
     public static boolean checksNamedSessions(final int level) {
         return level >= FeatureLevel.CHECKED_WRITES;

@@ -125,7 +125,7 @@ final class MachineErrorsTest {
             store.put(key, bytes("1"));
             assertStatus(ApplyStatus.NOT_A_NUMBER, () -> store.write(new WriteBatch().put(key, key).increment(key, 1)));
             assertStatus(ApplyStatus.OVERFLOW, () -> store.write(new WriteBatch().increment(key, 1).increment(key, Long.MAX_VALUE - 1)));
-            assertStatus(ApplyStatus.BATCH_TOO_LARGE, () -> store.write(new WriteBatch().ifCount(key, key, Long.MAX_VALUE).delete(key)));
+            assertEquals(0, store.write(new WriteBatch().ifCount(key, key, Long.MAX_VALUE).delete(key)).failedCondition());
             final WriteBatch ranges = new WriteBatch().increment(key, 1);
             for (int i = 0; i <= Limits.BATCH_RANGES_MAX; i++) {
                 ranges.deleteRange(key, new byte[0]);

@@ -64,6 +64,30 @@ final class BatchFeatureLevelTest {
     }
 
     @Test
+    void shouldLimitTheCountedKeysAsAnOlderLeaderDoesUntilEveryMemberIsUpgraded(@TempDir final Path dir) {
+        final WriteBatch allowed = new WriteBatch().ifCount(KEY, KEY, Limits.BATCH_COUNTED_KEYS_MAX).put(KEY, KEY);
+        final WriteBatch beyond = new WriteBatch().ifCount(KEY, KEY, Limits.BATCH_COUNTED_KEYS_MAX + 1).put(KEY, KEY);
+        try (HandDrivenCluster cluster = new HandDrivenCluster(dir, 2, 2)) {
+            cluster.advertise(0, FeatureLevel.CHECKED_WRITES);
+            cluster.advertise(1, FeatureLevel.CHECKED_WRITES);
+            cluster.launch(0);
+            cluster.launch(1);
+            cluster.lead(0);
+            cluster.advertise(0, FeatureLevel.CURRENT);
+            cluster.driveFor(1_000);
+            assertEquals(ApplyStatus.NOT_MATCHED, write(cluster, allowed));
+            final long index = cluster.member(0).committedIndex();
+            assertEquals(ApplyStatus.BATCH_TOO_LARGE, write(cluster, beyond));
+            assertEquals(index, cluster.member(0).committedIndex());
+
+            cluster.advertise(1, FeatureLevel.CURRENT);
+            cluster.driveFor(1_000);
+            assertEquals(ApplyStatus.NOT_MATCHED, write(cluster, beyond));
+            cluster.awaitEqualStates();
+        }
+    }
+
+    @Test
     void shouldRefuseDigestsWithoutLoggingThemUntilEveryMemberIsUpgraded(@TempDir final Path dir) {
         final UnsafeBuffer key = new UnsafeBuffer(KEY);
         final RowDigest digests = new RowDigest();

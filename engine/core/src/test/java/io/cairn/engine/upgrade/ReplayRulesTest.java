@@ -44,6 +44,7 @@ final class ReplayRulesTest {
         CONSECUTIVE_TABLE_IDS("0.6.0", "derivesTableIdsFromNames"),
         UNCHECKED_PUT("0.6.0", "refusesUncheckedPuts"),
         UNGUARDED_CERTIFICATE("0.6.0", "guardsIndexCertificates"),
+        REFUSED_COUNT("0.7.0", "countsAlongEdges"),
         REUSED_SEQUENCE_NUMBER("0.6.0", "checksNamedSessions");
 
         private final String release;
