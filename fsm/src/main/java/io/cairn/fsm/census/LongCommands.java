@@ -1,11 +1,17 @@
 package io.cairn.fsm.census;
 
+import io.cairn.fsm.Limits;
 import io.cairn.fsm.codec.BatchDecoder;
+import io.cairn.fsm.codec.CompareAndSetDecoder;
 import io.cairn.fsm.codec.ConditionType;
+import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.GroupSizeEncodingDecoder;
+import io.cairn.fsm.codec.IncrementDecoder;
 import io.cairn.fsm.codec.MessageHeaderDecoder;
 import io.cairn.fsm.codec.OperationType;
+import io.cairn.fsm.codec.PutDecoder;
+import io.cairn.fsm.codec.PutIfAbsentDecoder;
 import org.agrona.DirectBuffer;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
@@ -29,6 +35,8 @@ public final class LongCommands {
     private static final int MEDIUM_BYTES_MAX = 1 << 20;
     private static final int MEDIUM_ROWS_MAX = 4_096;
     private static final int SPANNED_LEAVES_MAX = 8;
+    /** A group's real count follows this one. */
+    private static final int EXTENDED_COUNT = 0xFFFF;
     private static final int KIND_OFFSET = BatchDecoder.OperationsDecoder.kindEncodingOffset();
     private static final int TABLE_OFFSET = BatchDecoder.OperationsDecoder.tableIdEncodingOffset();
     private static final int DELETE_RANGE = OperationType.DELETE_RANGE.value();
@@ -89,6 +97,46 @@ public final class LongCommands {
         return templateId == BatchDecoder.TEMPLATE_ID || templateId == DeleteRangeDecoder.TEMPLATE_ID;
     }
 
+    /** Returns true if a command reads and changes only one row. */
+    public static boolean isOnOneRow(final DirectBuffer command, final int offset, final int length) {
+        return length >= MessageHeaderDecoder.ENCODED_LENGTH && switch (templateId(command, offset)) {
+            case PutDecoder.TEMPLATE_ID, DeleteDecoder.TEMPLATE_ID, IncrementDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID,
+                PutIfAbsentDecoder.TEMPLATE_ID -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns the bytes that a command checks by digests, counted as for {@link Limits#BATCH_DIGESTED_BYTES_MAX}, and at most that many. */
+    public static long checkedBytes(final DirectBuffer command, final int offset, final int length) {
+        if (length < MessageHeaderDecoder.ENCODED_LENGTH || templateId(command, offset) != BatchDecoder.TEMPLATE_ID) {
+            return 0;
+        }
+        final int end = offset + length;
+        final long header =
+            (long)offset + MessageHeaderDecoder.ENCODED_LENGTH + unsignedShort(command, offset + MessageHeaderDecoder.blockLengthEncodingOffset());
+        long row = header + GroupSizeEncodingDecoder.ENCODED_LENGTH;
+        if (row + Integer.BYTES > end) {
+            return 0;
+        }
+        final int blockLength = unsignedShort(command, (int)header + GroupSizeEncodingDecoder.blockLengthEncodingOffset());
+        int count = unsignedShort(command, (int)header + GroupSizeEncodingDecoder.numInGroupEncodingOffset());
+        if (count == EXTENDED_COUNT) {
+            count = command.getInt((int)row, LITTLE_ENDIAN);
+            row += Integer.BYTES;
+        }
+        long total = 0;
+        for (int i = 0; i < count && row + KIND_OFFSET < end; i++) {
+            final int kind = command.getByte((int)row + KIND_OFFSET);
+            final long operand = skipBytes(command, row + blockLength, end);
+            if (kind >= DIGEST) {
+                total += digestedBytes(command, operand, end, kind >= RANGE) +
+                    digestedRows(command, operand, end, kind >= RANGE) * Limits.DIGESTED_ROW_OVERHEAD_BYTES;
+            }
+            row = skipBytes(command, operand, end);
+        }
+        return Math.min(total, Limits.BATCH_DIGESTED_BYTES_MAX);
+    }
+
     /** Returns the offset after a group, unless the batch turns out to be long. */
     private long readGroup(final DirectBuffer command, final long header, final int end, final boolean hasOperations) {
         long row = header + GroupSizeEncodingDecoder.ENCODED_LENGTH;
@@ -106,20 +154,27 @@ public final class LongCommands {
             }
             final long value = skipBytes(command, row + blockLength, end);
             if (!hasOperations && kind >= DIGEST) {
-                addDigested(command, value, end, kind >= RANGE);
+                // Rows that a condition checks by their digest count as if the batch contained them.
+                rows += digestedRows(command, value, end, kind >= RANGE);
+                bytes += digestedBytes(command, value, end, kind >= RANGE);
             }
             row = skipBytes(command, value, end);
         }
         return row;
     }
 
-    /** Rows that a condition checks by their digest count as if the batch contained them. */
-    private void addDigested(final DirectBuffer command, final long operand, final int end, final boolean isRange) {
-        if (operand + DIGESTED_BYTES_OFFSET + (isRange ? Long.BYTES : 0) <= end) {
-            final int count = command.getInt((int)operand + DIGESTED_COUNT_OFFSET, LITTLE_ENDIAN);
-            rows += isRange ? count : 0;
-            bytes += isRange ? Math.min(command.getLong((int)operand + DIGESTED_BYTES_OFFSET, LITTLE_ENDIAN), Integer.MAX_VALUE) : count;
+    private static long digestedRows(final DirectBuffer command, final long operand, final int end, final boolean isRange) {
+        final boolean hasRows = isRange && operand + DIGESTED_BYTES_OFFSET <= end;
+        return hasRows ? Math.max(0, command.getInt((int)operand + DIGESTED_COUNT_OFFSET, LITTLE_ENDIAN)) : 0;
+    }
+
+    private static long digestedBytes(final DirectBuffer command, final long operand, final int end, final boolean isRange) {
+        if (operand + DIGESTED_BYTES_OFFSET + (isRange ? Long.BYTES : 0) > end) {
+            return 0;
         }
+        final long declared = isRange ? command.getLong((int)operand + DIGESTED_BYTES_OFFSET, LITTLE_ENDIAN) :
+            command.getInt((int)operand + DIGESTED_COUNT_OFFSET, LITTLE_ENDIAN);
+        return Math.max(0, Math.min(declared, Integer.MAX_VALUE));
     }
 
     private int leavesSpanned(final int tableId, final DirectBuffer command, final long fromField, final int end) {

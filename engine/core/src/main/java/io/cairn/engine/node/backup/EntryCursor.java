@@ -2,6 +2,7 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.pipeline.ring.EntryDescriptor;
+import io.cairn.fsm.census.LongCommands;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.WriteAheadLog;
@@ -60,6 +61,23 @@ public final class EntryCursor {
             at += HEADER_LENGTH + Math.max(0, entries.getInt(at + RecordDescriptor.LENGTH_OFFSET) - RecordDescriptor.HEADER_LENGTH);
         }
         return false;
+    }
+
+    /** Returns the bytes that a batch's entries check by digests, if they are key-value commands. It verifies none of them. */
+    public static long checkedBytes(final DirectBuffer entries) {
+        long total = 0;
+        for (int at = 0; at + HEADER_LENGTH <= entries.capacity(); ) {
+            final int length = entries.getInt(at + RecordDescriptor.LENGTH_OFFSET) - RecordDescriptor.HEADER_LENGTH;
+            if (length < 0 || length > entries.capacity() - at - HEADER_LENGTH) {
+                break;
+            }
+            if (entries.getShort(at + RecordDescriptor.TYPE_OFFSET) == RecordDescriptor.COMMAND) {
+                final int skipped = EntryDescriptor.commandOffset(entries.getShort(at + RecordDescriptor.FLAGS_OFFSET));
+                total += LongCommands.checkedBytes(entries, at + HEADER_LENGTH + skipped, length - skipped);
+            }
+            at += HEADER_LENGTH + length;
+        }
+        return total;
     }
 
     /** Moves to the start of a new batch, which must continue the last entry read. */

@@ -2,11 +2,14 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.Backup;
 import io.cairn.engine.EngineInternals;
+import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.node.backup.BackupRig.Source;
 import io.cairn.engine.node.backup.source.BackupSession;
 import io.cairn.engine.node.backup.write.CommittedLog;
 import io.cairn.engine.node.backup.write.LogFollower;
+import io.cairn.fsm.command.RowDigest;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.snapshot.directory.DirectoryTree;
@@ -95,6 +98,27 @@ final class LogFollowerTest {
         assertEquals(indexes.get(39), rig.verified(rig.backup()::restore));
         rig.assertRestores(indexes.get(3));
         assertEquals(1, rig.backup().ranges().size());
+    }
+
+    @Test
+    void shouldAddABackupWhenShortEntriesHaveCheckedManyRows() {
+        launch(Source.ENGINE);
+        final RowDigest digests = new RowDigest();
+        final RowDigest.Range rows = new RowDigest.Range();
+        rows.add(digests, new byte[1], 0, 1, 0, (int)(300 * SNAPSHOT_BYTES), Long.MAX_VALUE);
+        for (int i = 0; i < 2; i++) {
+            assertFalse(follower.isSnapshotDue());
+            try (AsyncKeyValue client = rig.engine.newClient()) {
+                client.write(new WriteBatch().ifRange(0, new byte[0], new byte[0], digests, rows).delete(new byte[1]));
+                rig.put(1);
+            }
+            follower.poll();
+        }
+        assertTrue(follower.isSnapshotDue());
+
+        addSnapshot();
+        assertFalse(follower.isSnapshotDue());
+        assertEquals(2, new BackupCatalog(rig.io, BACKUP, ReadPace.NONE).promised().points().size());
     }
 
     @Test

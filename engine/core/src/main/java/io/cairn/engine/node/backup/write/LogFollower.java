@@ -14,6 +14,8 @@ import io.cairn.engine.node.backup.LogPoint;
 import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.node.backup.Retention;
 import io.cairn.engine.storage.History;
+import io.cairn.engine.storage.NodeSettings;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.DirectBuffer;
@@ -41,6 +43,12 @@ import java.util.function.LongPredicate;
 public final class LogFollower {
     /** Bounds what one poll copies and what one merge writes, as a multiple of {@link #snapshotBytesMin}, so that neither takes long. */
     private static final int FILE_BYTES_PER_SNAPSHOT_BYTE = 2;
+    /**
+     * A restore reads again what transactions have checked, however short their entries. So a snapshot is also due once they have checked this many
+     * times {@link #snapshotBytesMin}, which takes a few seconds, and this many times the state, which takes as long as a log of that size.
+     */
+    private static final int CHECKED_BYTES_PER_SNAPSHOT_BYTE = 512;
+    private static final int CHECKED_BYTES_PER_STATE_BYTE = 32;
     private static final int MERGED_FILES_MIN = 8;
     /** Without new entries, {@code backup.info} is still renewed this often, so that a restore until a recent time is not refused. */
     private static final long IDLE_INFO_MS = 5_000;
@@ -78,6 +86,9 @@ public final class LogFollower {
     private volatile boolean isUnfinished;
     /** The bytes of log to copy until the next snapshot is due. */
     private volatile long bytesUntilSnapshot;
+    /** The bytes that the entries copied since the last snapshot check by digests, and how many make a snapshot due. */
+    private volatile long checkedBytes;
+    private volatile long checkedBytesMax = Long.MAX_VALUE;
     /** Tells from the wall-clock time whether a retention by age needs the next backup. */
     private volatile LongPredicate isDueByAge = nowMs -> false;
     private final BackupMaintenance maintenance;
@@ -244,6 +255,7 @@ public final class LogFollower {
             throw new EndedException(dir + ": the cluster was recovered, which began a new history; start a backup into another directory");
         }
         polledBytes += batch.capacity();
+        checkedBytes += EntryCursor.checkedBytes(batch);
         return batch;
     }
 
@@ -304,7 +316,8 @@ public final class LogFollower {
 
     /** Returns true if a snapshot should be added. Thread-safe. */
     public boolean isSnapshotDue() {
-        return isBroken || isUnfinished || bytesUntilSnapshot <= 0 || isDueByAge.test(clock.time()) || maintenance.damage() != null;
+        final boolean isLogLong = bytesUntilSnapshot <= 0 || checkedBytes >= checkedBytesMax;
+        return isBroken || isUnfinished || isLogLong || isDueByAge.test(clock.time()) || maintenance.damage() != null;
     }
 
     /** Returns what a restore would reach now. Thread-safe. */
@@ -349,7 +362,10 @@ public final class LogFollower {
         }
         final BackupPoint last = catalog.points().get(catalog.points().size() - 1);
         final boolean isBeforeGap = last.index() < catalog.spans().get(catalog.spans().size() - 1).firstIndex();
-        return isBeforeGap || last.historyId() != historyId || bytesUntilBackup(after, last) <= 0 || retention.isBackupDue(last, clock.time());
+        if (isBeforeGap || last.historyId() != historyId) {
+            return true;
+        }
+        return bytesUntilBackup(after, last) <= 0 || checkedBytes >= checkedBytesMax || retention.isBackupDue(last, clock.time());
     }
 
     private long bytesUntilBackup(final BackupCatalog catalog, final BackupPoint last) {
@@ -371,6 +387,10 @@ public final class LogFollower {
         files.watch().watch(after);
         final BackupPoint last = catalog.points().get(catalog.points().size() - 1);
         bytesUntilSnapshot = bytesUntilBackup(after, last);
+        final SnapshotManifest newest = after.snapshots().lastEntry().getValue();
+        checkedBytes = 0;
+        checkedBytesMax = !NodeSettings.KEY_VALUE_NAME.equals(newest.machineName()) ? Long.MAX_VALUE :
+            Math.max(CHECKED_BYTES_PER_SNAPSHOT_BYTE * snapshotBytesMin, CHECKED_BYTES_PER_STATE_BYTE * newest.liveStoredBytes());
         isDueByAge = nowMs -> retention.isBackupDue(last, nowMs);
         newGaps.forEach(gap -> gaps.put(gap.firstIndex(), gap));
         progress = new Progress(written.index(), Math.max(written.currentAtMs(), copiedAtMs), List.copyOf(gaps.values()));
