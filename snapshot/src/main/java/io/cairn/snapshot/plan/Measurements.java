@@ -2,8 +2,7 @@ package io.cairn.snapshot.plan;
 
 /** The input of the {@link Planner}, apart from the {@link DiskUse}. It is mutable so that planning allocates nothing. Owned by the Snapshotter. */
 public final class Measurements {
-    /** The bytes of log applied since the start, and the entries and bytes since the newest snapshot was captured. */
-    long logPosition;
+    /** The entries and bytes of log since the newest snapshot was captured. */
     long entries;
     long logBytes;
     /** The time since the newest snapshot would have been published without the pace, and since the first plan. */
@@ -13,6 +12,11 @@ public final class Measurements {
     public long replayNs;
     /** The part of {@link #replayNs} that is due to log from before this start. */
     public long recoveredNs;
+    /** The part of {@link #replayNs} that may be due to pauses of the process. */
+    public long pausedNs;
+    /** The Applier's {@linkplain WriteLimit#workNs work} since the start, and since the newest snapshot was captured. */
+    public long workPositionNs;
+    public long workNs;
     /** True if earlier starts may have added to that log without completing a snapshot. */
     public boolean mayBeCrashLoop;
     /** The uncompressed size of the pages that are in no snapshot yet. */
@@ -62,8 +66,9 @@ public final class Measurements {
     public long writingNs;
     /** True while the state machine's own code writes its files. */
     public boolean awaitsMachine;
-    /** The bytes of log applied since the snapshot in progress was captured. */
+    /** The bytes of log applied since the snapshot in progress was captured, and the work that they took. */
     public long nextLogBytes;
+    public long nextWorkNs;
     /** The memory of the old page versions that copy-on-write keeps for the snapshot. */
     public long oldVersionBytes;
     /** True once a write has waited for the pages of those old versions. */

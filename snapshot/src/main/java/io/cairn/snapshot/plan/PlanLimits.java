@@ -18,6 +18,11 @@ public record PlanLimits(
     long entries, long logBytes, int ratioPercent, long ratioBytesMin, long intervalNs, long replayNs, long unitBytes, FallbackMode fallback,
     boolean boundsLogByCopy, long backoffMinNs, long backoffMaxNs) {
 
+    /** Returns the least replay time that can be worth a snapshot, which has a fixed cost of its own: that of a unit of small puts. */
+    long unitNs() {
+        return unitBytes * WriteLimit.REPLAY_NS_PER_LOG_BYTE;
+    }
+
     public boolean mustKeepFallback() {
         return fallback == FallbackMode.MANDATORY;
     }

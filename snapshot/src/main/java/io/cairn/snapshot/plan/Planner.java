@@ -8,10 +8,12 @@ import static io.cairn.snapshot.plan.SnapshotRooms.REPLAY_THROTTLE;
  * {@link SnapshotPace}. It does no I/O and allocates nothing. Owned by the Snapshotter.
  */
 public final class Planner {
-    private static final long UNLIMITED_BYTES = 1L << 61;
+    private static final long UNLIMITED_NS = 1L << 61;
+    /** A replay of this length is worth a snapshot whatever the limit, and so is one of a quarter of the limit. */
+    private static final long WORTHWHILE_REPLAY_NS = 2_000_000_000L;
     private static final long HORIZON_MIN_NS = 20_000_000L;
     /**
-     * Sets the minimum write rate. Past the replay limit, writers may still log the size of the throttling range once in this time, or in sixteen
+     * Sets the minimum write rate. Past the replay limit, writers may still do the work of the throttling range once in this time, or in sixteen
      * horizons if that is longer.
      */
     private static final long MIN_RATE_PERIOD_NS = 4_000_000_000L;
@@ -52,11 +54,12 @@ public final class Planner {
     }
 
     /**
-     * Returns true if enough log or enough dirty pages have accumulated. Both count, because a short log can dirty many pages of a large state, and a
-     * replay would read each from disk.
+     * Returns true if enough log, dirty pages or replay time have accumulated. All count, because a short log can dirty many pages of a large state,
+     * which a replay would read from disk, and because a short entry can take long without changing any.
      */
-    public boolean isWorthASnapshot(final long logBytes, final long dirtyBytes) {
-        return logBytes >= limits.unitBytes() || dirtyBytes >= limits.unitBytes();
+    public boolean isWorthASnapshot(final long logBytes, final long dirtyBytes, final long replayNs) {
+        final long worthNs = limits.replayNs() == 0 ? WORTHWHILE_REPLAY_NS : Math.min(WORTHWHILE_REPLAY_NS, limits.replayNs() / 4);
+        return logBytes >= limits.unitBytes() || dirtyBytes >= limits.unitBytes() || replayNs >= Math.max(limits.unitNs(), worthNs);
     }
 
     /** Completes the measurements, and computes the plan and the budget. {@code index} is the one that a snapshot would have now. */
@@ -139,7 +142,7 @@ public final class Planner {
         if (triggers.wantsSnapshot(budget.state().refusesGrowth())) {
             return Reason.SPACE;
         }
-        final boolean isWorthIt = isWorthASnapshot(input.logBytes, input.dirtyBytes);
+        final boolean isWorthIt = isWorthASnapshot(input.logBytes, input.dirtyBytes, input.replayNs);
         // Also check whether the state has shrunk, because one small entry can delete a whole range or table.
         if (input.isIdle && (isWorthIt || use.shrunkBytes() >= Math.max(limits.unitBytes(), use.liveBytes / 4))) {
             return Reason.IDLE;
@@ -187,8 +190,8 @@ public final class Planner {
     }
 
     /**
-     * Sets the write throttle, and returns true if writers have reached it. The remaining replay time is converted into bytes of log, at the cost per
-     * byte since the newest snapshot.
+     * Sets the write throttle, and returns true if writers have reached it. The remaining replay time is converted into the Applier's work, at their
+     * ratio since the newest snapshot. What may have been a pause of the process starts a snapshot, but does not count against writers.
      *
      * <p>After a recovery the estimate may already be at the limit, before any snapshot could start. So the recovered log does not count against
      * writers, however slow its replay was. In a loop of crashes that can happen only twice; then at most one limit of it is left out. So the log
@@ -201,17 +204,19 @@ public final class Planner {
         // Only a leader enforces the limit: throttling a follower would leave it more to replay. Throttling is also useless while snapshots fail, and
         // during startup replay or shutdown.
         final boolean boundsReplay = input.isLeading && !input.isFailing && !input.isStarting && !input.isClosing && limits.replayNs() > 0;
-        final double bytesPerNs = (double)input.logBytes / input.replayNs;
-        final long countedNs = input.replayNs - (input.mayBeCrashLoop ? Math.min(input.recoveredNs, limits.replayNs()) : input.recoveredNs);
+        final long runningNs = input.replayNs - input.pausedNs;
+        final double workPerNs = (double)input.workNs / runningNs;
+        final long countedNs = runningNs - (input.mayBeCrashLoop ? Math.min(input.recoveredNs, limits.replayNs()) : input.recoveredNs);
         isDelayedByMachine = input.awaitsMachine || (isDelayedByMachine && countedNs >= REPLAY_THROTTLE * limits.replayNs());
-        final boolean isLimited = boundsReplay && !isDelayedByMachine && input.replayNs > 0 && isWorthASnapshot(input.logBytes, input.dirtyBytes);
-        final double afterBytes = isLimited ? (REPLAY_THROTTLE * limits.replayNs() - countedNs) * bytesPerNs : UNLIMITED_BYTES;
-        final double untilBytes = isLimited ? (REPLAY_STOP * limits.replayNs() - countedNs) * bytesPerNs : UNLIMITED_BYTES;
+        final boolean isWorthIt = runningNs > 0 && isWorthASnapshot(input.logBytes, input.dirtyBytes, runningNs);
+        final boolean isLimited = boundsReplay && !isDelayedByMachine && isWorthIt;
+        final double afterNs = isLimited ? (REPLAY_THROTTLE * limits.replayNs() - countedNs) * workPerNs : UNLIMITED_NS;
+        final double untilNs = isLimited ? (REPLAY_STOP * limits.replayNs() - countedNs) * workPerNs : UNLIMITED_NS;
         // Assume that an overdue snapshot needs as much time again as it has already taken.
         final long periodNs = Math.max(MIN_RATE_PERIOD_NS, 16 * Math.max(writeLimit.horizonNs, input.isWriting ? input.writingNs : 0));
-        writeLimit.allowanceBytesMin = (long)Math.max(1, (untilBytes - afterBytes) * writeLimit.horizonNs / periodNs);
-        writeLimit.untilBytes = input.logPosition + (long)Math.min(UNLIMITED_BYTES, Math.max(0, untilBytes));
-        writeLimit.fromBytes = input.logPosition + (long)Math.min(UNLIMITED_BYTES, Math.max(0, afterBytes));
-        return afterBytes < 1;
+        writeLimit.allowanceNsMin = (long)Math.max(1, (untilNs - afterNs) * writeLimit.horizonNs / periodNs);
+        writeLimit.untilNs = input.workPositionNs + (long)Math.min(UNLIMITED_NS, Math.max(0, untilNs));
+        writeLimit.fromNs = input.workPositionNs + (long)Math.min(UNLIMITED_NS, Math.max(0, afterNs));
+        return afterNs < 1;
     }
 }

@@ -92,7 +92,6 @@ public final class SnapshotHistory {
     void measure(final long index, final long logPosition, final long nowNs, final boolean isVolumeFull, final boolean hasRoom) {
         input.entries = index - snapshotIndex;
         input.isRequested &= input.isWriting || input.entries > 0;
-        input.logPosition = logPosition;
         input.logBytes = Math.max(0, logPosition - snapshotLogPosition);
         input.ageNs = nowNs - snapshotNs;
         startNs = hasPlanned ? startNs : nowNs;

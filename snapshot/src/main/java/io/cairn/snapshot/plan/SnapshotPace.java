@@ -82,7 +82,7 @@ final class SnapshotPace {
     /** Finds out by how much the snapshot trails the urgent rooms. */
     private void measureLag(final boolean mayPace) {
         // Nothing runs out while the log hardly grows, however large it is already.
-        final boolean isLogUrgent = isLate || input.nextLogBytes >= limits.unitBytes();
+        final boolean isLogUrgent = isLate || input.nextLogBytes >= limits.unitBytes() || input.nextWorkNs >= limits.unitNs();
         final double memoryShare = rooms.memoryShare();
         final double urgentShare = Math.max(memoryShare, isLogUrgent ? rooms.logShare() : 0);
         final double lag = urgentShare - COMPLETION_TARGET * input.progress;

@@ -57,6 +57,7 @@ final class ModelNode {
     /** What has changed since the newest snapshot, and since the capture of the running one. */
     private Changes unsaved = new Changes();
     private Changes next;
+    private final Changes all = new Changes();
     private double puts;
     private long activeNs;
     private double capturedBytes;
@@ -77,6 +78,10 @@ final class ModelNode {
             logBytes += count * LOG_BYTES_PER_PUT;
             dirtyBytes += count * PAGE_BYTES * Math.max(0, 1 - dirtyBytes / hotBytes);
             applyNs += durationNs;
+        }
+
+        long workNs() {
+            return WriteLimit.workNs((long)logBytes, (long)applyNs);
         }
 
         long replayNs() {
@@ -149,6 +154,9 @@ final class ModelNode {
         input.hasPeers = !isLeading;
         input.isIdle = nowNs - activeNs >= 10 * SECOND;
         input.replayNs = unsaved.replayNs();
+        input.workPositionNs = all.workNs();
+        input.workNs = unsaved.workNs();
+        input.nextWorkNs = isWriting() ? next.workNs() : 0;
         input.dirtyBytes = (long)unsaved.dirtyBytes;
         input.isCacheDirty = unsaved.dirtyBytes > cacheBytes * 3 / 8;
         input.unevictableFraction = unevictableBytes() / cacheBytes;
@@ -176,9 +184,9 @@ final class ModelNode {
     private double apply() {
         final double wanted = putsPerSecond * TICK_SECONDS;
         double count = Math.min(wanted, planner.plan.applyBytes / (PAGE_BYTES + LOG_BYTES_PER_PUT));
-        if (input.logPosition >= writeLimit.fromBytes) {
-            final double roomBytes = Math.max(writeLimit.allowanceBytesMin, writeLimit.untilBytes - input.logPosition);
-            count = Math.min(count, roomBytes / LOG_BYTES_PER_PUT * TICK_NS / writeLimit.horizonNs);
+        if (isSlowed()) {
+            final double roomNs = Math.max(writeLimit.allowanceNsMin, writeLimit.untilNs - input.workPositionNs);
+            count = Math.min(count, roomNs / WriteLimit.workNs((long)LOG_BYTES_PER_PUT, (long)applyNs) * TICK_NS / writeLimit.horizonNs);
         }
         final double cacheRoomBytes = Math.max(PAGE_BYTES, cacheBytes * 3 / 4 - unevictableBytes());
         if (cacheRoomBytes < cacheBytes / 4) {
@@ -189,10 +197,15 @@ final class ModelNode {
         puts += count;
         final double durationNs = count * applyNs + (random.nextDouble() < pauseChance ? random.nextDouble() * SECOND / 50 : 0);
         unsaved.add(count, durationNs);
+        all.add(count, durationNs);
         if (isWriting()) {
             next.add(count, durationNs);
         }
         return count;
+    }
+
+    private boolean isSlowed() {
+        return input.workPositionNs >= writeLimit.fromNs;
     }
 
     private void begin() {
@@ -226,7 +239,7 @@ final class ModelNode {
         hadTooManyCopies |= oldVersionBytes() > STATE_BYTES / 5;
         final double roomNs = 0.85 * REPLAY_LIMIT_NS - Math.max(0, input.replayNs - next.replayNs());
         final boolean isLate = next.logBytes >= 4 * MIB && next.replayNs() / Math.max(1, roomNs) > 0.1 + 0.7 * progress();
-        return isLate || hadTooManyCopies || input.isCacheDirty || input.logPosition >= writeLimit.fromBytes || planner.budget.state().isShort();
+        return isLate || hadTooManyCopies || input.isCacheDirty || isSlowed() || planner.budget.state().isShort();
     }
 
     private void publish() {

@@ -19,6 +19,7 @@ final class PlannerPacingTest {
 
     PlannerPacingTest() {
         input.entries = 1;
+        input.workNs = SECOND;
         input.ageNs = SECOND;
         input.chainBytes = 300 * MIB;
         input.isLeading = true;
@@ -27,16 +28,35 @@ final class PlannerPacingTest {
 
     @Test
     void shouldSlowWritersSoThatTheReplayBoundHolds() {
-        input.logBytes = 20 * MIB;
         input.replayNs = 2 * SECOND;
-        assertEquals(14 * MIB, plannedLimit().fromBytes, 1);
-        assertEquals(18 * MIB, writeLimit.untilBytes, 1);
+        assertEquals(0.7 * SECOND, plannedLimit().fromNs, 1);
+        assertEquals(0.9 * SECOND, writeLimit.untilNs, 1);
 
-        input.logBytes = 50 * MIB;
         input.replayNs = 5 * SECOND;
-        assertEquals(0, plannedLimit().fromBytes);
-        assertEquals(0, writeLimit.untilBytes);
-        assertTrue(writeLimit.allowanceBytesMin > 0, "writers never stop entirely");
+        assertEquals(0, plannedLimit().fromNs);
+        assertEquals(0, writeLimit.untilNs);
+        assertTrue(writeLimit.allowanceNsMin > 0, "writers never stop entirely");
+    }
+
+    @Test
+    void shouldTakeASnapshotButNotSlowWritersWhenTheProcessMayHavePaused() {
+        input.replayNs = 60 * SECOND;
+        input.pausedNs = 58 * SECOND;
+        assertEquals(0.7 * SECOND, plannedLimit().fromNs, 1);
+        assertEquals(Reason.REPLAY, planner.plan.reason);
+    }
+
+    @Test
+    void shouldNeitherSnapshotNorSlowWritersWhenTheLimitIsBelowTheCostOfASnapshot() {
+        final Planner strict = new Planner(new PlanLimits(0, 0, 0, 0, 0, SECOND / 100, 4 * MIB, FallbackMode.NONE, false, 0, 0), writeLimit);
+        strict.budget.use.freeBytes = 2048 * MIB;
+        strict.input.entries = 1;
+        strict.input.isLeading = true;
+        strict.input.workNs = SECOND / 20;
+        strict.input.replayNs = SECOND / 10;
+        strict.plan();
+        assertEquals(Reason.NONE, strict.plan.reason);
+        assertTrue(writeLimit.fromNs > 100 * SECOND);
     }
 
     @ParameterizedTest
@@ -48,7 +68,7 @@ final class PlannerPacingTest {
         input.isFailing = condition.equals("failing");
         input.isStarting = condition.equals("starting");
         input.isClosing = condition.equals("closing");
-        assertTrue(plannedLimit().fromBytes > 100 * MIB);
+        assertTrue(plannedLimit().fromNs > 100 * SECOND);
     }
 
     @Test

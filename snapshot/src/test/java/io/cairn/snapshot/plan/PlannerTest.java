@@ -87,11 +87,13 @@ final class PlannerTest {
             row("dirty cache", Reason.DIRTY, m -> m.isCacheDirty = true),
             row("replay", Reason.REPLAY, someLog.andThen(longReplay)),
             row("replay of few bytes in many pages", Reason.REPLAY, longReplay.andThen(m -> m.dirtyBytes = MIB)),
-            row("replay of next to nothing", Reason.NONE, longReplay),
+            row("replay of few bytes that took long", Reason.REPLAY, longReplay),
             row("replay during the start", Reason.NONE, someLog.andThen(longReplay).andThen(m -> m.isStarting = true)),
             row("half the replay bound", Reason.NONE, someLog.andThen(m -> m.replayNs = 2 * SECOND)),
             row("nearly empty segment", Reason.TERMS, m -> m.hasNearlyEmptySegment = true),
             row("idle", Reason.IDLE, idle.andThen(someLog)),
+            row("idle after much work", Reason.IDLE, idle.andThen(m -> m.replayNs = SECOND)),
+            row("idle after little work", Reason.NONE, idle.andThen(m -> m.replayNs = SECOND / 2)),
             row("idle after a few entries", Reason.NONE, idle));
     }
 
@@ -680,7 +682,8 @@ final class PlannerTest {
 
     private boolean slowsWritersAt(final long replayNs) {
         input.replayNs = replayNs;
+        input.workNs = replayNs / 2;
         planner.plan();
-        return writeLimit.fromBytes <= input.logPosition;
+        return writeLimit.fromNs <= input.workPositionNs;
     }
 }

@@ -163,7 +163,7 @@ final class SnapshotPaceTest {
 
         paced.planner.plan();
 
-        assertEquals(exceedsRate, paced.writeLimit.fromBytes <= paced.planner.input.logPosition);
+        assertEquals(exceedsRate, paced.writeLimit.fromNs <= paced.planner.input.workPositionNs);
         assertEquals(exceedsRate, paced.planner.plan.isUnthrottled);
     }
 

@@ -61,9 +61,9 @@ public enum EngineCounter {
     /** Commands answered from the session table without being applied again. */
     DUPLICATES(1034, Kind.COUNTER, Unit.NONE, "Commands answered from the session table without being applied again."),
     /** Time spent applying entries, estimated by sampling. */
-    APPLY_TIME(1035, Kind.COUNTER, Unit.NANOSECONDS, "Time spent applying entries, estimated from one batch in 64."),
+    APPLY_TIME(1035, Kind.COUNTER, Unit.NANOSECONDS, "Time spent applying entries, partly estimated by sampling."),
     /** Longest time taken to apply a sampled batch of entries. */
-    APPLY_TIME_MAX(1036, Kind.GAUGE, Unit.NANOSECONDS, "Longest time one batch of entries took to apply, of one batch in 64."),
+    APPLY_TIME_MAX(1036, Kind.GAUGE, Unit.NANOSECONDS, "Longest time one batch of entries took to apply, of those that were timed."),
 
     /** Offers refused because the ingress ring was full; written by the clients' threads. */
     INGRESS_BACK_PRESSURE(1040, Kind.COUNTER, Unit.NONE, "Offers refused because the ingress ring was full."),

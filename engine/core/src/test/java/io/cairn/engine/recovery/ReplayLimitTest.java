@@ -3,7 +3,6 @@ package io.cairn.engine.recovery;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.fixture.RowsMachine;
 import io.cairn.engine.fixture.VolumeRig;
-import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.wal.io.SimulatedOperation;
 import org.junit.jupiter.api.AfterEach;
@@ -35,11 +34,9 @@ final class ReplayLimitTest {
 
     private void launch() {
         rig.machine(() -> new RowsMachine(() -> rig.nowNs += applyNs)).set("snapshot.trigger.ratio", "0").set("snapshot.trigger.idle", "0")
+            .set("snapshot.trigger.bytes", "0")
             .set("snapshot.trigger.replay", TimeUnit.NANOSECONDS.toSeconds(ENTRIES_MAX * APPLY_NS * VolumeRig.SCALE) + "s").launch();
-        // The Applier times only one in so many small batches.
-        for (int batch = 0; batch < PipelineCounts.APPLY_SAMPLE; batch++) {
-            rig.load(1);
-        }
+        rig.load(1);
         baseIndex = rig.await(rig.members[0].takeSnapshot()).index();
         rig.check = () -> replayEntriesMax = Math.max(replayEntriesMax, rig.members[0].appliedIndex() - rig.snapshots(0).newestIndex());
     }

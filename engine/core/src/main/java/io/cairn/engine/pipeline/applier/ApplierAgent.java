@@ -106,6 +106,7 @@ public final class ApplierAgent implements Agent {
     private final MachineGuard guard;
     private final QueryServer queries;
     private final ApplyTimer timer;
+    private final BacklogLimit backlog;
     private final EntryApplication application = new EntryApplication();
     private final DivergenceCheck divergence;
     private final Reply reply = new Reply();
@@ -165,9 +166,10 @@ public final class ApplierAgent implements Agent {
         clock = settings.nanoClock();
         hooks = settings.hooks();
         timer = new ApplyTimer(clock, counts);
+        backlog = new BacklogLimit(settings, positions.backlogMax);
         final int replyRingBytes = (int)settings.configuration().sizeBytes(ConfigKeys.REPLY_RING_SIZE);
         body = RingMemory.allocate(replyRingBytes / 8 - ReplyDescriptor.HEADER_LENGTH, ConfigKeys.REPLY_RING_SIZE.name(), false);
-        queries = new QueryServer(path, replies, reports, divergence, reply, body);
+        queries = new QueryServer(path, replies, reports, divergence, reply, body, clock);
         state.use(storage.state(), positions.applied.get());
         positions.appliedTerms.record(state.index, state.term);
         useState(storage.state());
@@ -194,7 +196,7 @@ public final class ApplierAgent implements Agent {
     public int applyCommitted(final long ownIndex) {
         final long committed = positions.committed.get();
         final PageMemory used = state.memory;
-        if (state.index >= committed || !mayApply() || !throttle.tryBeginBatch(state.logBytes, space.isPaused())) {
+        if (state.index >= committed || !mayApply() || !throttle.tryBeginBatch(timer.workNs(state.logBytes), space.isPaused())) {
             return 0;
         }
         used.beginBatch();
@@ -205,7 +207,8 @@ public final class ApplierAgent implements Agent {
             if (state.views.isBufferFull() || throttle.isPacing()) {
                 flush();
             }
-            throttle.endBatch(state.logBytes);
+            throttle.endBatch(timer.workNs(state.logBytes));
+            backlog.update(appliedCount, state.logBytes, timer.workNs(state.logBytes));
             idleSteps = FREEING_STEPS_PER_ENTRY;
             Outlined.call(RECLAIM, this, work);
             return work;
@@ -344,7 +347,7 @@ public final class ApplierAgent implements Agent {
         }
         final long startNs = clock.nanoTime();
         state.views.flush();
-        timer.add(clock.nanoTime() - startNs);
+        timer.addSince(startNs);
         space.publish();
         publishCounts(0);
         return 1;
@@ -377,6 +380,7 @@ public final class ApplierAgent implements Agent {
         }
         flush();
         space.onSnapshotCaptured();
+        counts.capturedApplyTimeNs.set(counts.applyTimeNs.getPlain());
         captures.captureSnapshot(handover);
         return 1;
     }
@@ -420,7 +424,7 @@ public final class ApplierAgent implements Agent {
             state.isCursorPositioned = true;
         }
         final long first = state.index;
-        timer.beginBatch(limit - first);
+        timer.beginBatch(limit - first, throttle.needsEachEntryTimed());
         long prefetchedTo = first;
         while (state.index < limit) {
             if (state.index == prefetchedTo) {
@@ -432,7 +436,9 @@ public final class ApplierAgent implements Agent {
             if (!isReadable(ownIndex) || cursor.index() != ownIndex && !hasSpace()) {
                 break;
             }
-            final boolean isFrozen = longEntries.wouldDelayReads(cursor) && tryFreeze();
+            final boolean mayBeSlow = longEntries.mayBeSlow(cursor);
+            timer.beginEntry(mayBeSlow);
+            final boolean isFrozen = mayBeSlow && longEntries.wouldDelayReads(cursor) && tryFreeze();
             hooks.beforeEntry(storage, cursor);
             applyEntry(isFrozen);
             hooks.afterEntry(storage, cursor);
@@ -440,8 +446,11 @@ public final class ApplierAgent implements Agent {
                 longEntries.freeOriginals();
             }
             space.onApplied(cursor.payloadLength());
+            if (mayBeSlow) {
+                counts.checkedBytes.set(counts.checkedBytes.getPlain() + longEntries.checkedBytes(cursor));
+            }
             serveViews();
-            if (throttle.isBatchFull(state.logBytes)) {
+            if (timer.endEntry() || throttle.isBatchFull(timer.workNs(state.logBytes))) {
                 break;
             }
         }

@@ -64,6 +64,24 @@ final class LongEntries {
         this.startupLastIndex = startupLastIndex;
     }
 
+    /** Returns false only for a key-value command on a single row, whose work is about that of any other. */
+    boolean mayBeSlow(final LogCursor entry) {
+        final int skipped = EntryDescriptor.commandOffset(entry.flags());
+        final int length = entry.payloadLength() - skipped;
+        return !isKeyValueCommand(entry) || !LongCommands.isOnOneRow(entry.buffer(), entry.payloadOffset() + skipped, length);
+    }
+
+    /** Returns the bytes of the rows that the cursor's entry checks by their digests. */
+    long checkedBytes(final LogCursor entry) {
+        final int skipped = EntryDescriptor.commandOffset(entry.flags());
+        final int length = entry.payloadLength() - skipped;
+        return isKeyValueCommand(entry) ? LongCommands.checkedBytes(entry.buffer(), entry.payloadOffset() + skipped, length) : 0;
+    }
+
+    private boolean isKeyValueCommand(final LogCursor entry) {
+        return entry.type() == RecordDescriptor.COMMAND && state.machine instanceof KeyValueStateMachine;
+    }
+
     /** Returns true if the cursor's entry is long, and other threads may be reading the state. */
     boolean wouldDelayReads(final LogCursor entry) {
         final int skipped = EntryDescriptor.commandOffset(entry.flags());

@@ -25,6 +25,7 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.agrona.concurrent.AtomicBuffer;
 import org.agrona.concurrent.ControlledMessageHandler;
+import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.RecordDescriptor;
 import org.agrona.concurrent.ringbuffer.RingBuffer;
@@ -44,6 +45,7 @@ final class QueryServer implements ControlledMessageHandler {
     private final DivergenceCheck divergence;
     private final Reply reply;
     private final UnsafeBuffer body;
+    private final NanoClock clock;
     /** With {@link #memory}, belongs to the current state. */
     private StateMachine machine;
     private ChangeGate gate;
@@ -55,13 +57,17 @@ final class QueryServer implements ControlledMessageHandler {
     /** The published read index when {@link #serve} began. It may have grown since, but never falls. */
     private long readIndexMin;
     private long queryCount;
+    /** True if {@link #serve} ends at {@link #endNs}. A custom machine's queries may be slow, and a member must send heartbeats between them. */
+    private boolean isTimed;
+    private long endNs;
     /** The queued queries, from the last one served on, that {@link #prefetch} has already examined. */
     private int prefetchedCount;
 
     /** The reply and its body buffer are shared with the application of entries. */
     QueryServer(
         final CommandPath path, final ReplyPublisher replies, final AgentReports reports, final DivergenceCheck divergence, final Reply reply,
-        final UnsafeBuffer body) {
+        final UnsafeBuffer body, final NanoClock clock) {
+        this.clock = clock;
         this.replies = replies;
         this.reports = reports;
         this.divergence = divergence;
@@ -88,6 +94,8 @@ final class QueryServer implements ControlledMessageHandler {
         applied = appliedIndex;
         timestampMs = appliedTimestampMs;
         readIndexMin = positions.readIndex.get();
+        isTimed = !(machine instanceof KeyValueStateMachine) && positions.hasPeers.get() != 0;
+        endNs = isTimed ? clock.nanoTime() + ApplyTimer.BATCH_NS : 0;
         final int count = queries.controlledRead(this, QUERY_LIMIT);
         RingRewind.rewind(queries);
         return count;
@@ -117,7 +125,7 @@ final class QueryServer implements ControlledMessageHandler {
             return Action.ABORT;
         }
         replies.send(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length(), ReplyStatus.BACK_PRESSURED);
-        return Action.CONTINUE;
+        return isTimed && clock.nanoTime() - endNs >= 0 ? Action.BREAK : Action.CONTINUE;
     }
 
     /** Answers a query that has not come through the ring, into {@link #reply}. Returns false if the state is damaged. */

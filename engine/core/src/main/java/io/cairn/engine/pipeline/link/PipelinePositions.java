@@ -68,6 +68,8 @@ public final class PipelinePositions {
     public final Position headroomBytes = new Position(0);
     /** Throttles the Applier to bound the replay time. */
     public final WriteLimit writeLimit = new WriteLimit();
+    /** The number of unapplied entries from which a client that has one among them must wait. Writer: Applier. */
+    public final Position backlogMax = new Position(Integer.MAX_VALUE);
 
     /** Reserves disk space for each entry. */
     public final SpaceLedger space = new SpaceLedger();

@@ -81,8 +81,14 @@ public final class PipelineCounts {
     public final Position duplicates = new Position(0);
     /** Replies dropped because the client's reply ring was full. Writer: Applier. */
     public final Position repliesDropped = new Position(0);
-    /** Total time spent applying entries. For batches of fewer than {@link #APPLY_SAMPLE} entries it is estimated by sampling. Writer: Applier. */
+    /** Total time spent applying entries. For a few commands on single rows it is estimated by sampling. Writer: Applier. */
     public final Position applyTimeNs = new Position(0);
+    /** Its value when the state was last captured for a snapshot. Writer: Applier. */
+    public final Position capturedApplyTimeNs = new Position(0);
+    /** The part of it that may have been pauses of the process. Writer: Applier. */
+    public final Position applyPauseNs = new Position(0);
+    /** The bytes of the rows that entries have checked by their digests. Writer: Applier. */
+    public final Position checkedBytes = new Position(0);
     /** The longest measured time to apply one batch. Writer: Applier. */
     public final Position applyTimeMaxNs = new Position(0);
     /** The time to apply each batch, sampled like {@link #applyTimeNs}. Writer: Applier. */

@@ -4,16 +4,17 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.report.PipelineCounts;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.plan.Measurements;
+import io.cairn.snapshot.plan.WriteLimit;
 
 /**
  * Estimates how long a restart would take to replay the log. The estimate is the time that the entries originally took to apply, plus the time to
- * read the log and to read each changed page once. Half of the page read time is assumed to overlap with applying. A restart runs in a new JVM,
- * whose first seconds are slower. The entries that this process replayed were timed in such a JVM already, and get no allowance for it.
+ * read the log and to read each changed or checked page once. Half of the page read time is assumed to overlap with applying. A restart runs in a
+ * new JVM, whose first seconds are slower. The entries that this process replayed were timed in such a JVM already, and get no allowance for it.
  *
  * <p>Runs on the Snapshotter, unless a method allows any thread.
  */
 final class ReplayEstimate {
-    private static final long NS_PER_LOG_BYTE = 2;
     /** The cost per page with a cold OS page cache: when warming reads all pages in file order, and when a miss reads a single page. */
     private static final long NS_PER_WARMED_PAGE = 8_000;
     private static final long NS_PER_MISSED_PAGE = 24_000;
@@ -49,9 +50,15 @@ final class ReplayEstimate {
      *
      * @param recoveredNs the replay time from here to the end of the log that was found at the start; 0 until that has been applied.
      */
-    private record ApplierProgress(long index, long logBytes, long applyTimeNs, long livePages, long changedBytes, long recoveredNs) {
-        ApplierProgress withRecovered(final long durationNs) {
-            return new ApplierProgress(index, logBytes, applyTimeNs, livePages, changedBytes, durationNs);
+    private record ApplierProgress(
+        long index, long logBytes, long applyTimeNs, long pauseNs, long checkedBytes, long livePages, long changedBytes, long recoveredNs) {
+        /** The recovered time includes the pauses so far, so they are not left out a second time. */
+        ApplierProgress withRecovered(final long durationNs, final long pausesSoFarNs) {
+            return new ApplierProgress(index, logBytes, applyTimeNs, pausesSoFarNs, checkedBytes, livePages, changedBytes, durationNs);
+        }
+
+        long workPositionNs() {
+            return WriteLimit.workNs(logBytes, applyTimeNs - pauseNs);
         }
     }
 
@@ -80,8 +87,10 @@ final class ReplayEstimate {
     void update() {
         if (isRecovering && positions.applied.get() >= lastIndexAtStart) {
             isRecovering = false;
-            capturedProgress = capturedProgress.withRecovered(measuredNs(capturedProgress, nextDirtyBytes()));
-            publishedProgress = publishedProgress.withRecovered(measuredNs(publishedProgress, dirtyBytes()));
+            final long applyTimeNs = counts.applyTimeNs.get();
+            final long pauseNs = counts.applyPauseNs.get();
+            capturedProgress = capturedProgress.withRecovered(measuredNs(capturedProgress, nextDirtyBytes(), applyTimeNs), pauseNs);
+            publishedProgress = publishedProgress.withRecovered(measuredNs(publishedProgress, dirtyBytes(), applyTimeNs), pauseNs);
         }
     }
 
@@ -90,9 +99,19 @@ final class ReplayEstimate {
         return mayBeCrashLoop;
     }
 
-    /** Returns the part of {@link #replayNs()} that is due to the log that was found at the start. */
-    long recoveredNs() {
-        return publishedProgress.recoveredNs;
+    /** Fills in the planner's measurements of the replay, and of the Applier's work. */
+    void measure(final Measurements input) {
+        final ApplierProgress since = publishedProgress;
+        final long logBytes = positions.appliedBytes.get();
+        // The Applier adds a pause to this total after the next, so a pause never counts as work.
+        final long applyTimeNs = counts.applyTimeNs.get();
+        final long pauseNs = counts.applyPauseNs.get();
+        input.recoveredNs = since.recoveredNs;
+        input.replayNs = replayNs(since, input.dirtyBytes, applyTimeNs);
+        input.pausedNs = input.replayNs - replayNs(since, input.dirtyBytes, applyTimeNs - (pauseNs - since.pauseNs));
+        input.workPositionNs = WriteLimit.workNs(logBytes, applyTimeNs - pauseNs);
+        input.workNs = Math.max(0, input.workPositionNs - since.workPositionNs());
+        input.nextWorkNs = Math.max(0, input.workPositionNs - capturedProgress.workPositionNs());
     }
 
     /** Returns true if the cache should be warmed. During a replay, that would otherwise delay the reads of the pages that the replay needs. */
@@ -123,7 +142,7 @@ final class ReplayEstimate {
 
     /** Returns the estimated replay time if the node restarted now. Any thread may call this. */
     long replayNs() {
-        return replayNs(publishedProgress, dirtyBytes());
+        return replayNs(publishedProgress, dirtyBytes(), counts.applyTimeNs.get());
     }
 
     /** Like {@link #logBytes()}, but as if the snapshot in progress were already published. The next method does the same for dirty bytes. */
@@ -137,7 +156,7 @@ final class ReplayEstimate {
 
     /** Records the log position at which the state was captured for a snapshot. */
     void onCaptured(final long index, final long logBytes) {
-        capturedProgress = progress(index, logBytes, counts.livePages.get());
+        capturedProgress = progress(index, logBytes, counts.capturedApplyTimeNs.get(), counts.livePages.get());
     }
 
     void onPublished() {
@@ -147,12 +166,14 @@ final class ReplayEstimate {
     /** Resets the estimate after the state has been restored from a snapshot. */
     void onRestored() {
         final SnapshotManifest manifest = storage.state().manifest();
-        publishedProgress = progress(positions.applied.get(), positions.appliedBytes.get(), manifest == null ? 0 : manifest.pages().livePages());
+        final long livePages = manifest == null ? 0 : manifest.pages().livePages();
+        publishedProgress = progress(positions.applied.get(), positions.appliedBytes.get(), counts.applyTimeNs.get(), livePages);
         capturedProgress = publishedProgress;
     }
 
-    private ApplierProgress progress(final long index, final long logBytes, final long livePages) {
-        return new ApplierProgress(index, logBytes, counts.applyTimeNs.get(), livePages, changedBytes(), 0);
+    private ApplierProgress progress(final long index, final long logBytes, final long applyTimeNs, final long livePages) {
+        return new ApplierProgress(
+            index, logBytes, applyTimeNs, counts.applyPauseNs.get(), counts.checkedBytes.get(), livePages, changedBytes(), 0);
     }
 
     private long changedBytes() {
@@ -163,18 +184,21 @@ final class ReplayEstimate {
         return storage.state().tables().arena().pageSize();
     }
 
-    private long replayNs(final ApplierProgress since, final long dirtyBytes) {
-        final long measuredNs = measuredNs(since, dirtyBytes);
+    private long replayNs(final ApplierProgress since, final long dirtyBytes, final long applyTimeNs) {
+        final long measuredNs = measuredNs(since, dirtyBytes, applyTimeNs);
         final long warmNs = Math.max(0, measuredNs - since.recoveredNs);
         return measuredNs + Math.min((long)(warmNs * NEW_JVM_DELAY_SHARE), NEW_JVM_DELAY_MAX_NS);
     }
 
     /** Estimates the time to replay from {@code since} at the speed seen in this process. Newly allocated pages need no read, and are excluded. */
-    private long measuredNs(final ApplierProgress since, final long dirtyBytes) {
+    private long measuredNs(final ApplierProgress since, final long dirtyBytes, final long applyTimeNs) {
         final long logBytes = Math.max(0, positions.appliedBytes.get() - since.logBytes);
         final long readPages = Math.max(0, dirtyBytes / pageSize() - Math.max(0, counts.livePages.get() - since.livePages));
         final boolean fitsCache = !storage.state().tables().arena().memory().exceedsCache();
-        final long readNs = Math.min(readPages * NS_PER_MISSED_PAGE, since.livePages * (fitsCache ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE));
-        return logBytes * NS_PER_LOG_BYTE + Math.max(readNs, counts.applyTimeNs.get() - since.applyTimeNs + readNs / 2);
+        // A transaction has just read the rows that it checks, so the measured time lacks their misses. They lie in adjacent pages.
+        final long checkedPages = (counts.checkedBytes.get() - since.checkedBytes) / pageSize();
+        final long wholeStateNs = since.livePages * (fitsCache ? NS_PER_WARMED_PAGE : NS_PER_MISSED_PAGE);
+        final long readNs = Math.min(readPages * NS_PER_MISSED_PAGE + checkedPages * NS_PER_WARMED_PAGE, wholeStateNs);
+        return WriteLimit.workNs(logBytes, Math.max(readNs, applyTimeNs - since.applyTimeNs + readNs / 2));
     }
 }

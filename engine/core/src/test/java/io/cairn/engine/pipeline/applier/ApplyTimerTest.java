@@ -6,6 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class ApplyTimerTest {
@@ -37,10 +38,10 @@ final class ApplyTimerTest {
     @Test
     void shouldWeighASampleByTheBatchesThatItStandsFor() {
         apply(1 + 2 * PipelineCounts.APPLY_SAMPLE, 1_000);
-        timer.beginBatch(200);
+        timer.beginBatch(200, false);
         nowNs += 1_200;
         timer.endBatch(200);
-        timer.add(1_500);
+        timer.addSince(nowNs - 1_500);
 
         assertEquals(1 + 2 * PipelineCounts.APPLY_SAMPLE, counts.applyTimes.count(0));
         assertEquals(1, counts.applyTimes.count(1));
@@ -77,6 +78,45 @@ final class ApplyTimerTest {
         assertEquals(nowNs, counts.applyTimeNs.get());
     }
 
+    @Test
+    void shouldCountEverySlowEntryWhenTheSamplesMissThemAll() {
+        for (int round = 0; round < 100; round++) {
+            apply(PipelineCounts.APPLY_SAMPLE - 2, PUT_NS);
+            timer.beginBatch(2, false);
+            entry(false, PUT_NS);
+            entry(true, PAUSE_NS);
+            timer.endBatch(2);
+            apply(1, PUT_NS);
+        }
+
+        assertEquals(nowNs, counts.applyTimeNs.get());
+    }
+
+    @Test
+    void shouldEndABatchWhenItsSlowEntriesHaveUsedUpItsTime() {
+        timer.beginBatch(256, false);
+
+        assertFalse(entry(true, ApplyTimer.BATCH_NS - 1));
+        assertTrue(entry(true, 1));
+    }
+
+    @Test
+    void shouldCountLongBatchesAsWorkOnlyWhenTheyFollowEachOtherClosely() {
+        final long secondNs = 1_000_000_000;
+        apply(3, secondNs);
+        nowNs += 10 * secondNs;
+        apply(1, secondNs);
+
+        assertEquals(2 * secondNs, counts.applyPauseNs.get());
+        assertEquals(2 * secondNs, timer.workNs(0));
+    }
+
+    private boolean entry(final boolean mayBeSlow, final long durationNs) {
+        timer.beginEntry(mayBeSlow);
+        nowNs += durationNs;
+        return timer.endEntry();
+    }
+
     private long readClock() {
         clockReads++;
         return nowNs;
@@ -86,8 +126,8 @@ final class ApplyTimerTest {
     private long apply(final int batches, final long durationNs) {
         final long beforeNs = counts.applyTimeNs.get();
         for (int i = 0; i < batches; i++) {
-            timer.beginBatch(1);
-            nowNs += durationNs;
+            timer.beginBatch(1, false);
+            entry(false, durationNs);
             timer.endBatch(1);
         }
         return counts.applyTimeNs.get() - beforeNs;
