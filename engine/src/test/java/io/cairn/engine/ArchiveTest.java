@@ -163,9 +163,9 @@ final class ArchiveTest {
         final String managed = bom.substring(bom.indexOf("<dependencies>"), bom.indexOf("</dependencies>"));
         final Set<String> named = ARTIFACT.matcher(managed).results().map(found -> found.group(1))
             .collect(Collectors.toCollection(TreeSet::new));
-        for (final String library : List.of("agrona", "aeron-client", "aeron-driver", "aeron-archive", "aeron-cluster", "jffi")) {
+        for (final String library : List.of("agrona", "aeron-client", "aeron-driver", "aeron-archive", "aeron-cluster", "lz4-java", "jffi")) {
             built.add(library);
-            final String version = element(library.replaceAll("aeron-.*", "aeron") + ".version");
+            final String version = element(library.replaceAll("-.*", "") + ".version");
             assertTrue(bom.replaceAll("\\s", "").contains(">" + library + "</artifactId><version>" + version + "<"), library + " " + version);
         }
         assertEquals(built, named);

@@ -25,15 +25,20 @@ public final class UnpackDirectory {
             return directory + " is not writable";
         }
         try {
-            final Path file = Files.createTempFile(directory, "cairn-", ".probe");
-            try {
-                // The permission has no effect on a file system that is mounted noexec.
-                return file.toFile().setExecutable(true) && !Files.isExecutable(file) ? directory + " is mounted noexec" : null;
-            } finally {
-                Files.delete(file);
-            }
+            return isNoExec(directory) ? directory + " is mounted noexec" : null;
         } catch (final IOException ex) {
             return "no file can be made in " + directory + " (" + ex.getMessage() + ")";
+        }
+    }
+
+    /** Returns true if no code can be run from the directory. Throws if no file can be made there. */
+    public static boolean isNoExec(final Path directory) throws IOException {
+        final Path file = Files.createTempFile(directory, "cairn-", ".probe");
+        try {
+            // The permission has no effect on a file system that is mounted noexec.
+            return file.toFile().setExecutable(true) && !Files.isExecutable(file);
+        } finally {
+            Files.delete(file);
         }
     }
 }

@@ -58,6 +58,7 @@ public final class PosixMemory {
         } catch (final RuntimeException | LinkageError failure) {
             return reportUnavailable(failure);
         } finally {
+            UnpackedLibraries.delete("jffi", System.getProperty(JFFI_DIRECTORY, System.getProperty("java.io.tmpdir")));
             if (isInterrupted) {
                 Thread.currentThread().interrupt();
             }
