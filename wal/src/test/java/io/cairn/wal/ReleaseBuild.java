@@ -9,11 +9,14 @@ import java.net.URI;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,13 +28,27 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * Builds the program {@code cairn} of an earlier release from the git history, and keeps it in the top {@code target/releases}. It runs the SBE
- * generator and javac directly, with the libraries of this build, which takes a fraction of Maven's time and needs no network. It is in this module
- * because the others share its test jar.
+ * generator and javac directly, which takes a fraction of Maven's time. Maven only resolves the release's own libraries, and downloads those that
+ * are missing. It is in this module because the others share its test jar.
  */
 public final class ReleaseBuild {
     private static final Path ROOT = Stream.iterate(Path.of("").toAbsolutePath(), Objects::nonNull, Path::getParent)
         .filter(dir -> Files.isDirectory(dir.resolve(".mvn"))).findFirst().orElseThrow();
     private static final List<String> MODULES = List.of("wal", "fsm", "snapshot", "engine/core", "engine/cli");
+    private static final Pattern DEPENDENCY = Pattern.compile("<dependency>.*?</dependency>", Pattern.DOTALL);
+    /** Cairn's own modules, and the libraries that an application or a test chooses. */
+    private static final Pattern NOT_BROUGHT = Pattern.compile("<groupId>io\\.cairn<|<optional>true<|<scope>(test|provided)<");
+    private static final String LIBRARIES_POM = """
+        <project>
+          <modelVersion>4.0.0</modelVersion>
+          %s
+          <artifactId>libraries</artifactId>
+          <dependencies>
+            %s
+            <dependency><groupId>uk.co.real-logic</groupId><artifactId>sbe-tool</artifactId><version>${sbe.version}</version></dependency>
+          </dependencies>
+        </project>
+        """;
     private static final long TIMEOUT_S = 240;
 
     private ReleaseBuild() {
@@ -41,21 +58,28 @@ public final class ReleaseBuild {
     public static String classPath(final String commit) throws IOException, InterruptedException {
         final Path releases = Files.createDirectories(ROOT.resolve("target/releases"));
         final Path classes = releases.resolve(commit);
-        if (!Files.isDirectory(classes)) {
-            final Path work = Files.createTempDirectory(releases, "build");
-            try {
-                // Renamed when complete, so that an interrupted build is never used.
-                Files.move(build(commit, work), classes);
-            } catch (final FileSystemException ex) {
-                // A test in another JVM may have built it meanwhile.
-                if (!Files.isDirectory(classes)) {
-                    throw ex;
-                }
-            } finally {
-                IoUtil.delete(work.toFile(), true);
+        final Path work = Files.createTempDirectory(releases, "build");
+        try {
+            final String libraries = withLibrariesOfTests(libraries(commit, work));
+            if (!Files.isDirectory(classes)) {
+                publish(build(commit, libraries, work), classes);
+            }
+            return classes + File.pathSeparator + libraries;
+        } finally {
+            IoUtil.delete(work.toFile(), true);
+        }
+    }
+
+    /** Renames a complete build, so that an interrupted one is never used. */
+    private static void publish(final Path built, final Path classes) throws IOException {
+        try {
+            Files.move(built, classes);
+        } catch (final FileSystemException ex) {
+            // A test in another JVM may have built it meanwhile.
+            if (!Files.isDirectory(classes)) {
+                throw ex;
             }
         }
-        return classes + File.pathSeparator + libraries();
     }
 
     /** Writes these files and directories of a commit into {@code work}. Skips the calling test if git or the commit is missing. */
@@ -66,15 +90,15 @@ public final class ReleaseBuild {
         run(work, List.of("tar", "-xf", archive.toString()), List.of());
     }
 
-    private static Path build(final String commit, final Path work) throws IOException, InterruptedException {
+    private static Path build(final String commit, final String libraries, final Path work) throws IOException, InterruptedException {
         extract(commit, work, MODULES.stream().map(module -> module + "/src/main").toList());
         run(work, List.of(jdkTool("java"), "-XX:TieredStopAtLevel=1", "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED",
-            "-cp", sbeTool() + File.pathSeparator + libraries(), "-Dsbe.output.dir=generated", "-Dsbe.validation.stop.on.error=true",
+            "-cp", libraries, "-Dsbe.output.dir=generated", "-Dsbe.validation.stop.on.error=true",
             "uk.co.real_logic.sbe.SbeTool"), files(work, ".+/codec/[^/]+\\.xml"));
         // Micrometer is an optional library, which the program does not have.
         Files.write(work.resolve("sources.txt"), files(work, "(?!.+/micrometer/).+\\.java"));
         run(work, List.of(jdkTool("javac"), "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "--release", "17", "-encoding", "UTF-8",
-            "-proc:none", "-nowarn", "-XDstringConcat=inline", "-cp", libraries(), "-d", "classes"), List.of("@sources.txt"));
+            "-proc:none", "-nowarn", "-XDstringConcat=inline", "-cp", libraries, "-d", "classes"), List.of("@sources.txt"));
         final Path classes = work.resolve("classes");
         for (final String resource : files(work, ".+/src/main/resources/.+")) {
             final Path copy = classes.resolve(resource.replaceFirst(".+/src/main/resources/", ""));
@@ -99,19 +123,46 @@ public final class ReleaseBuild {
         return Path.of(URI.create(jar.substring(0, jar.lastIndexOf("/org/agrona/agrona/"))));
     }
 
-    /** The generator that this build has used. */
-    private static Path sbeTool() throws IOException {
-        final Matcher version = Pattern.compile("<sbe\\.version>([^<]+)<").matcher(Files.readString(ROOT.resolve("pom.xml")));
-        assertTrue(version.find(), "the root pom has no sbe.version");
-        return repository().resolve("uk/co/real-logic/sbe-tool/" + version.group(1) + "/sbe-tool-" + version.group(1) + ".jar");
+    /** Returns the jars that the release's poms name, with its SBE generator. The list is kept beside the release's classes. */
+    private static List<Path> libraries(final String commit, final Path work) throws IOException, InterruptedException {
+        final Path list = work.resolveSibling(commit + ".libraries");
+        if (!Files.exists(list) || !jars(Files.readString(list)).stream().allMatch(Files::exists)) {
+            Files.move(resolveLibraries(commit, work), list, StandardCopyOption.ATOMIC_MOVE);
+        }
+        return jars(Files.readString(list));
     }
 
-    /** The class path of the tests without Cairn. */
-    private static String libraries() {
+    /** Maven cannot resolve the release's modules without building them, so it is given one more module, which has only their libraries. */
+    private static Path resolveLibraries(final String commit, final Path work) throws IOException, InterruptedException {
+        final List<String> poms = MODULES.stream().map(module -> module + "/pom.xml").toList();
+        extract(commit, work, Stream.concat(Stream.of("pom.xml"), poms.stream()).toList());
+        final Set<String> dependencies = new LinkedHashSet<>();
+        for (final String pom : poms) {
+            final String withoutPlugins = Files.readString(work.resolve(pom)).split("<build>")[0];
+            DEPENDENCY.matcher(withoutPlugins).results().map(MatchResult::group).filter(NOT_BROUGHT.asPredicate().negate())
+                .forEach(dependencies::add);
+        }
+        final String parent = Files.readString(work.resolve("wal/pom.xml")).replaceFirst("(?s).*(<parent>.*</parent>).*", "$1");
+        final Path module = Files.createDirectory(work.resolve("libraries"));
+        Files.writeString(module.resolve("pom.xml"), LIBRARIES_POM.formatted(parent, String.join("\n", dependencies)));
+        run(module, List.of("mvn", "-B", "-q", "-Dmaven.repo.local=" + repository(), "-DincludeScope=runtime", "-Dmdep.outputFile=jars"),
+            List.of("dependency:build-classpath"));
+        return module.resolve("jars");
+    }
+
+    /** Returns a class path of these jars, and of the other libraries of the tests, such as JUnit and RocksDB. */
+    private static String withLibrariesOfTests(final List<Path> released) {
         final Path repository = repository();
-        return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator)).map(Path::of)
+        // A jar's directory is that of its version, and the one above is that of its artifact.
+        final Set<Path> artifacts = released.stream().map(jar -> jar.getParent().getParent()).collect(Collectors.toSet());
+        final Stream<Path> others = jars(System.getProperty("java.class.path")).stream()
             .filter(entry -> entry.startsWith(repository) && !entry.startsWith(repository.resolve("io/cairn")))
-            .map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+            .filter(jar -> !artifacts.contains(jar.getParent().getParent()));
+        return Stream.concat(released.stream(), others).map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+    }
+
+    private static List<Path> jars(final String classPath) {
+        return Stream.of(classPath.strip().split(File.pathSeparator)).map(Path::of).toList();
     }
 
     private static String jdkTool(final String name) {
