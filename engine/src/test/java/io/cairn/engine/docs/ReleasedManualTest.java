@@ -42,9 +42,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Tag("full")
 @Timeout(600)
 final class ReleasedManualTest {
-    /** Release 0.6.0, with which the promise of docs/api.md begins. */
-    private static final String RELEASE = "d600e94e";
-    private static final String VERSION = "0.6.0";
+    /** The release whose manual docs/api.md promises. */
+    private static final String RELEASE = "ece8f94f";
+    private static final String VERSION = "0.7.0";
     private static final String TESTKIT = "engine/testkit/src/main/java";
     private static final String CORE = "engine/core/src/main/java";
     private static final String TODAY = System.getProperty("java.class.path");
@@ -134,7 +134,7 @@ final class ReleasedManualTest {
         assertTrue(profiles.containsAll(List.of("balanced", "small")), profiles::toString);
         for (final String profile : profiles) {
             final String shown = releasedCairn("profile", "show", profile);
-            assertTrue(shown.contains("\nstate.storage="), shown);
+            assertTrue(shown.contains("\ndurability="), shown);
             final Path file = Files.writeString(dir.resolve(profile + ".properties"), shown);
             try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir.resolve(profile)).configurationFile(file))) {
                 cairn.put(new byte[] {1}, new byte[] {2});
@@ -143,9 +143,18 @@ final class ReleasedManualTest {
         }
     }
 
-    /** The release's deprecated and hidden names are not promised, and these are gone. */
+    /** The program is compiled against an invented release, whose names are gone. */
     @Test
     void shouldNoticeWhatNoLongerLinks() throws Exception {
+        final Path invented = Files.createDirectory(dir.resolve("invented"));
+        Files.writeString(invented.resolve("PolledWriteBack.java"), "package io.cairn.wal.io; public class PolledWriteBack { }");
+        Files.writeString(invented.resolve("WalContext.java"), """
+            package io.cairn.wal;
+            public class WalContext {
+                public native WalContext pollingWrites(boolean value);
+                public native boolean isPollingWrites();
+            }
+            """);
         Files.writeString(Files.createDirectory(dir.resolve("sources")).resolve("Old.java"), """
             class Old {
                 Object call = new io.cairn.wal.WalContext().pollingWrites(true);
@@ -153,7 +162,7 @@ final class ReleasedManualTest {
                 Object type = io.cairn.wal.io.PolledWriteBack.class;
             }
             """);
-        final Path classes = compile(dir.resolve("sources"), dir.resolve("classes"), "-cp", releasedClassPath);
+        final Path classes = compile(dir.resolve("sources"), dir.resolve("classes"), "-cp", compile(invented, invented).toString());
         try (URLClassLoader loader = loader(classes)) {
             assertLinesMatch(List.of(".*isPollingWrites.*NoSuchMethod.*", ".*pollingWrites.*NoSuchMethod.*", ".*PolledWriteBack.*ClassNotFound.*"),
                 Linkage.errors(classes, loader));

@@ -6,11 +6,8 @@ import io.cairn.engine.ChangeStream;
 import io.cairn.engine.KeyValueChanges;
 import io.cairn.engine.admin.AdminReply;
 import io.cairn.engine.admin.AdminRequest;
-import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyRange;
-import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
-import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.SharedSecret;
 import io.cairn.engine.client.WriteBatch;
@@ -19,7 +16,6 @@ import io.cairn.engine.net.tls.TestCa;
 import io.cairn.engine.net.tls.TlsSettings;
 import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.pipeline.report.TransferCounts;
-import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.command.RowDigest;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.ReleaseBuild;
@@ -55,7 +51,6 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
@@ -65,14 +60,14 @@ import static org.junit.jupiter.api.Assertions.fail;
  */
 @Timeout(600)
 final class RollingUpgradeTest {
-    static final String PREVIOUS_RELEASE = "d600e94e";
+    static final String PREVIOUS_RELEASE = "ece8f94f";
 
+    private static final int PREVIOUS_LEVEL = FeatureLevel.CHECKED_WRITES;
     private static final int MEMBERS = 3;
     /** This member sends logical increments. The others send their files, which the receiver must be able to read. */
     private static final int SENDER_OF_INCREMENTS = 1;
     private static final int FIRST_WRITES = 400;
     private static final int WRITES_PER_STEP = 20;
-    private static final int UNWRITTEN_ROW = 8_000_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(120);
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -94,7 +89,6 @@ final class RollingUpgradeTest {
     private final List<String> seenByReleased = Collections.synchronizedList(new ArrayList<>());
     private volatile boolean isWatching = true;
     private volatile boolean isWriting = true;
-    private volatile boolean hasDigests;
     private volatile int acknowledged;
     private volatile int acknowledgedToReleased;
 
@@ -153,7 +147,6 @@ final class RollingUpgradeTest {
         watchers.addAll(List.of(inThread(this::watch), inThread(this::watchAsReleased)));
         await("the first writes", () -> acknowledged >= FIRST_WRITES);
         checkQueries();
-        checkDigests(ApplyStatus.MALFORMED, ApplyStatus.MALFORMED);
 
         assertTrue(restartBehindTheLog(2, current, 0).snapshotsInstalled() > 0, "files from the old program to the new one");
         assertTrue(restartBehindTheLog(1, released, 2).snapshotsInstalled() > 0, "files from the new program to the old one");
@@ -161,12 +154,12 @@ final class RollingUpgradeTest {
             () -> "an increment from the old program" + logs());
         for (int id = 0; id < MEMBERS; id++) {
             snapshot(id);
-            assertTrue(status(id).configuration().featureLevel() <= FeatureLevel.ADMITTED_TIMERS, "a level that member 1 does not know");
+            assertEquals(PREVIOUS_LEVEL, status(id).configuration().featureLevel(), "the highest level that member 1 knows");
         }
         cli(asClient("cluster", "digest"));
 
         lead(0);
-        checkDigests(ApplyStatus.OK, ReplyStatus.UNSUPPORTED);
+        checkQueries();
         terminate(1);
         start(1, current);
         assertNotNull(processes[1].readLine(), processes[1].errors());
@@ -175,12 +168,10 @@ final class RollingUpgradeTest {
             await("the feature level of member " + id, () -> status(member).configuration().featureLevel() == FeatureLevel.CURRENT);
             snapshot(id);
         }
-        hasDigests = true;
         awaitWrites();
         checkResult();
     }
 
-    /** The client has no other way to ask these of a member of the previous release. */
     private void checkQueries() {
         try (KeyValueStore store = client.keyValueStore()) {
             assertTrue(store.count() > FIRST_WRITES);
@@ -191,19 +182,6 @@ final class RollingUpgradeTest {
                 IntStream.range(0, FIRST_WRITES).forEach(i -> assertArrayEquals(value(i), rows.next().value()));
                 IntStream.range(0, FIRST_WRITES).parallel().forEach(i -> assertArrayEquals(value(i), pinned.get(key(i))));
             }
-        }
-    }
-
-    /** The watchers would report the put if it took effect, and a member of the previous release would answer BAD_COMMAND if it were logged. */
-    private void checkDigests(final int queryStatus, final int commandStatus) {
-        try (KeyValueStore store = client.keyValueStore(); AsyncKeyValue queries = client.newClient()) {
-            final WriteBatch query = checkedByDigests(UNWRITTEN_ROW);
-            await("room for a query", () -> queries.query(query.buffer(), 0, query.lengthBytes()) >= 0);
-            final List<Integer> statuses = new ArrayList<>();
-            await("its answer", () -> queries.poll((id, status, index, body, offset, length) -> statuses.add(status), 1) > 0);
-            assertEquals(List.of(queryStatus), statuses);
-            final WriteBatch batch = checkedByDigests(UNWRITTEN_ROW).put(bytes("refused"), value(0));
-            assertEquals(commandStatus, assertThrows(KeyValueException.class, () -> store.write(batch)).status());
         }
     }
 
@@ -274,20 +252,29 @@ final class RollingUpgradeTest {
         return Base64.getEncoder().encode(noise);
     }
 
-    /** The counter shows a write that was applied twice. */
+    /** Plain puts, checked batches and transactions that count take turns. The counter shows a write that was applied twice. */
     private void write() {
         try (KeyValueStore store = client.keyValueStore()) {
             for (int i = 0; isWriting; i++) {
-                if (hasDigests) {
-                    assertTrue(store.write(checkedByDigests(i).put(key(i), value(i))).isApplied());
-                } else {
-                    store.put(key(i), value(i));
+                switch (i % 3) {
+                    case 0 -> store.put(key(i), value(i));
+                    case 1 -> assertTrue(store.write(checkedByDigests(i).put(key(i), value(i))).isApplied());
+                    default -> assertEquals(i, countAndPut(store, i));
                 }
                 assertEquals(i + 1, store.increment(bytes("count"), 1));
                 acknowledged = i + 1;
                 LockSupport.parkNanos(PAUSE_NS);
             }
         }
+    }
+
+    /** Returns the number of the rows that were written before row {@code i}. */
+    private static long countAndPut(final KeyValueStore store, final int i) {
+        return store.transaction(tx -> {
+            final long count = tx.count(KeyRange.prefix(bytes("order/")));
+            tx.put(key(i), value(i));
+            return count;
+        });
     }
 
     private void writeAsReleased() {
@@ -315,7 +302,7 @@ final class RollingUpgradeTest {
         }
     }
 
-    /** A line has the index, the kind, the table and the key. */
+    /** A line has the position, the kind, the table and the key. */
     private void watchAsReleased() {
         try {
             for (String line = releasedWatcher.readLine(); line != null; line = releasedWatcher.readLine()) {
