@@ -3,6 +3,7 @@ package io.cairn.engine.machine;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.wal.io.disk.FileTrees;
+import io.cairn.wal.io.system.UnpackedLibraries;
 import io.cairn.wal.lock.LockFile;
 import io.cairn.wal.platform.PrivateFiles;
 import org.agrona.CloseHelper;
@@ -46,7 +47,11 @@ final class RocksDbStore implements AutoCloseable {
     private static final String TABLE_SUFFIX = ".sst";
 
     static {
-        RocksDB.loadLibrary();
+        try {
+            RocksDB.loadLibrary();
+        } finally {
+            UnpackedLibraries.delete("librocksdbjni", System.getProperty("java.io.tmpdir"));
+        }
     }
 
     private final Path dir;

@@ -29,9 +29,15 @@ final class UnpackedLibrariesTest {
         private Program() {
         }
 
-        public static void main(final String[] arguments) {
+        public static void main(final String[] arguments) throws ClassNotFoundException {
             System.out.print(PosixMemory.POSIX == null ? "" : "jffi ");
             System.out.print(Lz4.COMPRESSOR.toString().contains("JNI") ? "lz4 " : "");
+            try {
+                Class.forName("io.cairn.engine.machine.RocksDbStore");
+                System.out.print("rocksdb");
+            } catch (final UnsatisfiedLinkError ex) {
+                System.err.println(ex);
+            }
             System.out.flush();
             Runtime.getRuntime().halt(0);
         }
@@ -42,7 +48,7 @@ final class UnpackedLibrariesTest {
     void shouldLeaveNoFileOfALibraryThatHasLoaded() throws IOException, InterruptedException {
         final Path temporary = Files.createDirectory(dir.resolve("shared tmp"));
 
-        assertEquals("jffi lz4", run(Files.createSymbolicLink(dir.resolve("link"), temporary)));
+        assertEquals("jffi lz4 rocksdb", run(Files.createSymbolicLink(dir.resolve("link"), temporary)));
         assertEquals(List.of(), List.of(temporary.toFile().list()));
     }
 
