@@ -129,7 +129,7 @@ public final class KeyValueStateMachine implements StateMachine {
     }
 
     /**
-     * Sets what the applying thread runs between the rows of a batch or a count. It may call only this machine's admission methods.
+     * Sets what the applying thread runs between the rows of a batch or a range. It may call only this machine's admission methods.
      *
      * @hidden
      */
@@ -361,10 +361,10 @@ public final class KeyValueStateMachine implements StateMachine {
 
     private void bindToTables() {
         tables = new UserTables(context.tables());
-        expiries = new ExpiryIndex(context.tables());
+        expiries = new ExpiryIndex(context.tables(), reader.batch()::onProgress);
         leases = new LeaseTable(context.tables(), tables, expiries);
         notes = new IndexNotes(tables);
-        operations = new KeyValueOperations(context.tables().arena(), tables, expiries);
+        operations = new KeyValueOperations(context.tables().arena(), tables, expiries, reader.batch()::onProgress);
         lookups = new LookupBatch(context.tables().arena());
         batches = new BatchOperations(tables, operations, leases, lookups, context.tables().arena().memory(), reader.batch()::onProgress);
         queries = new KeyValueQueries(tables, context.tables().arena());

@@ -33,8 +33,8 @@ final class ExpiredKeys {
      * An expiry id is unique only among the rows of one time, so a stale row can have the id of its key's current one. A range delete then counts
      * that key twice. Its reply is a part of the session's state, which every replay of the entry must reproduce.
      */
-    static ExpiredKeys forRangeDeletes(final BTreeCursor index) {
-        return new ExpiredKeys(index, false, () -> { });
+    static ExpiredKeys forRangeDeletes(final BTreeCursor index, final Runnable onProgress) {
+        return new ExpiredKeys(index, false, onProgress);
     }
 
     /** Returns their number in a range, or -1 if more than {@code dueMax} rows of all tables are due. An empty bound leaves that end open. */

@@ -49,12 +49,13 @@ public final class ExpiryIndex {
     private long addedMs = -1;
     private long addedId;
 
-    public ExpiryIndex(final Tables tables) {
+    /** @param onProgress runs for each due row that a range delete reads. */
+    public ExpiryIndex(final Tables tables, final Runnable onProgress) {
         final BTree existing = tables.table(UserTables.EXPIRIES_TABLE_NAME);
         rows = existing == null ? tables.create(UserTables.EXPIRIES_TABLE_NAME) : existing;
         cursor = rows.cursor();
         sweep = new ExpirySweep(rows);
-        expired = ExpiredKeys.forRangeDeletes(cursor);
+        expired = ExpiredKeys.forRangeDeletes(cursor, onProgress);
         nextMs = firstMs();
     }
 

@@ -26,6 +26,7 @@ public final class KeyValueOperations {
     private final PageArena arena;
     private final UserTables tables;
     private final ExpiryIndex expiries;
+    private final Runnable onProgress;
     private final ValueView view = new ValueView();
     private final Bytes stopKey = new Bytes();
     private final UnsafeBuffer stopKeyBytes = new UnsafeBuffer(new byte[Limits.KEY_BYTES_MAX]);
@@ -34,7 +35,9 @@ public final class KeyValueOperations {
     private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[SCRATCH_BYTES_MIN]);
     private boolean removeHasMore;
 
-    public KeyValueOperations(final PageArena arena, final UserTables tables, final ExpiryIndex expiries) {
+    /** @param onProgress runs for each key that a range delete reads. */
+    public KeyValueOperations(final PageArena arena, final UserTables tables, final ExpiryIndex expiries, final Runnable onProgress) {
+        this.onProgress = onProgress;
         this.arena = arena;
         this.tables = tables;
         this.expiries = expiries;
@@ -132,6 +135,7 @@ public final class KeyValueOperations {
         removeHasMore = false;
         boolean isOn = seek(cursor, from);
         while (isOn && !removeHasMore && isBeforeEnd(cursor.key(), to)) {
+            onProgress.run();
             final boolean isSearching = forgotten < ReplayRules.EXPIRIES_PER_RANGE_MAX && visited < searchedMax;
             if (!isSearching && !isCounted && visited >= ReplayRules.KEYS_SEARCHED_FOR_EXPIRIES) {
                 // The rest of the scan would only count expired keys, so try to get that count from the expiry index instead.

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.function.IntFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
@@ -114,6 +115,21 @@ final class SlowEntryElectionTest {
         largest.delete(key(-1));
 
         applySlowly(Limits.CLUSTER_BATCH_DIGESTED_BYTES_MAX / 4_096, client -> client.write(largest));
+    }
+
+    /** Such a delete reads the due rows of the expiry index, and with a limit also every key, to count those that have not expired. */
+    @Test
+    void shouldKeepTheLeaderThroughARangeDeleteOfExpiredKeys() {
+        launch(false);
+        send(2, part -> {
+            final WriteBatch load = new WriteBatch();
+            IntStream.range(0, ROWS / 2).forEach(i -> load.put(0, key(part * ROWS / 2 + i), OPEN, Duration.ofMinutes(1)));
+            return client -> client.write(load);
+        });
+        cluster.awaitEqualStates();
+        cluster.advance(Duration.ofMinutes(2).toMillis());
+
+        applySlowly(2 * ROWS, client -> client.deleteRange(0, new Bytes(), new Bytes(), 1));
     }
 
     /** Each of these entries removes at most {@link Limits#EXPIRIES_PER_ENTRY_MAX} rows, or detaches whole subtrees. Ticks do the rest. */
