@@ -152,7 +152,7 @@ public final class ConfigKeys {
     /** The time with almost no writes after which the node takes a snapshot and frees disk space. */
     public static final ConfigKey SNAPSHOT_TRIGGER_IDLE = register(
         ConfigKey.duration("snapshot.trigger.idle", "10s").between("10ms", "1000000s").zeroIsOff()
-            .auto().doc("After this long with almost no writes the node takes a snapshot (if 4m of log or pages are new), and frees the disk that "
+            .auto().doc("After this long with almost no writes the node takes a snapshot (unless there is little to replay), and frees the disk that "
                 + "old log and deleted data take. auto is 10s, or off if snapshot.trigger.ratio is 0.")
             .cost("Shorter does background I/O in brief pauses of the load."));
 

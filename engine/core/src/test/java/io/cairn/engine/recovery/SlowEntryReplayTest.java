@@ -4,6 +4,7 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
+import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.ReplyStatus;
@@ -148,6 +149,36 @@ final class SlowEntryReplayTest {
         assertEquals(1, snapshots.tailSet(0L, false).size());
         assertEquals(0, stalledNs());
         assertEquals(Integer.MAX_VALUE, EngineInternals.positions(rig.members[0]).backlogMax.get());
+    }
+
+    /** The first window is logged before anybody knows what its commands cost. */
+    @Test
+    void shouldKeepTheUnappliedLogShortAndServeOthersWhenAClientPipelinesSlowCommands() {
+        launch(1, Kind.CUSTOM_COMMAND);
+        final StorageEngine node = rig.members[0];
+        final UnsafeBuffer command = new UnsafeBuffer(new byte[8]);
+        final long[] backlogMax = {0};
+        isSlow = true;
+        try (AsyncKeyValue client = node.newClient()) {
+            rig.check = () -> {
+                client.poll((id, status, index, body, offset, length) -> assertEquals(ReplyStatus.OK, status), 256);
+                while (client.inFlight() < 100) {
+                    assertTrue(client.command(command, 0, command.capacity()) >= 0);
+                }
+                backlogMax[0] = slowIndexes.size() < 150 ? 0 : Math.max(backlogMax[0], node.appendedIndex() - node.appliedIndex());
+            };
+            rig.driveUntil("commands are applied", () -> slowIndexes.size() >= 200);
+            final int before = slowIndexes.size();
+            rig.load(1);
+            rig.check = () -> { };
+
+            assertTrue(slowIndexes.size() - before < 20, "another client waited for " + (slowIndexes.size() - before) + " commands");
+        }
+        assertTrue(backlogMax[0] <= SLOW_ENTRIES_MAX / 5, backlogMax[0] + " unapplied entries");
+
+        isSlow = false;
+        rig.overwrite(300, 10);
+        assertTrue(EngineInternals.positions(node).backlogMax.get() >= 100, "quick commands raise the limit again");
     }
 
     /** The work is less than what starts a snapshot while the store is open. */

@@ -12,7 +12,7 @@ import org.agrona.concurrent.ringbuffer.RecordDescriptor;
 import org.agrona.concurrent.ringbuffer.RingBuffer;
 
 /**
- * Reads the ingress ring past the requests of clients that wait for the {@link CommitWindow}, keeping each client's order. Owner: the Sequencer.
+ * Reads the ingress ring past the requests of clients that wait for their turn, keeping each client's order. Owner: the Sequencer.
  *
  * <p>Nothing is copied. A waiting request stays in the ring, linked to its client's next one. A request that is taken becomes padding, which every
  * reader of the ring skips. Producers never touch a committed record, so neither change races with them.

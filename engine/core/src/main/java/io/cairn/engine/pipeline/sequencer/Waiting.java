@@ -80,12 +80,12 @@ final class Waiting {
         return !timeLimit.isReached();
     }
 
-    /** Records whether a client waits for the {@link CommitWindow}. That is asked before its command is read, so the client identifies the wait. */
-    void onTurn(final int clientId, final boolean mustWait) {
+    /** Records whether a client waits for its turn. That is asked before its command is read, so the client identifies the wait. */
+    void onTurn(final int clientId, final Verdict turn) {
         // The id of an entry has its length in the lower half, so never this bit.
         final long id = (long)clientId << Integer.SIZE | 1L << Integer.SIZE - 1;
-        if (mustWait) {
-            record(id, Verdict.AWAIT_TURN);
+        if (turn != Verdict.FITS) {
+            record(id, turn);
         } else {
             end(id);
         }
