@@ -42,7 +42,6 @@ import org.agrona.concurrent.SystemNanoClock;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -52,7 +51,7 @@ import java.util.regex.Pattern;
  * @param addresses null unless the transport is Aeron.
  */
 record ClusterNetwork(
-    AeronNetwork network, DriverDirectory driverDirectory, HostAddresses addresses, List<ProofMarkerWrite> markerWrites, MemberTls tls,
+    AeronNetwork network, DriverDirectory driverDirectory, HostAddresses addresses, ProofMarkerWrite markerWrite, MemberTls tls,
     MemberSettings member) implements AutoCloseable {
     /** Appending and applying a byte of log costs a member about this many times as much as installing a byte of snapshot. */
     private static final long CATCH_UP_SHARE = 4;
@@ -61,7 +60,7 @@ record ClusterNetwork(
     /** Returns the settings of a single node, which runs as a one-member cluster without a network. */
     static ClusterNetwork singleNode() {
         return new ClusterNetwork(
-            null, null, null, List.of(), MemberTls.disabled(),
+            null, null, null, null, MemberTls.disabled(),
             new MemberSettings(0, ClusterConfiguration.of(Membership.of(0)), null, 0, new RaftSettings(), null, null, null,
                 FeatureLevel.BASE));
     }
@@ -88,7 +87,7 @@ record ClusterNetwork(
             .seed(cluster.electionSeed());
         if (cluster.transports() != null) {
             return new ClusterNetwork(
-                null, null, null, List.of(), MemberTls.disabled(),
+                null, null, null, null, MemberTls.disabled(),
                 newMember(cluster, storage, settings, cluster.transports().apply(storage.log().clusterId()), null));
         }
         final HostAddresses addresses = new HostAddresses(cluster.hostLookup(), SystemNanoClock.INSTANCE);
@@ -100,20 +99,18 @@ record ClusterNetwork(
         final DriverMode mode = cluster.isSharedMemory() ? DriverMode.EXTERNAL : ThreadChoice.of(configuration, true, true).driver();
         final Authenticator authenticator = MemberSecrets.authenticator(cluster, configuration);
         final boolean isNew = belongsToNoCluster(storage, id) || ClusterRecovery.isRecoveryLastEntry(storage, id);
-        final ProofMarkerWrite tlsWrite = new ProofMarkerWrite(storage.memberTlsMarker(), errorHandler);
-        final MemberTls tls = MemberCertificates.open(cluster, configuration, storage, isNew, tlsWrite, events);
-        final boolean areClientsChecked = tls.isRequired() || authenticator != null;
-        if (!tls.isRequiredOfMembers() || !areClientsChecked) {
+        final MemberTls tls = MemberCertificates.open(cluster, configuration, storage, isNew, events);
+        if (!tls.isRequired()) {
             requireProtection(cluster, configuration);
         } else if (authenticator instanceof SharedSecret) {
             // Every version that supports TLS also supports MACs, so it is safe to keep requiring MACs if TLS is turned off later.
             storage.macMarker().require();
         }
         final ProofMarkerWrite macWrite = new ProofMarkerWrite(storage.macMarker(), errorHandler);
-        final PeerAuthenticator guard = tls.isRequiredOfMembers() ? null : MemberSecrets.peerAuthenticator(
+        final PeerAuthenticator guard = tls.isRequired() ? null : MemberSecrets.peerAuthenticator(
             cluster, authenticator, configuration, storage, isNew, macWrite);
         final AdmissionControl gate = tls.isRequired() ? AdmissionControl.ofTlsMember(authenticator) : AdmissionControl.ofMember(
-            authenticator, tls.isRequiredOfMembers() || guard != null && guard.isRequired());
+            authenticator, guard != null && guard.isRequired());
         final DriverDirectory own = cluster.aeronDirectory() == null && mode != DriverMode.EXTERNAL ? DriverDirectory.ofMember(dataDirectory) : null;
         final Path given = cluster.aeronDirectory() == null ? DriverDirectory.of(dataDirectory) : cluster.aeronDirectory();
         final IdleKind idle = configuration.choice(ConfigKeys.IDLE_DRIVER, IdleKind.class);
@@ -134,7 +131,7 @@ record ClusterNetwork(
             if (tls.service() != null) {
                 tls.service().start();
             }
-            return new ClusterNetwork(network, own, addresses, List.of(macWrite, tlsWrite), tls, member);
+            return new ClusterNetwork(network, own, addresses, macWrite, tls, member);
         } catch (final RegistrationException ex) {
             CloseHelper.quietCloseAll(network, own);
             throw new EngineException(
@@ -332,7 +329,7 @@ record ClusterNetwork(
         if (addresses != null) {
             addresses.close();
         }
-        CloseHelper.closeAll(markerWrites);
+        CloseHelper.close(markerWrite);
         CloseHelper.closeAll(tls, network, driverDirectory);
     }
 }

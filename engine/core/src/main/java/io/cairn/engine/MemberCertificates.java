@@ -16,17 +16,14 @@ import org.agrona.concurrent.SystemNanoClock;
 /**
  * Resolves {@code tls.mode} when a member starts.
  *
- * <p>{@code auto} depends on the data directory. If it always meant {@code require}, the first member of a running cluster to get certificates would
- * isolate itself. If it always meant {@code accept}, new clusters would allow clear text. So a marker in the directory records that TLS is required.
- * It is written when the directory is created with certificates, or started with {@code require}. A marked directory refuses to start without
- * certificates, so a forgotten flag cannot expose its data. An explicit {@code accept} or {@code off} removes the markers.
+ * <p>Under {@code auto}, a member with a certificate never accepts clear text. If it simply required TLS, the first member of a running cluster to
+ * get a certificate would cut off its peers and clients. So it requires TLS if its directory is new, or has a marker from an earlier start that
+ * required it. Otherwise it refuses to start until the operator chooses a mode.
  *
- * <p>The member of an unmarked directory accepts clear text. Once it exchanges TLS with all other members, it requires that of members, and a second
- * marker records this. It cannot do the same for clients, because it does not know all of them: those need {@code require}.
+ * <p>A marked directory refuses to start without certificates, so a forgotten flag cannot expose its data. An explicit {@code accept} or {@code off}
+ * removes the markers.
  */
 final class MemberCertificates {
-    private static final String REMEDY = "when all clients have certificates, start each member once with tls.mode=require";
-
     private MemberCertificates() {
     }
 
@@ -61,7 +58,6 @@ final class MemberCertificates {
         final EffectiveConfiguration configuration,
         final NodeStorage storage,
         final boolean isNew,
-        final ProofMarkerWrite membersMarkerWrite,
         final SecurityEvents events) {
         final boolean isAuto = configuredMode(configuration) == TlsMode.AUTO;
         final TlsMode mode = isAuto ? resolve(cluster, storage, isNew) : configuredMode(configuration);
@@ -74,20 +70,17 @@ final class MemberCertificates {
         } else if (!isAuto) {
             storage.tlsMarker().clear();
             storage.memberTlsMarker().clear();
-        } else if (mode == TlsMode.ACCEPT && storage.memberTlsMarker().isRequired()) {
-            tls.requireOfMembers();
-            events.log(true, "clear text is accepted from clients, because this directory was used without TLS: " + REMEDY);
-        } else if (mode == TlsMode.ACCEPT) {
-            tls.requireOfMembersLater(membersMarkerWrite::start);
-            events.log(true, "clear text is accepted from clients, and from members until all have certificates, because this directory was used " +
-                "without TLS: " + REMEDY);
         }
         return tls;
     }
 
     private static TlsMode resolve(final ClusterContext cluster, final NodeStorage storage, final boolean isNew) {
         if (cluster.tlsSettings() != null) {
-            return isNew || storage.tlsMarker().isRequired() ? TlsMode.REQUIRE : TlsMode.ACCEPT;
+            if (!isNew && !storage.tlsMarker().isRequired()) {
+                throw new EngineException("member " + cluster.memberId() + " has a certificate, but did not require TLS of its clients at its " +
+                    "last start: set tls.mode=require if all members and clients have certificates, and tls.mode=accept until they do");
+            }
+            return TlsMode.REQUIRE;
         }
         if (storage.tlsMarker().isRequired() || storage.memberTlsMarker().isRequired()) {
             throw new EngineException("member " + cluster.memberId() + " required TLS at its last start, and has no certificate now: pass " +

@@ -5,7 +5,7 @@ import io.cairn.threads.Threads;
 import org.agrona.ErrorHandler;
 
 /**
- * Records that a running member has begun to require MACs or TLS, on a thread of its own, because the Sequencer must not wait for an fsync. If the
+ * Records that a running member has begun to require MACs, on a thread of its own, because the Sequencer must not wait for an fsync. If the
  * write fails, or a crash comes first, the next start accepts unauthenticated peers until all have authenticated again.
  */
 final class ProofMarkerWrite implements AutoCloseable {

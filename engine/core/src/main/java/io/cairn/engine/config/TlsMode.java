@@ -3,8 +3,8 @@ package io.cairn.engine.config;
 /** Whether a member uses TLS, and whether it still accepts clear text. */
 public enum TlsMode {
     /**
-     * {@link #OFF} without certificates. With certificates, {@link #REQUIRE} if the data directory is new or last required TLS, and otherwise
-     * {@link #ACCEPT}, except that TLS is required of members as soon as all of them use it.
+     * {@link #OFF} without certificates, and {@link #REQUIRE} with them. If that differs from the member's last start, it refuses to start until
+     * another mode is set.
      */
     AUTO,
     /** No TLS, even if certificates are given. */

@@ -489,7 +489,7 @@ public final class NodeStorage implements AutoCloseable {
         return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "tls");
     }
 
-    /** Returns the marker file that records whether other members must use TLS, even while clients need not. */
+    /** Returns the marker file that an earlier release wrote once all members used TLS, while clients did not have to. */
     public AuthRequiredMarker memberTlsMarker() {
         return new AuthRequiredMarker(storageIo, settings.dataDirectory(), "tls-members");
     }

@@ -11,7 +11,6 @@ import io.cairn.engine.fixture.Members;
 import io.cairn.engine.net.tls.TestCa;
 import io.cairn.engine.net.tls.TlsSettings;
 import io.cairn.engine.node.events.CollectedEvents;
-import io.cairn.engine.status.EngineCounter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,8 +28,6 @@ import java.util.stream.IntStream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -40,6 +38,7 @@ final class TlsSetupTest {
     private static final TestCa CA = new TestCa("ca");
     private static final TestCa INTERMEDIATE = new TestCa("intermediate", CA, Duration.ofDays(20));
     private static final byte[] KEY = "key".getBytes(UTF_8);
+    private static final String ASKS_FOR_MODE = "set tls.mode=require if all members and clients have certificates, and tls.mode=accept";
     private static final List<String> KEY_TYPES = List.of("EC", "RSA", "Ed25519");
     /** PEM files, and a context with each of the JDK's key managers. */
     private static final List<String> SOURCES = List.of("files", "SunX509", "PKIX");
@@ -126,56 +125,77 @@ final class TlsSetupTest {
         put(members.context().tls(issue("client", "write", "PKIX", "EC").context()), "value");
     }
 
-    private boolean isMarked(final int id) {
-        return Files.exists(members.directory(id).resolve("tls-members"));
+    private void restartAll(final String mode) {
+        members.engine(engine -> engine.set("tls.mode", mode));
+        for (int id = 0; id < 3; id++) {
+            members.restart(id);
+            members.awaitEqualStates();
+        }
     }
 
-    private void restartWithCertificate(final int id) {
-        settings[id] = issue("member-" + id, "member", "files", "EC");
-        members.restart(id);
-        putInClearText("member " + id + " has a certificate");
-        members.awaitEqualStates();
+    private void assertRefusesToStart(final int id, final String text) {
+        final String message = assertThrows(EngineException.class, () -> members.launch(id)).getMessage();
+        assertTrue(message.contains(text), message);
     }
 
-    private void assertIgnoresMemberTwo() {
-        CollectedEvents.clear();
-        members.engine(engine -> engine.set("tls.mode", "off")).launch(2);
-        members.engine(engine -> { });
-        awaitLog(0, "member 2 does not use TLS and is ignored");
-        awaitLog(1, "member 2 does not use TLS and is ignored");
-        assertTrue(putInClearText("hidden") > members.status(2).lastIndex());
-        assertEquals(-1, members.status(2).leader());
-        members.stop(2);
+    private void assertRefusesClearText() {
+        final String message = assertThrows(EngineException.class, () -> putInClearText("refused")).getMessage();
+        assertTrue(message.contains("requires TLS"), message);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldRequireCertificatesOfMembersOnceAllHaveShownOne(final boolean hasSecret) {
+    void shouldServeClientsWithoutACertificateOnlyWhileTheModeIsAccept(final boolean hasSecret) {
         secret = hasSecret ? new SharedSecret("sixteen bytes or more".getBytes(UTF_8)) : null;
         members.launch(dir, false, 3);
         putInClearText("first");
         members.awaitEqualStates();
-        restartWithCertificate(0);
-        restartWithCertificate(1);
-        assertFalse(isMarked(0) || isMarked(1));
-        restartWithCertificate(2);
-        Members.await(() -> IntStream.range(0, 3).allMatch(this::isMarked));
+        for (int id = 0; id < 3; id++) {
+            settings[id] = issue("member-" + id, "member", "files", "EC");
+            members.stop(id);
+            members.engine(engine -> { });
+            assertRefusesToStart(id, ASKS_FOR_MODE);
+            members.engine(engine -> engine.set("tls.mode", "accept")).launch(id);
+            putInClearText("member " + id + " has a certificate");
+            members.awaitEqualStates();
+        }
 
-        members.stop(2);
-        settings[2] = null;
-        assertTrue(assertThrows(EngineException.class, () -> members.launch(2)).getMessage().contains("has no certificate now"));
-        assertIgnoresMemberTwo();
-        members.restart(0);
-        members.restart(1);
-        assertIgnoresMemberTwo();
-        Members.await(() -> members.counter(0, EngineCounter.CLEAR_TEXT_PEERS) == 0);
+        restartAll("require");
+        restartAll("auto");
+        put(members.context().tls(issue("client", "write", "PKIX", "EC").context()), "encrypted");
+        assertRefusesClearText();
 
-        members.engine(engine -> engine.set("tls.mode", "accept"));
-        members.restart(0);
-        members.restart(1);
-        members.engine(engine -> { }).launch(2);
+        restartAll("accept");
         putInClearText("back");
-        members.awaitEqualStates();
-        assertFalse(isMarked(0) || isMarked(1));
+        members.stop(2);
+        members.engine(engine -> { });
+        assertRefusesToStart(2, ASKS_FOR_MODE);
+    }
+
+    /** Release 0.7.0 left such a directory once all members had certificates, and went on serving clients without one. */
+    @Test
+    void shouldAskForAModeWhenOnlyMembersHadToUseTls() throws IOException {
+        members.launch(dir, false, 1);
+        putInClearText("first");
+        members.stop(0);
+        Files.createFile(members.directory(0).resolve("tls-members"));
+
+        assertRefusesToStart(0, "has no certificate now");
+        settings[0] = issue("member", "member", "files", "EC");
+        assertRefusesToStart(0, ASKS_FOR_MODE);
+        members.engine(engine -> engine.set("tls.mode", "require")).launch(0);
+        assertRefusesClearText();
+    }
+
+    @Test
+    void shouldRefuseClientsWithoutTheSecretAsSoonAsAMemberHasOne() {
+        members.launch(dir, false, 1);
+        putInClearText("first");
+        secret = new SharedSecret("sixteen bytes or more".getBytes(UTF_8));
+        members.restart(0);
+
+        putInClearText("with the secret");
+        assertThrows(EngineException.class, () -> put(members.context(), "refused"));
+        Members.await(() -> Files.exists(members.directory(0).resolve("proof")));
     }
 }

@@ -141,7 +141,7 @@ final class AeronTransferChannel implements TransferChannel, AutoCloseable {
         final boolean isKept = !isBegin || authenticator == null ||
             (AuthenticatedStream.hasMacHeader(buffer, offset, length) ? authenticator.snapshots().verifyFirstFragment(buffer, offset, length) :
                 authenticator.acceptsWithoutMac(authenticator.snapshots()));
-        if (isKept && !memberTls.isRequiredOfMembers()) {
+        if (isKept && !memberTls.isRequired()) {
             assemblers.onFragment(buffer, offset, length, header);
         }
     }

@@ -80,12 +80,8 @@ final class PeerTls {
         return transfers;
     }
 
-    /**
-     * Opens sessions and sends pending ciphertext. Returns the amount of work done.
-     *
-     * @param members the mask of the members in the configuration.
-     */
-    int doWork(final long members, final long timeNs) {
+    /** Opens sessions and sends pending ciphertext. Returns the amount of work done. */
+    int doWork(final long timeNs) {
         nowNs = timeNs;
         int work = transfers.sendReturnFrames(links.control());
         long readyNow = 0;
@@ -106,10 +102,6 @@ final class PeerTls {
         if ((readyNow & heard) != encrypted || polledMembers != links.linkedMembers()) {
             encrypted = readyNow & heard;
             control.tls().clearTextMembers(Long.bitCount(links.linkedMembers() & ~encrypted));
-        }
-        // A list that is out of date may lack a member that has no certificate yet.
-        if (isListCurrent && members != 0 && (members & ~encrypted & ~(1L << control.selfId())) == 0) {
-            control.tls().onAllMembersEncrypted();
         }
         polledMembers = links.linkedMembers();
         readyMembers = readyNow;
@@ -180,7 +172,7 @@ final class PeerTls {
      * falls silent over TLS, because it may have restarted without certificates.
      */
     boolean sendsClearText(final int member) {
-        return !control.tls().isRequiredOfMembers() && (encrypted & 1L << member) == 0;
+        return !control.tls().isRequired() && (encrypted & 1L << member) == 0;
     }
 
     /** Encrypts and sends a message. Returns false if the session is not ready or is back pressured. */

@@ -85,7 +85,7 @@ final class TlsSender {
     }
 
     private int sendOpen(final FrameSink sink, final long nowNs) {
-        final int kind = TlsFrame.OPEN | (stream.tls().isRequiredOfMembers() ? 0 : TlsFrame.OPTIONAL);
+        final int kind = TlsFrame.OPEN | (stream.tls().isRequired() ? 0 : TlsFrame.OPTIONAL);
         frames.send(sink, kind, stream.endpoint().getBytes(StandardCharsets.UTF_8));
         nextOpenNs = nowNs + pauseNs;
         pauseNs = Math.min(OPEN_PAUSE_MAX_NS, 2 * pauseNs);

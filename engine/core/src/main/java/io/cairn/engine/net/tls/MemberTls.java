@@ -8,9 +8,6 @@ public final class MemberTls implements AutoCloseable {
     private final TlsService service;
     private final boolean isRequired;
     private final RefusalLog refusals;
-    private volatile boolean isRequiredOfMembers;
-    /** Null unless TLS is yet to become required of members. Owned by the Sequencer, once that runs. */
-    private Runnable onRequiredOfMembers;
     private volatile int clearTextMembers;
     private volatile int clearTextClients;
 
@@ -19,7 +16,6 @@ public final class MemberTls implements AutoCloseable {
         this.service = service;
         this.isRequired = isRequired;
         this.refusals = refusals;
-        isRequiredOfMembers = isRequired;
     }
 
     /** Returns an instance for a node without TLS, which logs no refusals. */
@@ -35,30 +31,6 @@ public final class MemberTls implements AutoCloseable {
     /** Returns true if clear text is refused from members and clients. */
     public boolean isRequired() {
         return isRequired;
-    }
-
-    /** Returns true if clear text is neither accepted from other members nor sent to them. */
-    public boolean isRequiredOfMembers() {
-        return isRequiredOfMembers;
-    }
-
-    /** Refuses clear text between members from the start. Call it before the Sequencer starts. */
-    public void requireOfMembers() {
-        isRequiredOfMembers = true;
-    }
-
-    /** Makes {@link #onAllMembersEncrypted} take effect, and then tell the listener once. Call it before the Sequencer starts. */
-    public void requireOfMembersLater(final Runnable listener) {
-        onRequiredOfMembers = listener;
-    }
-
-    /** Called by the Sequencer while TLS works in both directions with every other member, so that requiring it isolates nobody. */
-    public void onAllMembersEncrypted() {
-        if (onRequiredOfMembers != null) {
-            isRequiredOfMembers = true;
-            onRequiredOfMembers.run();
-            onRequiredOfMembers = null;
-        }
     }
 
     public RefusalLog refusals() {
@@ -77,7 +49,7 @@ public final class MemberTls implements AutoCloseable {
 
     /** Returns how many peers would be cut off if TLS were required, or 0 if TLS is off or already required. */
     public int clearTextPeers() {
-        return service == null || isRequired ? 0 : (isRequiredOfMembers ? 0 : clearTextMembers) + clearTextClients;
+        return service == null || isRequired ? 0 : clearTextMembers + clearTextClients;
     }
 
     @Override
