@@ -70,6 +70,15 @@ public final class LogFormat {
         return created;
     }
 
+    /** Keeps other users from reading the files that get new data in place. Any segment may, because it can be recycled, truncated or repaired. */
+    static void makePrivate(final StorageIo storageIo, final Path dir) {
+        for (final String name : storageIo.list(dir)) {
+            if (SegmentNames.isActive(name) || SegmentNames.isSpare(name) || name.equals(StoreValues.FILE_NAME)) {
+                storageIo.makePrivate(dir.resolve(name));
+            }
+        }
+    }
+
     /**
      * Returns true if opening a log in the directory would format a new one. The directory need not exist. Returns false if it holds a log, the
      * remains of a log, or unrelated files.

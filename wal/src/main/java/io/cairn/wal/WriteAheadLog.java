@@ -135,6 +135,7 @@ public final class WriteAheadLog implements AutoCloseable {
         final SegmentDirectory directory = new SegmentDirectory(storageIo, dir, clusterId);
         final String bootId = storageIo.bootId();
         report.recordShutdown(!metadata.isClean(), !bootId.equals(metadata.bootId()), metadata.acknowledgedBeforeSync());
+        LogFormat.makePrivate(storageIo, dir);
         // A killed process may have left renames and deletes that are not durable yet. Fsync them, because recovery treats file names as evidence.
         storageIo.forceDirectory(dir);
         final RecoveredLog recovered = new RecoveredLog(metadata, directory);

@@ -1,5 +1,6 @@
 package io.cairn.wal.io;
 
+import io.cairn.wal.io.disk.ExposedFiles;
 import io.cairn.wal.io.disk.ForwardingStorageIo;
 import io.cairn.wal.io.disk.GuardedStorageIo;
 import io.cairn.wal.io.disk.PendingRename;
@@ -61,6 +62,12 @@ public final class MappedStorageIo extends ForwardingStorageIo {
     @Override
     public void copyOnWrite(final List<Path> dirs) {
         FILES.copyOnWrite(dirs);
+    }
+
+    /** @hidden */
+    @Override
+    public void makePrivate(final Path file) {
+        ExposedFiles.makePrivate(file);
     }
 
     @Override

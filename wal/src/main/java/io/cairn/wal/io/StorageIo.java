@@ -30,6 +30,16 @@ public interface StorageIo {
         // Most file systems offer no choice.
     }
 
+    /**
+     * Keeps other users from reading an existing file that is about to get new data. The caller holds the directory's lock, has not opened the
+     * file, and fsyncs the directory before it writes, because the file may be replaced by a copy. This never fails.
+     *
+     * @hidden
+     */
+    default void makePrivate(final Path file) {
+        // A simulated disk has no other users.
+    }
+
     /** Returns true if a file or directory exists at the path. */
     boolean exists(Path path);
 

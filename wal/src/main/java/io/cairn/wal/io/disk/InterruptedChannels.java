@@ -4,7 +4,10 @@ import io.cairn.wal.io.system.Fallbacks;
 import io.cairn.wal.io.system.JdkFields;
 import org.agrona.UnsafeApi;
 
+import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
 
 /**
  * Keeps file channels open when a thread that uses them is interrupted. By default the JDK closes the channel for all threads, and an fsync in
@@ -13,8 +16,13 @@ import java.nio.channels.FileChannel;
  * <p>The JDK has an internal flag for this, which it sets for {@code Files.newInputStream}. This class sets it on channels that Cairn has just
  * opened.
  */
-final class InterruptedChannels {
+public final class InterruptedChannels {
     private InterruptedChannels() {
+    }
+
+    /** Opens a channel that an interrupt does not close. */
+    public static FileChannel open(final Path path, final OpenOption... options) throws IOException {
+        return makeUninterruptible(FileChannel.open(path, options));
     }
 
     /** Makes a newly opened channel uninterruptible and returns it. */
