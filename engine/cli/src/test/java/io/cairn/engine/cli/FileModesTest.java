@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -111,6 +112,54 @@ final class FileModesTest {
         }
 
         assertPrivate("");
+    }
+
+    private void writeEverywhere(final byte[] row) throws IOException {
+        final Path rocks = existing("rocks");
+        final EngineContext context = new EngineContext().dataDirectory(existing("machine")).profile("small");
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(existing("data")).profile("small"));
+            StorageEngine engine = StorageEngine.launch(context.stateMachine(RocksDbStateMachine.NAME, () -> new RocksDbStateMachine(rocks)));
+            KeyValueStore store = engine.keyValueStore()) {
+            cairn.put(row, row);
+            cairn.engine().takeSnapshot().join();
+            cairn.put(KEY, row);
+            store.put(row, row);
+            engine.takeSnapshot().join();
+        }
+        CliRun.success("backup", missing("data").toString(), "--to", existing("backup").toString(), "--log");
+        CliRun.success("backup", missing("machine").toString(), "--to", existing("machine-backup").toString(), "--log");
+    }
+
+    /** Returns the files with this text that all users can read. */
+    private List<Path> exposing(final Path path, final String text) throws IOException {
+        final String mode = mode(path);
+        if (!Files.isDirectory(path)) {
+            return mode.endsWith("r--") && Files.readString(path, ISO_8859_1).contains(text) ? List.of(path) : List.of();
+        }
+        final List<Path> found = new ArrayList<>();
+        try (Stream<Path> children = mode.endsWith("x") ? Files.list(path) : Stream.empty()) {
+            for (final Path child : children.toList()) {
+                found.addAll(exposing(child, text));
+            }
+        }
+        return found;
+    }
+
+    @Test
+    void shouldHideNewRowsWhenAllOlderFilesAreReadable() throws IOException {
+        writeEverywhere("old row".getBytes(UTF_8));
+        try (Stream<Path> paths = Files.walk(existing.get(0))) {
+            for (final Path path : paths.toList()) {
+                Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(Files.isDirectory(path) ? PUBLIC : "rw-r--r--"));
+            }
+        }
+        final List<Path> before = exposing(existing.get(0), "old row");
+        Cairn.openReadOnly(missing("data")).close();
+        assertFalse(before.isEmpty());
+        assertEquals(before, exposing(existing.get(0), "old row"));
+
+        writeEverywhere("new row".getBytes(UTF_8));
+        assertEquals(List.of(), exposing(existing.get(0), "new row"));
     }
 
     @Test
