@@ -155,7 +155,7 @@ final class BadInputTest {
         final String data = dir.resolve("new").toString();
         final String[] own = {"--id", "3", "--members", list + ",3=" + at(90), "--data-dir"};
         node(1, "the directory is in use by process \\d+", "--id", "0", "--members", list, "--data-dir", dir.resolve("member-0").toString());
-        node(1, "cannot listen on the ten ports from " + at(0) + " on: 127.0.0.1:\\d+ is taken by another process", "--id", "0", "--members", list,
+        node(1, "cannot listen on the ten ports from " + at(0) + " on: 127.0.0.1:\\d+ is already taken", "--id", "0", "--members", list,
             "--data-dir", data);
         node(1, "192.0.2.7:\\d+ is not an address of this machine", "--id", "3", "--members", "3=192.0.2.7:23030", "--data-dir", data);
         node(2, "member 3 is not among the members \\[0, 1, 2\\]", "--id", "3", "--members", list, "--data-dir", data);

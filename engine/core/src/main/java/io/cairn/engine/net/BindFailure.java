@@ -25,7 +25,7 @@ public final class BindFailure {
         try (DatagramChannel other = DatagramChannel.open()) {
             other.bind(new InetSocketAddress(address.getAddress(), 0));
             final boolean isTaken = Objects.equals(refusal(address), refusal(other.getLocalAddress()));
-            return isTaken ? endpoint + " is taken by another process: end that one, or give this member another address" : null;
+            return isTaken ? endpoint + " is already taken: close the member or program that has it, or give this member another address" : null;
         } catch (final BindException onAnyPort) {
             return endpoint + " is not an address of this machine; if it is forwarded to this one, set cluster.bind to a local address or 0.0.0.0";
         } catch (final IOException | UnsupportedAddressTypeException unknown) {

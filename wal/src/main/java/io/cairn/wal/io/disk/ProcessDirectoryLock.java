@@ -64,7 +64,7 @@ public final class ProcessDirectoryLock implements DirectoryLock {
                     throw lock.file.hasReaders() ? lockedByReadersException(dir) : new StorageException(
                         StorageException.Kind.LOCKED,
                         dir,
-                        "the directory is in use by process " + lock.holder() + "; stop that process, or choose another directory");
+                        "the directory is " + describeUse(dir, lock.holder()) + ", or choose another directory");
                 }
                 HELD.add(lock);
                 return lock;
@@ -77,6 +77,22 @@ public final class ProcessDirectoryLock implements DirectoryLock {
         } catch (final IOException failure) {
             throw FileRefusal.of(path, "the directory cannot be locked", failure);
         }
+    }
+
+    /**
+     * Returns the part of a message that names the holder of a directory's lock, and how to end it. An equal process id does not prove that the
+     * holder is this process, because containers repeat their ids. And {@link #HELD} lacks the locks of other class loaders.
+     *
+     * @param holder the result of {@link io.cairn.wal.io.StorageIo#lockHolder}.
+     */
+    public static String describeUse(final Path dir, final String holder) {
+        final String ownPid = Long.toString(ProcessHandle.current().pid());
+        final Object key = key(dir.resolve(FILE_NAME));
+        if (HELD.stream().anyMatch(lock -> lock.key.equals(key))) {
+            return "in use by process " + ownPid + ", which is this one; close whatever opened it here";
+        }
+        return "in use by process " + holder + (holder.equals(ownPid) ?
+            ", which is this one or one in another container; close whatever opened it" : "; stop that process");
     }
 
     private static StorageException lockedByReadersException(final Path dir) {

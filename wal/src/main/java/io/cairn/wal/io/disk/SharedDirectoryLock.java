@@ -75,9 +75,8 @@ public final class SharedDirectoryLock implements DirectoryLock {
     }
 
     private static StorageException lockedException(final Path dir, final String writer) {
-        return new StorageException(StorageException.Kind.LOCKED, dir,
-            "the directory is in use by process " + writer + "; stop that process, or read a checkpoint, which 'cairn checkpoint' or the class " +
-                "Checkpoint takes while it runs");
+        return new StorageException(StorageException.Kind.LOCKED, dir, "the directory is " + ProcessDirectoryLock.describeUse(dir, writer) +
+            ", or read a checkpoint, which 'cairn checkpoint' or the class Checkpoint takes while it runs");
     }
 
     /** Returns true if a reader in this process holds the lock file, in which case there is no writer. */
