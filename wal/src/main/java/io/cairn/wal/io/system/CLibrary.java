@@ -7,6 +7,7 @@ import com.kenai.jffi.LastError;
 import com.kenai.jffi.Library;
 import com.kenai.jffi.MemoryIO;
 import com.kenai.jffi.Type;
+import io.cairn.wal.platform.NativeStub;
 
 import java.nio.charset.Charset;
 import java.nio.file.Path;
@@ -18,7 +19,7 @@ import java.nio.file.Path;
 public final class CLibrary {
     private static final int FALLOC_FL_PUNCH_HOLE_KEEP_SIZE = 0x2 | 0x1;
 
-    private final Invoker invoker = Invoker.getInstance();
+    private final Invoker invoker = NativeStub.invoker();
     private final MemoryIO memory = MemoryIO.getInstance();
     private final Charset charset = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
     private final Function open = function("open", Type.SINT, Type.POINTER, Type.SINT, Type.SINT);

@@ -4,10 +4,12 @@ import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.io.system.PosixMemory;
+import org.agrona.CloseHelper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -134,6 +136,32 @@ final class DirectoryLockTest {
         assertEquals(TAKEN, holder.ask("lock-in-loader"));
     }
 
+    @Test
+    void shouldSayThatThisProcessHoldsTheLockAlsoByAnotherPath(@TempDir final Path elsewhere) throws IOException {
+        final MappedStorageIo storageIo = new MappedStorageIo();
+        final Path link = Files.createSymbolicLink(elsewhere.resolve("link"), dir);
+        final AutoCloseable held = storageIo.lock(dir);
+        try {
+            for (final Executable open : List.<Executable>of(() -> storageIo.lock(link), () -> storageIo.lockShared(link))) {
+                final String message = assertThrows(StorageException.class, open).getMessage();
+                assertTrue(message.contains(", which is this one; close whatever opened it here, or "), message);
+            }
+        } finally {
+            CloseHelper.close(held);
+        }
+    }
+
+    @Test
+    void shouldLoadNativeCodeWhenTheFirstLockIsInterrupted() throws IOException {
+        // The constructor checks that native code is available afterwards.
+        assertEquals(TAKEN, new Other(true, "-Dinterrupted=true").ask("lock"));
+    }
+
+    @Test
+    void shouldLoadNativeCodeInALocaleWithOtherDigits() throws IOException {
+        assertEquals(TAKEN, new Other(true, "-Duser.language=ar", "-Duser.country=EG").ask("lock"));
+    }
+
     private static Path lockFile(final Path directory) {
         return directory.resolve(MappedStorageIo.LOCK_FILE_NAME);
     }
@@ -143,13 +171,14 @@ final class DirectoryLockTest {
         private final PrintStream commands;
         private final BufferedReader answers;
 
-        Other(final boolean isNative) throws IOException {
+        Other(final boolean isNative, final String... options) throws IOException {
             final List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx64m", "-XX:TieredStopAtLevel=1",
                 "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", "-cp", System.getProperty("java.class.path")));
             if (!isNative) {
                 command.add("-Djffi.extract.dir=" + dir.resolve("missing"));
             }
+            command.addAll(List.of(options));
             command.addAll(List.of(Program.class.getName(), dir.toString()));
             process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
             processes.add(process);
@@ -181,6 +210,11 @@ final class DirectoryLockTest {
 
         public static void main(final String[] args) throws Exception {
             final Program program = new Program(Path.of(args[0]));
+            if (Boolean.getBoolean("interrupted")) {
+                Thread.currentThread().interrupt();
+                new MappedStorageIo().lock(program.dir).close();
+                Thread.interrupted();
+            }
             final BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String command = in.readLine(); command != null; command = in.readLine()) {
                 System.out.println(program.run(command));
