@@ -123,7 +123,8 @@ abstract class PagedStore implements StateStore {
         try {
             snapshots = new StoreOpener(this, new StoreDirectory(context.stateDir().toPath(), name), settings, changelogTopic).open();
         } catch (final IOException | RuntimeException ex) {
-            throw new ProcessorStateException("Store " + name + " cannot be opened: " + ex.getMessage(), ex);
+            // The exception for an interrupted write of Kafka's checkpoint file has no message.
+            throw new ProcessorStateException("Store " + name + " cannot be opened: " + (ex.getMessage() == null ? ex : ex.getMessage()), ex);
         }
         synchronized (snapshots.pages()) {
             final byte[] stored = snapshots.pages().meta().position();

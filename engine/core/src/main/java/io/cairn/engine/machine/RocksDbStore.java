@@ -3,6 +3,7 @@ package io.cairn.engine.machine;
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.SnapshotSource;
 import io.cairn.wal.io.disk.FileTrees;
+import io.cairn.wal.io.disk.InterruptedChannels;
 import io.cairn.wal.io.system.UnpackedLibraries;
 import io.cairn.wal.lock.LockFile;
 import io.cairn.wal.platform.PrivateFiles;
@@ -15,7 +16,6 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteOptions;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -110,7 +110,7 @@ final class RocksDbStore implements AutoCloseable {
 
     private static boolean isOpenElsewhere(final Path database) throws IOException {
         final Path path = database.resolve("LOCK");
-        try (LockFile lock = new LockFile(FileChannel.open(path))) {
+        try (LockFile lock = new LockFile(InterruptedChannels.open(path))) {
             return lock.isLocked(path);
         } catch (final NoSuchFileException neverOpened) {
             return false;

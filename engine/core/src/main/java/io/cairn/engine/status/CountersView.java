@@ -1,6 +1,7 @@
 package io.cairn.engine.status;
 
 import io.cairn.wal.io.disk.FileRefusal;
+import io.cairn.wal.io.disk.InterruptedChannels;
 import org.agrona.BitUtil;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -58,7 +59,7 @@ public final class CountersView implements AutoCloseable {
                 "no counters file " + file + "; name the data directory of a node, or the directory that its counters.dir names");
         }
         final MappedByteBuffer mapping;
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+        try (FileChannel channel = InterruptedChannels.open(file, StandardOpenOption.READ)) {
             mapping = channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size());
         } catch (final IOException ex) {
             throw new StatusException("counters file " + file + " cannot be read: " + FileRefusal.reason(file, ex));

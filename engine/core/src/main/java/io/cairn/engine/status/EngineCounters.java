@@ -3,6 +3,7 @@ package io.cairn.engine.status;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.disk.FileRefusal;
+import io.cairn.wal.io.disk.InterruptedChannels;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -106,7 +107,8 @@ public final class EngineCounters implements AutoCloseable {
      */
     private static MappedByteBuffer newMapping(final Path file, final int length) throws IOException {
         boolean isWritten = false;
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+        try (FileChannel channel =
+            InterruptedChannels.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             new MappedStorageIo().overwriteInPlace(file);
             final ByteBuffer zeros = ByteBuffer.allocate(length);
             while (zeros.hasRemaining()) {

@@ -168,7 +168,7 @@ public final class ReadRetry {
     }
 
     /** Sleeps for the full duration even if interrupted, and preserves the thread's interrupt status. */
-    private static void pause(final long durationNs) {
+    static void pause(final long durationNs) {
         final long endNs = System.nanoTime() + durationNs;
         boolean isInterrupted = false;
         for (long leftNs = durationNs; leftNs > 0; leftNs = endNs - System.nanoTime()) {

@@ -5,7 +5,6 @@ import io.cairn.wal.platform.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 
 /**
@@ -26,7 +25,7 @@ final class SharingRetry {
     }
 
     static void run(final Change change) throws IOException {
-        run(change, OperatingSystem.CURRENT.renamesFilesInUse() ? 0 : RETRIES, LockSupport::parkNanos);
+        run(change, OperatingSystem.CURRENT.renamesFilesInUse() ? 0 : RETRIES, ReadRetry::pause);
     }
 
     static void run(final Change change, final int retries, final LongConsumer pauseNs) throws IOException {

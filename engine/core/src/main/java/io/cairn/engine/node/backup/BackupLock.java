@@ -83,14 +83,18 @@ public final class BackupLock implements AutoCloseable {
      * all the same: a file that vanishes is then an error.
      */
     public static DirectoryLock forReader(final StorageIo io, final Path dir) {
-        for (long waitedNs = 0; ; waitedNs += PAUSE_NS) {
+        final long startNs = System.nanoTime();
+        while (true) {
             try {
                 return io.lockShared(dir.resolve(READERS));
             } catch (final StorageException failure) {
                 if (failure.kind() != StorageException.Kind.LOCKED) {
                     return () -> { };
                 }
-                if (waitedNs >= PRUNING_WAIT_NS) {
+                if (Thread.currentThread().isInterrupted()) {
+                    throw new EngineException(dir + ": the thread was interrupted while it waited for old backups to be deleted", failure);
+                }
+                if (System.nanoTime() - startNs >= PRUNING_WAIT_NS) {
                     throw new EngineException(dir + ": old backups are still being deleted; run this again", failure);
                 }
             }

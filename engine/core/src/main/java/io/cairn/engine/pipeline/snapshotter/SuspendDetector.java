@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.pipeline.signal.Position;
+import io.cairn.wal.io.disk.InterruptedChannels;
 import org.agrona.CloseHelper;
 
 import java.io.IOException;
@@ -40,7 +41,7 @@ final class SuspendDetector implements AutoCloseable {
     SuspendDetector(final Path path, final Position suspendedNs) {
         this.suspendedNs = suspendedNs;
         try {
-            uptime = FileChannel.open(path, StandardOpenOption.READ);
+            uptime = InterruptedChannels.open(path, StandardOpenOption.READ);
         } catch (final IOException ex) {
             uptime = null;
         }
