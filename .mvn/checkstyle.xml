@@ -27,6 +27,17 @@
         <property name="message" value="unfinished work does not land: finish it, or say in a sentence what is missing and why"/>
     </module>
 
+    <!-- The default locale may have other digits, another decimal mark, or a dotless i. -->
+    <module name="RegexpMultiline">
+        <property name="id" value="DefaultLocale"/>
+        <property name="format" value="(String\.format|\.printf)\(\s*(&quot;[^&quot;\n]*&quot;\s*\+\s*)*&quot;[^&quot;\n]*%[-+ ,.$\d]*[dfeg]|%[-+,.$\d]*[dfeg][^&quot;\n]*&quot;\.formatted\(|(\.|::)to(Lower|Upper)Case(?!\(\w)|new (Decimal|SimpleDate|Message)Format\(&quot;[^&quot;]*&quot;\)"/>
+        <property name="message" value="the result depends on the default locale: pass Locale.ROOT"/>
+    </module>
+    <module name="SuppressionSingleFilter">
+        <property name="id" value="DefaultLocale"/>
+        <property name="files" value="src[\\/]test[\\/]"/>
+    </module>
+
     <module name="SuppressWithNearbyTextFilter">
         <property name="nearbyTextPattern" value="CHECKSTYLE\.OFF: (\w+) because .+"/>
         <property name="checkPattern" value="$1"/>

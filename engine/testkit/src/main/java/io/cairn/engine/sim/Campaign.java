@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -195,6 +196,7 @@ final class Campaign {
     @Override
     public synchronized String toString() {
         return String.format(
+            Locale.ROOT,
             "%d seeds, %d failed, in %.1f s on %d threads: %.2f seeds/s, %.1f simulated seconds per second, %.0f operations/s, %.0f steps/s",
             runs, failures.size(), seconds(), workers, seedsPerSecond(), simulatedSecondsPerSecond(), operationsPerSecond(), steps / seconds());
     }

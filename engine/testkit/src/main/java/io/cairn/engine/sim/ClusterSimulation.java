@@ -4,6 +4,7 @@ import io.cairn.fsm.Event;
 import io.cairn.fsm.StateMachine;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
@@ -111,7 +112,7 @@ public final class ClusterSimulation<M extends StateMachine> {
     public record Report(int seeds, long operations, double simulatedSeconds, String faults) {
         @Override
         public String toString() {
-            return String.format("%d seeds, %d operations, %.0f simulated seconds%n%s", seeds, operations, simulatedSeconds, faults);
+            return String.format(Locale.ROOT, "%d seeds, %d operations, %.0f simulated seconds%n%s", seeds, operations, simulatedSeconds, faults);
         }
     }
 

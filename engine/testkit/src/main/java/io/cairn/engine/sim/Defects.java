@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -132,7 +133,7 @@ final class Defects {
 
         @Override
         public String toString() {
-            return String.format("%-58s %-13s %3d tried %6.1f s  %s", defect.name(), isCaught() ? "seed " + seed : "NOT CAUGHT", tried,
+            return String.format(Locale.ROOT, "%-58s %-13s %3d tried %6.1f s  %s", defect.name(), isCaught() ? "seed " + seed : "NOT CAUGHT", tried,
                 seconds, failure.substring(0, Math.min(SHOWN_MAX, failure.length())));
         }
     }

@@ -115,7 +115,7 @@ public final class SimulateCommand implements Callable<Integer> {
         } else if (options.trace) {
             out.println("seed " + seed + " trace " + Long.toHexString(simulation.trace()));
         }
-        out.printf("%.1f s, %.1f simulated seconds, %d operations, %d steps%n%s%n", (System.nanoTime() - startNs) / 1e9,
+        out.printf(Locale.ROOT, "%.1f s, %.1f simulated seconds, %d operations, %d steps%n%s%n", (System.nanoTime() - startNs) / 1e9,
             simulation.simulatedNs() / 1e9, simulation.operationCount(), simulation.stepCount(), simulation.coverage());
         Reduction least = reduction;
         if (failure != null && shrinkSeconds > 0) {

@@ -134,7 +134,7 @@ final class ClusterReport {
             status.snapshotIndex() == 0 ? "-" : Long.toString(status.snapshotIndex()),
             Integer.toString(status.faultyRanges()),
             Long.toString(status.sessions()),
-            digest == null ? "-" : String.format("%016x@%d", digest.digest(), digest.index()),
+            digest == null ? "-" : String.format(Locale.ROOT, "%016x@%d", digest.digest(), digest.index()),
             formatMachine(member));
     }
 

@@ -107,9 +107,10 @@ final class WalDump {
                 .put("entries", segment.entryCount()).put("bytes", segment.segmentBytes()).put("usedBytes", segment.usedBytes())
                 .put("generation", segment.generation()).put("createdMs", segment.createdMs()).put("problem", segment.problem()).array("records");
         } else {
-            out.printf("%s %s id=%d base=%d last=%d entries=%d bytes=%d used=%d generation=%d created=%s%s%n", segment.file().getFileName(),
-                segment.state(), segment.segmentId(), segment.baseIndex(), segment.lastIndex(), segment.entryCount(), segment.segmentBytes(),
-                segment.usedBytes(), segment.generation(), created, segment.problem() == null ? "" : "  DAMAGED: " + segment.problem());
+            out.printf(Locale.ROOT, "%s %s id=%d base=%d last=%d entries=%d bytes=%d used=%d generation=%d created=%s%s%n",
+                segment.file().getFileName(), segment.state(), segment.segmentId(), segment.baseIndex(), segment.lastIndex(), segment.entryCount(),
+                segment.segmentBytes(), segment.usedBytes(), segment.generation(), created,
+                segment.problem() == null ? "" : "  DAMAGED: " + segment.problem());
         }
         final boolean hasRecords = segment.state() != SegmentSummary.State.SPARE && segment.problem() == null;
         if (!selection.isSegmentsOnly && hasRecords && selection.includes(segment)) {

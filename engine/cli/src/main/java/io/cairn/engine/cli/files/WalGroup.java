@@ -24,6 +24,7 @@ import picocli.CommandLine.Parameters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 
 /** Implements {@code cairn wal dump|verify|replay}, which read a node's log without modifying it. */
 @Command(name = "wal", description = "Shows, verifies and replays the write-ahead log of a node.", synopsisSubcommandLabel = "COMMAND")
@@ -78,8 +79,8 @@ public final class WalGroup extends DirectoryCommand {
                 root.console().out().println(leftover + " (left by a crash: the next start recovers it without loss)"));
             findings.forEach(root.console().out()::println);
             final String range = verification.recordCount() == 0 ? "" : ", index " + verification.firstIndex() + " to " + verification.lastIndex();
-            root.console().out().printf("%d segments, %d records%s: %s%n", verification.segmentCount(), verification.recordCount(), range,
-                verification.isGood() ? "whole" : "damaged");
+            root.console().out().printf(Locale.ROOT, "%d segments, %d records%s: %s%n", verification.segmentCount(), verification.recordCount(),
+                range, verification.isGood() ? "whole" : "damaged");
         }
         if (!verification.isGood()) {
             final String count = findings.size() + (findings.size() == 1 ? " finding in " : " findings in ");
