@@ -13,12 +13,13 @@ import io.cairn.fsm.lease.LeaseRules;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** The rows of a table, and their index entries and notes, within one transaction. An entry gets the expiry of its row. */
@@ -45,9 +46,29 @@ record IndexEntries<V>(IndexCatalog<V> catalog, Transaction rows, Transaction en
         return key.length >= IndexKeys.NOTED_KEY_BYTES_MAX;
     }
 
-    /** Returns the keys that this transaction has set through the raw table. They get their notes only when it commits. */
-    Set<byte[]> rawKeys() {
-        return rows instanceof AttemptTable attempt ? attempt.unindexedKeys() : Collections.emptySet();
+    /** Returns true if this transaction has set rows through the raw table. They get their notes only when it commits. */
+    boolean hasRawPuts() {
+        return rows instanceof AttemptTable attempt && attempt.hasUnindexedPuts();
+    }
+
+    /**
+     * Returns the keys of those rows by their positions in an index, from one position to before another. Valid until the next write.
+     *
+     * @param user the class that asks. It always passes the same function.
+     * @param to null for no bound.
+     * @param entryKeyOf returns the key of a row's entry, or null.
+     */
+    NavigableMap<byte[], byte[]> rawPuts(
+        final Class<?> user, final Recorded index, final byte[] from, final byte[] to, final UnaryOperator<byte[]> entryKeyOf) {
+        if (!hasRawPuts() || to != null && Arrays.compareUnsigned(from, to) >= 0) {
+            return new TreeMap<>(Arrays::compareUnsigned);
+        }
+        final NavigableMap<byte[], byte[]> all =
+            ((AttemptTable)rows).unindexedPuts(List.of(user, index.name()), List.of(catalog, index), key -> {
+                final byte[] entry = entryKeyOf.apply(key);
+                return entry == null ? null : IndexReader.position(index, entry, key);
+            });
+        return to == null ? all.tailMap(from, true) : all.subMap(from, true, to, false);
     }
 
     boolean isNoted(final Recorded index, final byte[] key) {

@@ -65,6 +65,8 @@ final class IndexReader<K, V> {
     private boolean maySweep;
     /** The keys of the noted rows within the range, by position in the range's direction; null until they are needed. */
     private NavigableMap<byte[], byte[]> noted;
+    /** The same for the rows that the transaction has set through the raw table. */
+    private NavigableMap<byte[], byte[]> rawPuts;
     /** What the transaction has read for this lookup since it last forgot its reads. */
     private long retainedBytes;
     /** The keys and values of all rows that have matched. */
@@ -147,7 +149,7 @@ final class IndexReader<K, V> {
     /** Returns true if a row within the range may lack its entry. */
     boolean hasNotedRows() {
         findNoted();
-        return !noted.isEmpty();
+        return !noted.isEmpty() || !rawPuts.isEmpty();
     }
 
     private static boolean isNote(final Transaction.Entry row) {
@@ -167,6 +169,7 @@ final class IndexReader<K, V> {
         final byte[] entry = index.entryKey(indexKey, null);
         final Examined<K, V> found = readSwept(1, () -> {
             final NavigableMap<byte[], byte[]> candidates = new TreeMap<>(noted);
+            candidates.putAll(rawPuts);
             final byte[] owner = state.entries().get(entry);
             if (owner != null) {
                 candidates.put(position(entry, owner), owner);
@@ -249,8 +252,8 @@ final class IndexReader<K, V> {
 
     private Examined<K, V> readPage(final byte[] after, final int rowsMax) {
         final NavigableMap<byte[], byte[]> merged = new TreeMap<>(order);
-        (after.length == 0 ? noted : noted.tailMap(after, false)).entrySet().stream().limit(rowsMax)
-            .forEach(row -> merged.put(row.getKey(), row.getValue()));
+        copyFirst(noted, after, rowsMax, merged);
+        copyFirst(rawPuts, after, rowsMax, merged);
         // The scan includes the entry at the position, which in a unique index may belong to a later row.
         for (final Transaction.Entry entry : state.entries().scan(entriesFrom(after).atMost(after.length == 0 ? rowsMax : rowsMax + 1))) {
             merged.put(position(entry.key(), entry.value()), entry.value());
@@ -261,6 +264,13 @@ final class IndexReader<K, V> {
         final List<byte[]> values = readValues(keys);
         final boolean isLast = positions.size() < rowsMax && values.size() == positions.size();
         return examine(positions, keys, values, isLast ? null : positions.get(values.size() - 1));
+    }
+
+    private static void copyFirst(final NavigableMap<byte[], byte[]> rows, final byte[] after, final int rowsMax, final Map<byte[], byte[]> to) {
+        Map.Entry<byte[], byte[]> row = after.length == 0 ? rows.firstEntry() : rows.higherEntry(after);
+        for (int i = 0; i < rowsMax && row != null; i++, row = rows.higherEntry(row.getKey())) {
+            to.put(row.getKey(), row.getValue());
+        }
     }
 
     private Examined<K, V> examine(final List<byte[]> positions, final List<byte[]> keys, final List<byte[]> values, final byte[] lastPosition) {
@@ -334,11 +344,24 @@ final class IndexReader<K, V> {
                 throw new IllegalStateException(catalog.describe(index.name()) +
                     " may lack rows that were written before an upgrade; open the table with it on a store that takes writes");
             }
+            rawPuts = findRawPuts();
             noted = new TreeMap<>(order);
             filterList(tableNotes, catalog.notes().tableHeader());
             filterList(indexNotes, index.notesHeader());
-            filter(List.copyOf(state.rawKeys()));
         }
+    }
+
+    private NavigableMap<byte[], byte[]> findRawPuts() {
+        final byte[] end = range.end().length == 0 ? null : firstPosition(range.end());
+        final NavigableMap<byte[], byte[]> found = state.rawPuts(IndexReader.class, index, firstPosition(range.lowerBound()), end, key -> {
+            final byte[] indexKey = indexKey(key, table.decodeValue(key, state.rows().get(key)));
+            return indexKey == null ? null : index.entryKey(indexKey, key);
+        });
+        return range.isReversed() ? found.descendingMap() : found;
+    }
+
+    private byte[] firstPosition(final byte[] indexKey) {
+        return position(index.entryKey(indexKey, new byte[0]), new byte[0]);
     }
 
     /** It ends at the note that is now last, so that it does not follow a load. */

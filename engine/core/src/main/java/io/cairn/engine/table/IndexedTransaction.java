@@ -157,7 +157,7 @@ final class IndexedTransaction<V> implements Transaction {
         }
         return attempt.attachment(catalog, UniqueKeys.class, () -> {
             attempt.beforeCommit(() -> {
-                if (state.rawKeys().isEmpty()) {
+                if (!state.hasRawPuts()) {
                     attempt.assumeAbsent(IndexKeys.marker(catalog.table().id()));
                 }
             });
@@ -214,7 +214,9 @@ final class IndexedTransaction<V> implements Transaction {
         }
         writeRow.run();
         changes.forEach(Runnable::run);
-        state.rawKeys().remove(key);
+        if (rows instanceof AttemptTable attempt) {
+            attempt.onIndexed(key);
+        }
         if (isExact) {
             ExactWrites.onWrite(state);
         }

@@ -3,12 +3,14 @@ package io.cairn.engine.table;
 import io.cairn.engine.client.attempt.AttemptTable;
 import io.cairn.engine.table.IndexRecord.Recorded;
 import io.cairn.fsm.key.IndexKeys;
+import io.cairn.fsm.key.RangeBounds;
 
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Finds the row that holds a key of a unique index, also among those without an entry. One table object has one for each attempt that writes. */
@@ -40,7 +42,7 @@ final class UniqueKeys<V> {
         if (owner != null) {
             return owner;
         }
-        for (final Collection<byte[]> candidates : List.of(noted, state.rawKeys())) {
+        for (final Collection<byte[]> candidates : List.of(noted, rawPutsUnder(index, entry))) {
             for (final byte[] candidate : candidates) {
                 if (!Arrays.equals(candidate, key) && state.matches(index, entry, candidate)) {
                     return candidate;
@@ -48,6 +50,15 @@ final class UniqueKeys<V> {
             }
         }
         return null;
+    }
+
+    private Collection<byte[]> rawPutsUnder(final Recorded index, final byte[] entry) {
+        if (!state.hasRawPuts()) {
+            return List.of();
+        }
+        final byte[] first = IndexReader.position(index, entry, new byte[0]);
+        final UnaryOperator<byte[]> entryKeyOf = key -> catalog.entryKeyIfAny(index, key, state.rows().get(key));
+        return state.rawPuts(UniqueKeys.class, index, first, RangeBounds.prefixEnd(first), entryKeyOf).values();
     }
 
     /** A later catch-up could add the entry, and so conflict with this transaction. One that is not retried therefore catches up first. */

@@ -22,12 +22,13 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 
 import static io.cairn.engine.transaction.KeptRow.NEVER;
 import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
@@ -250,8 +251,18 @@ final class TransactionTable implements Transaction, AttemptTable {
     }
 
     @Override
-    public Set<byte[]> unindexedKeys() {
-        return writes.unindexedKeys();
+    public void onIndexed(final byte[] key) {
+        writes.onIndexed(key);
+    }
+
+    @Override
+    public boolean hasUnindexedPuts() {
+        return writes.hasUnindexedPuts();
+    }
+
+    @Override
+    public NavigableMap<byte[], byte[]> unindexedPuts(final Object order, final Object version, final UnaryOperator<byte[]> positionOf) {
+        return writes.unindexedPuts(order, version, positionOf);
     }
 
     @Override

@@ -4,31 +4,31 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 
 /**
- * The buffered writes of a transaction to one table: the last write of each key, and the deleted ranges. A range turns the earlier writes within it
- * into deletes, so the commit can apply all ranges first.
+ * The buffered writes of a transaction to one table: the last write of each key, and the deleted ranges. A range turns the earlier puts within it
+ * into deletes, so the commit can apply all ranges first. A call on a key or a range visits no write outside it.
  */
 final class WriteSet {
-    /** A search for a put steps over so many deletes before the puts get a set of their own. */
-    private static final int SKIPPED_DELETES_MAX = 16;
-
-    private final NavigableMap<byte[], Write> writes = new TreeMap<>(KeyBounds.ORDER);
-    /** These three are null until they are needed. */
-    private NavigableSet<byte[]> putKeys;
-    private Set<byte[]> unindexedKeys;
+    /** No key is in both. They are apart so that a search for a put steps over no deletes. */
+    private final NavigableMap<byte[], Write> puts = new TreeMap<>(KeyBounds.ORDER);
+    private final NavigableMap<byte[], Write> deletes = new TreeMap<>(KeyBounds.ORDER);
+    /** These two are null until they are needed. */
     private DeletedRanges deleted;
+    private Map<Object, UnindexedPuts> unindexedPuts;
+    private int indexedPutCount;
     private long callCount;
 
     /** A put has a time to live, the expiry of its row, or neither. A delete has an absent row. */
@@ -40,6 +40,8 @@ final class WriteSet {
         final long ttlMs;
         /** How many other keys were written before this one was first. */
         private int order;
+        /** True for a put whose index entries the transaction has written too. */
+        private boolean isIndexed;
 
         Write(final KeptRow row, final long ttlMs) {
             this.row = row;
@@ -59,23 +61,24 @@ final class WriteSet {
     void add(final byte[] key, final KeptRow row, final long ttlMs) {
         callCount++;
         final Write write = new Write(row, ttlMs);
-        final Write before = writes.put(key, write);
-        write.order = before == null ? writes.size() - 1 : before.order;
-        track(putKeys, key, write);
-        track(unindexedKeys, key, write);
+        final Write replaced = (write.isDelete() ? deletes : puts).put(key, write);
+        final Write before = replaced != null ? replaced : (write.isDelete() ? puts : deletes).remove(key);
+        write.order = before == null ? keyCount() - 1 : before.order;
+        indexedPutCount -= before != null && before.isIndexed ? 1 : 0;
+        updateUnindexed(key, !write.isDelete());
     }
 
-    private static void track(final Set<byte[]> puts, final byte[] key, final Write write) {
-        if (puts != null && write.isDelete()) {
-            puts.remove(key);
-        } else if (puts != null) {
-            puts.add(key);
+    private void updateUnindexed(final byte[] key, final boolean isUnindexedPut) {
+        if (unindexedPuts != null) {
+            unindexedPuts.values().forEach(sorted -> sorted.update(key, isUnindexedPut));
         }
     }
 
     void deleteRange(final KeyBounds bounds) {
         callCount++;
-        keysIn(bounds).forEach(key -> add(key, KeptRow.ABSENT, NO_EXPIRY));
+        for (byte[] key = firstPut(bounds, false); key != null; key = firstPut(bounds, false)) {
+            add(key, KeptRow.ABSENT, NO_EXPIRY);
+        }
         deleteStoredRows(bounds);
     }
 
@@ -89,8 +92,13 @@ final class WriteSet {
 
     /** Returns null if the key was neither written nor is in a deleted range. */
     Write get(final byte[] key) {
-        final Write write = writes.get(key);
+        final Write write = writeOfKey(key);
         return write == null && deletedRangeOf(key) != null ? Write.IN_RANGE : write;
+    }
+
+    private Write writeOfKey(final byte[] key) {
+        final Write put = puts.get(key);
+        return put != null ? put : deletes.get(key);
     }
 
     boolean contains(final byte[] key) {
@@ -109,50 +117,67 @@ final class WriteSet {
 
     /** Returns false only if no write hides or adds a row within the bounds. */
     boolean mayChange(final KeyBounds bounds) {
-        return deleted != null || hasKeyIn(bounds);
+        return hasKeyIn(bounds) || deleted != null && deleted.firstIn(bounds) != null;
     }
 
     boolean hasKeyIn(final KeyBounds bounds) {
-        final byte[] first = writes.ceilingKey(bounds.low());
-        return first != null && bounds.isBelowHigh(first);
+        return firstKey(puts, bounds, false) != null || firstKey(deletes, bounds, false) != null;
     }
 
+    /** Returns the keys of the puts, and then those of the deletes. */
     List<byte[]> keysIn(final KeyBounds bounds) {
-        return writes.tailMap(bounds.low(), true).keySet().stream().takeWhile(bounds::isBelowHigh).toList();
+        final List<byte[]> keys = new ArrayList<>();
+        addKeys(puts, bounds, keys);
+        addKeys(deletes, bounds, keys);
+        return keys;
+    }
+
+    private static void addKeys(final NavigableMap<byte[], Write> writes, final KeyBounds bounds, final List<byte[]> keys) {
+        for (byte[] key = writes.ceilingKey(bounds.low()); key != null && bounds.isBelowHigh(key); key = writes.higherKey(key)) {
+            keys.add(key);
+        }
     }
 
     /** Returns the key of the first put within the bounds in a direction, or null. It is not a copy. */
     byte[] firstPut(final KeyBounds bounds, final boolean isReversed) {
+        return firstKey(puts, bounds, isReversed);
+    }
+
+    private static byte[] firstKey(final NavigableMap<byte[], Write> writes, final KeyBounds bounds, final boolean isReversed) {
         if (writes.isEmpty()) {
             return null;
         }
-        final NavigableSet<byte[]> keys = putKeys == null ? writes.navigableKeySet() : putKeys;
-        byte[] key = !isReversed ? keys.ceiling(bounds.low()) : bounds.high().length != 0 ? keys.lower(bounds.high()) :
-            keys.isEmpty() ? null : keys.last();
-        for (int skipped = 0; key != null && bounds.contains(key); skipped++) {
-            if (putKeys != null || !writes.get(key).isDelete()) {
-                return key;
-            }
-            if (skipped == SKIPPED_DELETES_MAX) {
-                putKeys = newSetOfPuts();
-                return firstPut(bounds, isReversed);
-            }
-            key = isReversed ? keys.lower(key) : keys.higher(key);
-        }
-        return null;
+        final byte[] key =
+            !isReversed ? writes.ceilingKey(bounds.low()) : bounds.high().length != 0 ? writes.lowerKey(bounds.high()) : writes.lastKey();
+        return key != null && bounds.contains(key) ? key : null;
     }
 
-    private NavigableSet<byte[]> newSetOfPuts() {
-        final NavigableSet<byte[]> puts = new TreeSet<>(KeyBounds.ORDER);
-        forEach((key, write) -> track(puts, key, write));
-        return puts;
+    void onIndexed(final byte[] key) {
+        final Write put = puts.get(key);
+        if (put != null && !put.isIndexed) {
+            put.isIndexed = true;
+            indexedPutCount++;
+            updateUnindexed(key, false);
+        }
     }
 
-    Set<byte[]> unindexedKeys() {
-        if (unindexedKeys == null) {
-            unindexedKeys = newSetOfPuts();
+    boolean hasUnindexedPuts() {
+        return puts.size() > indexedPutCount;
+    }
+
+    /** Implements {@link io.cairn.engine.client.attempt.AttemptTable#unindexedPuts}. */
+    NavigableMap<byte[], byte[]> unindexedPuts(final Object order, final Object version, final UnaryOperator<byte[]> positionOf) {
+        if (unindexedPuts == null) {
+            unindexedPuts = new HashMap<>();
         }
-        return unindexedKeys;
+        final UnindexedPuts known = unindexedPuts.get(order);
+        if (known != null && known.version.equals(version)) {
+            return known.byPosition(positionOf);
+        }
+        final UnindexedPuts sorted = new UnindexedPuts(version);
+        puts.forEach((key, put) -> sorted.update(key, !put.isIndexed));
+        unindexedPuts.put(order, sorted);
+        return sorted.byPosition(positionOf);
     }
 
     long callCount() {
@@ -160,46 +185,73 @@ final class WriteSet {
     }
 
     Predicate<byte[]> writtenSoFar() {
-        final int count = writes.size();
-        final DeletedRanges ranges = deleted == null ? null : deleted.copy();
-        return key -> writes.containsKey(key) && writes.get(key).order < count || ranges != null && ranges.containing(key) != null;
+        final int count = keyCount();
+        final Predicate<byte[]> written = key -> {
+            final Write write = writeOfKey(key);
+            return write != null && write.order < count;
+        };
+        return deleted == null ? written : written.or(deleted.deletedSoFar());
+    }
+
+    private int keyCount() {
+        return puts.size() + deletes.size();
     }
 
     /** Returns the number of keys and ranges. */
     int size() {
-        return writes.size() + rangeCount();
+        return keyCount() + rangeCount();
     }
 
     int rangeCount() {
         return deleted == null ? 0 : deleted.all().size();
     }
 
+    /** Visits the puts and the deletes together, in the order of their keys. */
     void forEach(final BiConsumer<byte[], Write> action) {
-        writes.forEach(action);
+        if (deletes.isEmpty()) {
+            puts.forEach(action);
+            return;
+        }
+        final Iterator<Map.Entry<byte[], Write>> laterPuts = puts.entrySet().iterator();
+        Map.Entry<byte[], Write> put = nextOrNull(laterPuts);
+        for (final Map.Entry<byte[], Write> delete : deletes.entrySet()) {
+            for (; put != null && KeyBounds.ORDER.compare(put.getKey(), delete.getKey()) < 0; put = nextOrNull(laterPuts)) {
+                action.accept(put.getKey(), put.getValue());
+            }
+            action.accept(delete.getKey(), delete.getValue());
+        }
+        for (; put != null; put = nextOrNull(laterPuts)) {
+            action.accept(put.getKey(), put.getValue());
+        }
+    }
+
+    private static <T> T nextOrNull(final Iterator<T> iterator) {
+        return iterator.hasNext() ? iterator.next() : null;
     }
 
     void addTo(final WriteBatch batch, final int tableId, final TransactionMemory memory) {
         if (deleted != null) {
             deleted.all().forEach(range -> batch.deleteRange(tableId, range.low(), range.high()));
         }
-        for (final Map.Entry<byte[], Write> entry : writes.entrySet()) {
-            final KeptRow row = entry.getValue().row;
+        forEach((key, write) -> {
+            final KeptRow row = write.row;
             if (row.isAbsent()) {
-                if (deletedRangeOf(entry.getKey()) == null) {
-                    batch.delete(tableId, entry.getKey());
+                if (deletedRangeOf(key) == null) {
+                    batch.delete(tableId, key);
                 }
             } else if (row.expiryMs == KeptRow.NEVER) {
-                memory.addPut(batch, tableId, entry.getKey(), row, entry.getValue().ttlMs);
+                memory.addPut(batch, tableId, key, row, write.ttlMs);
             } else {
-                batch.putUntil(tableId, entry.getKey(), row.copyValue(), row.expiryMs);
+                batch.putUntil(tableId, key, row.copyValue(), row.expiryMs);
             }
-        }
+        });
     }
 
     void clear() {
-        writes.clear();
-        putKeys = null;
-        unindexedKeys = null;
+        puts.clear();
+        deletes.clear();
         deleted = null;
+        unindexedPuts = null;
+        indexedPutCount = 0;
     }
 }

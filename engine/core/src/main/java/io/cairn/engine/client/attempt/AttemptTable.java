@@ -2,9 +2,10 @@ package io.cairn.engine.client.attempt;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.NavigableMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** What indexes and maps need of a table within one attempt of a transaction, beyond its public interface. Owned by the body's thread. */
 public interface AttemptTable {
@@ -47,8 +48,20 @@ public interface AttemptTable {
     /** Returns a test for the keys that the attempt has set or deleted in this table until now. Later writes do not change it. */
     Predicate<byte[]> writtenSoFar();
 
-    /** Returns the keys that the attempt has set in this table. Later writes update the set, and the caller removes those that it has indexed. */
-    Set<byte[]> unindexedKeys();
+    /** Records that the last write of a key in this table has its index entries. */
+    void onIndexed(byte[] key);
+
+    /** Returns true if the last write of some key is a put without {@link #onIndexed}. */
+    boolean hasUnindexedPuts();
+
+    /**
+     * Returns the keys of those puts by their positions in an order. The caller must not modify the map, which is valid until the next write.
+     *
+     * @param order names the order, which the attempt keeps, so that each put passes through the function once.
+     * @param version if it differs from that of the last call, all positions are computed again.
+     * @param positionOf gives each key a position of its own, or null to leave it out.
+     */
+    NavigableMap<byte[], byte[]> unindexedPuts(Object order, Object version, UnaryOperator<byte[]> positionOf);
 
     /** Returns the object that this table keeps for an owner until the attempt ends. The first call creates it. */
     <T> T attachment(Object owner, Class<T> type, Supplier<T> factory);
