@@ -13,18 +13,23 @@ final class ExactWrites {
     private ExactWrites() {
     }
 
+    /** Returns true if every write of the attempt to a table has been exact so far. */
+    static boolean areAll(final AttemptTable rows) {
+        return of(rows).count == rows.writeCallCount();
+    }
+
+    private static ExactWrites of(final AttemptTable rows) {
+        return rows.attachment(ExactWrites.class, ExactWrites.class, ExactWrites::new);
+    }
+
     /** Call it after a write of one row that has had the keys of the old value in every recorded index, and has left no note instead. */
     static void onWrite(final IndexEntries<?> state) {
-        if (state.rows() instanceof AttemptTable rows && state.entries() instanceof AttemptTable entries) {
-            rows.attachment(ExactWrites.class, ExactWrites.class, () -> {
-                final ExactWrites writes = new ExactWrites();
-                rows.beforeCommit(() -> {
-                    if (writes.count == rows.writeCallCount()) {
-                        entries.assumeAbsent(IndexKeys.exactMarker(state.catalog().table().id()));
-                    }
-                });
-                return writes;
-            }).count++;
+        if (state.rows() instanceof AttemptTable rows && state.entries() instanceof AttemptTable entries && of(rows).count++ == 0) {
+            rows.beforeCommit(() -> {
+                if (areAll(rows)) {
+                    entries.assumeAbsent(IndexKeys.exactMarker(state.catalog().table().id()));
+                }
+            });
         }
     }
 }

@@ -28,6 +28,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -115,8 +116,11 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
         }
         final MutableReference<Recorded> uncertified = new MutableReference<>();
         final long count = read(range, reader -> {
-            final ExactEntries exact = transaction == null ? reader.exactEntries() : null;
-            uncertified.set(exact == null && transaction == null ? reader.index() : null);
+            if (transaction != null) {
+                return Objects.requireNonNullElseGet(reader.countEntries(), () -> reader.all().count());
+            }
+            final ExactEntries exact = reader.exactEntries();
+            uncertified.set(exact == null ? reader.index() : null);
             return exact == null ? reader.all().count() : exact.count(range);
         });
         onRowsCounted(uncertified.get(), count);

@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -138,12 +139,34 @@ final class IndexReader<K, V> {
         return index;
     }
 
-    /** Returns null unless the entries alone tell the rows. Call it only in the lookup's own transaction, which has written nothing. */
+    /** Returns null unless the entries alone tell the rows. The transaction must have made no raw write to the table. */
     ExactEntries exactEntries() {
         catalog.findings().requireNoMismatch(index);
         final boolean isCertified =
             tableNotes.stream().anyMatch(row -> row.key().length == IndexKeys.CERTIFICATE_BYTES && IndexCertificate.lists(row.value(), index));
         return isCertified && !isBehind() ? new ExactEntries(index, state.entries()::count, state.entries()::scan) : null;
+    }
+
+    /**
+     * Counts by the entries alone in the application's transaction. The conditions are their number and the certificate, which every write deletes
+     * that leaves a note or outdates an entry. Returns null if the rows must be read. A few rows always are, because then no write outside the range
+     * conflicts.
+     */
+    Long countEntries() {
+        if (range.limit() != KeyRange.UNLIMITED || !(state.rows() instanceof AttemptTable attempt) || !ExactWrites.areAll(attempt)) {
+            return null;
+        }
+        final ExactEntries exact = exactEntries();
+        return exact == null ? null : attempt.readTentatively(() -> {
+            final long count = exact.count(range);
+            return count > ROWS_MAX && isCertificateUnchanged() ? (Long)count : null;
+        }, Objects::nonNull);
+    }
+
+    private boolean isCertificateUnchanged() {
+        final byte[] key = IndexKeys.certificate(table.raw().id());
+        final byte[] now = state.entries().get(key);
+        return tableNotes.stream().anyMatch(row -> Arrays.equals(row.key(), key) && Arrays.equals(row.value(), now));
     }
 
     /** Returns true if a row within the range may lack its entry. */
