@@ -20,6 +20,7 @@ import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -77,8 +78,8 @@ final class CountConditionTest {
         final KeyValueBatch batch = batch();
         for (int i = random.nextInt(KEYS / 2); i > 0; i--) {
             final int key = random.nextInt(KEYS);
-            final long ttlMs = random.nextBoolean() ? 0 : 1 + random.nextLong(2 * TTL_MS);
-            model.put(key, ttlMs == 0 ? Long.MAX_VALUE : fixture.timestampMs() + ttlMs);
+            final long ttlMs = random.nextBoolean() ? NO_EXPIRY : 1 + random.nextLong(2 * TTL_MS);
+            model.put(key, ttlMs == NO_EXPIRY ? Long.MAX_VALUE : fixture.timestampMs() + ttlMs);
             put(batch, key, ttlMs);
         }
         final int first = random.nextInt(KEYS);
@@ -124,7 +125,7 @@ final class CountConditionTest {
         final int last = 4_097;
         final KeyValueBatch batch = batch();
         for (int key = 0; key < KEYS; key++) {
-            put(batch, key, key == last ? TTL_MS : 0);
+            put(batch, key, key == last ? TTL_MS : NO_EXPIRY);
         }
         apply(batch);
         apply(put(batch().deleteRange(0, EMPTY, 0, 0, key(last + 1), 0, Integer.BYTES), last, TTL_MS + 1));
@@ -136,7 +137,7 @@ final class CountConditionTest {
 
     @Test
     void shouldReadOnlyTheEdgesOfARangeAndAllocateNothing() {
-        fill(0);
+        fill(NO_EXPIRY);
         final int length = ifCount(1, KEYS - 1, KEYS - 2).length();
         assertEquals(ApplyStatus.OK, fixture.apply(buffer, 0, length, reply));
         assertTrue(steps.get() < KEYS / 50, steps + " steps");
@@ -152,7 +153,7 @@ final class CountConditionTest {
 
     @Test
     void shouldReportEachKeyThatItReadsBelowLevel9() {
-        fill(0);
+        fill(NO_EXPIRY);
         setLevel(FeatureLevel.CHECKED_WRITES);
 
         assertEquals(ApplyStatus.OK, apply(ifCount(OPEN, OPEN, KEYS)));
@@ -176,7 +177,7 @@ final class CountConditionTest {
     @Test
     void shouldReportEachLeafThatItReadsBelowBranchesWithoutCounts() {
         PageFormat.restrictToVersion1(fixture.arena());
-        fill(0);
+        fill(NO_EXPIRY);
 
         assertEquals(ApplyStatus.OK, apply(ifCount(1, KEYS - 1, KEYS - 2)));
 
@@ -185,7 +186,7 @@ final class CountConditionTest {
 
     @Test
     void shouldLimitTheCountedKeysOnlyBelowLevel9() {
-        fill(0);
+        fill(NO_EXPIRY);
         final KeyValueBatch batch = batch();
         for (int i = 0; i <= Limits.BATCH_COUNTED_KEYS_MAX / KEYS; i++) {
             batch.ifCount(0, EMPTY, 0, 0, EMPTY, 0, 0, KEYS);
@@ -201,8 +202,9 @@ final class CountConditionTest {
 
     @Test
     void shouldGiveAWatcherOnlyTheOperationsWhenAnEarlierReleaseWouldRefuseTheCount() {
-        final byte[] plain = new Bytes().wrap(buffer, 0, put(batch(), 1, 0).length()).toArray();
-        final Bytes command = new Bytes().wrap(buffer, 0, put(ifCount(OPEN, OPEN, Limits.BATCH_COUNTED_KEYS_MAX + 1), 1, 0).length());
+        final byte[] plain = new Bytes().wrap(buffer, 0, put(batch(), 1, NO_EXPIRY).length()).toArray();
+        final KeyValueBatch counting = ifCount(OPEN, OPEN, Limits.BATCH_COUNTED_KEYS_MAX + 1);
+        final Bytes command = new Bytes().wrap(buffer, 0, put(counting, 1, NO_EXPIRY).length());
 
         new CommandRewriter().resolveExpiries(command, 1);
 
