@@ -9,6 +9,7 @@ import io.cairn.engine.embedded.pinned.PinnedReads;
 import io.cairn.engine.embedded.pinned.RangeQueries;
 import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.ReadView;
 import org.agrona.ExpandableArrayBuffer;
 
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +60,13 @@ record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
     }
 
     private Long readPinned(final PinnedReads pinned) {
-        return counted(pinned.count(table.id(), range), pinned.version().index());
+        final long count = pinned.count(table.id(), range);
+        final ReadView view = pinned.version().view();
+        if (view == null) {
+            return counted(count, pinned.version().index());
+        }
+        span.addPinned(pinned.version().index(), view.logTimeMs());
+        return count;
     }
 
     private CompletableFuture<Long> askApplier() {

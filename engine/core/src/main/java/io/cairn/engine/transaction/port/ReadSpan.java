@@ -12,6 +12,16 @@ public final class ReadSpan {
     private boolean isLocal;
     private long firstIndex;
     private long firstTimeMs;
+    /** The log time of the entry at {@link #firstIndex}, once a pinned read has shown it. */
+    private long entryTimeMs = TIME_OF_ENTRY;
+
+    /** Records a read of a pinned version of this process. It agrees with a query at its index, and with a local read at its index and time. */
+    public void addPinned(final long index, final long timeMs) {
+        if (isEmpty || index == firstIndex) {
+            entryTimeMs = timeMs;
+        }
+        add(index);
+    }
 
     /** Records a query that the pipeline answered at the given index. */
     public void add(final long index) {
@@ -25,9 +35,13 @@ public final class ReadSpan {
             isLocal = timeMs != TIME_OF_ENTRY;
             firstIndex = index;
             firstTimeMs = timeMs;
-        } else if (index == UNKNOWN || index != firstIndex || timeMs != firstTimeMs) {
+        } else if (index == UNKNOWN || index != firstIndex || resolve(timeMs) != resolve(firstTimeMs)) {
             isOneVersion = false;
         }
+    }
+
+    private long resolve(final long timeMs) {
+        return timeMs == TIME_OF_ENTRY ? entryTimeMs : timeMs;
     }
 
     /** Returns the span in which these reads go on, after a query at the given index has validated them. */
