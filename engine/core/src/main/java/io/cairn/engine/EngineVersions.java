@@ -4,11 +4,13 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.StreamPosition;
+import io.cairn.engine.client.typed.StreamRead;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.ReadBarrier;
 import io.cairn.engine.pipeline.outcome.Outcomes;
+import io.cairn.engine.versions.RevocableVersions;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
@@ -49,6 +51,21 @@ final class EngineVersions implements Version.Source {
         } catch (final EngineException ex) {
             throw pipeline.isOpen() ? ex : new KeyValueException(ReplyStatus.CLOSED);
         }
+    }
+
+    @Override
+    public Version.Source forStream(final StreamRead read) {
+        return leastIndex -> streams().add(open(leastIndex), read);
+    }
+
+    @Override
+    public void closeStreams() {
+        streams().close();
+    }
+
+    /** Returns the versions of this node's streams, embedded and remote. */
+    RevocableVersions streams() {
+        return pipeline.positions().streams.versions;
     }
 
     /** Opens a view for the application. Unless it may be stale, a member first waits until it has every acknowledged write. */

@@ -140,8 +140,8 @@ public final class TableIndex<K, V, I> {
     }
 
     /**
-     * Reads the rows of a range on demand, one consistent page at a time. The stream needs no closing. A row whose key in the index changes meanwhile
-     * may appear twice or not at all. A {@code skip} that is its first operation reads the skipped rows only if {@link #count} would.
+     * Reads the rows of a range on demand, from one state, like {@link TypedTable#stream}. A {@code skip} that is its first operation reads the
+     * skipped rows only if {@link #count} would.
      */
     public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
         requireOwnKeys(range);
@@ -149,7 +149,7 @@ public final class TableIndex<K, V, I> {
     }
 
     /**
-     * Reads the keys of this index that some row has, each once, in parts like {@link #stream}. It skips the further rows of a key, so its cost
+     * Reads the keys of this index that some row has, each once, from one state like {@link #stream}. It skips the further rows of a key, so its cost
      * depends on the number of keys.
      *
      * @param range its limit counts keys.

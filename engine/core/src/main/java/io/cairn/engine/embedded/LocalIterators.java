@@ -11,16 +11,17 @@ final class LocalIterators {
     private LocalIterators() {
     }
 
-    static RowIterator open(final EmbeddedTable table, final KeyRange range) {
-        final RowIterator copied = table.calls.hasTimeout() || table.stateOfSingleNode() != null ? tryCopy(table, range) : null;
+    static RowIterator open(final IteratorRequest request) {
+        final EmbeddedTable table = request.table();
+        final RowIterator copied = table.calls.hasTimeout() || table.stateOfSingleNode() != null ? tryCopy(table, request.range()) : null;
         if (copied != null) {
             return copied;
         }
         try {
-            return VersionRows.owning(table.version(table.indexToPin(table.isPending())), table.id(), range);
+            return request.openAt(table.indexToPin(table.isPending()));
         } catch (final DamagedPageException damaged) {
             // The query waits until the state is rebuilt. If the page is lost for good, the next version fails too.
-            return VersionRows.owning(table.version(table.awaitReadIndex(false)), table.id(), range);
+            return request.openAt(table.awaitReadIndex(false));
         }
     }
 

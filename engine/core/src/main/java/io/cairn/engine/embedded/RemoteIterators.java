@@ -1,11 +1,7 @@
 package io.cairn.engine.embedded;
 
-import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.embedded.call.CallDeadline;
-import io.cairn.engine.embedded.pinned.TimedVersion;
-import io.cairn.engine.embedded.pinned.VersionRows;
-import io.cairn.engine.versions.Version;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -22,18 +18,18 @@ final class RemoteIterators {
     private static final byte[] ANY_NAME = {'x'};
 
     private final EmbeddedTable table;
-    private final KeyRange range;
+    private final IteratorRequest request;
     private final long startNs = System.nanoTime();
     /** Null until it is requested. */
     private CompletableFuture<Long> readIndex;
 
-    private RemoteIterators(final EmbeddedTable table, final KeyRange range) {
-        this.table = table;
-        this.range = range;
+    private RemoteIterators(final IteratorRequest request) {
+        this.request = request;
+        table = request.table();
     }
 
-    static RowIterator open(final EmbeddedTable table, final KeyRange range) {
-        return CallDeadline.within(table.calls.versionTimeoutNs(), new RemoteIterators(table, range)::open);
+    static RowIterator open(final IteratorRequest request) {
+        return CallDeadline.within(request.table().calls.versionTimeoutNs(), new RemoteIterators(request)::open);
     }
 
     private RowIterator open() {
@@ -41,11 +37,8 @@ final class RemoteIterators {
             // A version's requests would overtake the store's asynchronous writes. This query follows them, and fails if the store is closed.
             readIndex = CompletableFuture.completedFuture(table.awaitReadIndex(table.isPending()));
         }
-        final Version.FirstPage first = table.group().tryScan(VersionRows.firstScan(table.id(), range), this::requestReadIndexIfSlow);
-        if (first != null) {
-            return VersionRows.owning(TimedVersion.of(first.version(), table.calls.versionTimeoutNs()), table.id(), range, first.answer());
-        }
-        return VersionRows.owning(table.version(readIndex == null ? table.awaitReadIndex(false) : table.await(readIndex)), table.id(), range);
+        final RowIterator scanned = request.tryOpenByScan(this::requestReadIndexIfSlow);
+        return scanned != null ? scanned : request.openAt(readIndex == null ? table.awaitReadIndex(false) : table.await(readIndex));
     }
 
     private void requestReadIndexIfSlow() {

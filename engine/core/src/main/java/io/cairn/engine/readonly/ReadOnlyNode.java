@@ -3,6 +3,7 @@ package io.cairn.engine.readonly;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.typed.StreamRead;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.node.backup.BackupCatalog;
@@ -19,6 +20,7 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.engine.storage.StoredMachine;
+import io.cairn.engine.versions.RevocableVersions;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
@@ -78,6 +80,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
     private static final int RETRIES_MAX = 1_000;
 
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
+    private final RevocableVersions streams = new RevocableVersions(RevocableVersions.NODE_IDLE_MAX);
     private final Path dir;
     private final EpochClock clock;
     /** True once a read has needed a file that the {@link SpaceWatch} has closed. */
@@ -255,6 +258,11 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
         return new RetryingVersion(logTimeMs);
     }
 
+    @Override
+    public Version.Source forStream(final StreamRead read) {
+        return leastIndex -> streams.add(open(leastIndex), read);
+    }
+
     private synchronized Version pin(final long timeMs) {
         if (open.isEmpty()) {
             throw new KeyValueException(ReplyStatus.CLOSED, "the store is closed");
@@ -288,9 +296,13 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
             dir + ": the volume ran short of space, so this reader gave up files that the writer had deleted; open it again, or add space", cause);
     }
 
-    /** Releases the files and any locks. Versions that are open stay readable. */
+    /** Releases the files and any locks. Versions that are open stay readable, except those of streams. */
     @Override
-    public synchronized void close() {
+    public void close() {
+        CloseHelper.closeAll(streams, this::closeFiles);
+    }
+
+    private synchronized void closeFiles() {
         try {
             CloseHelper.closeAll(open);
         } finally {

@@ -10,10 +10,13 @@ import io.cairn.engine.client.attempt.CurrentAttempt;
 import io.cairn.engine.client.attempt.UncheckedView;
 import io.cairn.engine.client.typed.DecodingList;
 import io.cairn.engine.client.typed.IndexAccess;
+import io.cairn.engine.client.typed.OneStateStream;
 import io.cairn.engine.client.typed.OneVersion;
 import io.cairn.engine.client.typed.PagedIterator;
 import io.cairn.engine.client.typed.PagedIterator.Part;
-import io.cairn.engine.client.typed.SkippingStream;
+import io.cairn.engine.client.typed.StreamRead;
+import io.cairn.engine.client.typed.StreamRows;
+import io.cairn.engine.client.typed.StreamRows.Opened;
 import io.cairn.engine.client.typed.TypedRows;
 import io.cairn.engine.table.IndexReader.Match;
 import io.cairn.engine.table.IndexRecord.Recorded;
@@ -29,6 +32,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -36,7 +40,7 @@ import java.util.stream.Stream;
 
 /**
  * Implements {@link TableIndex}: tries a {@link VersionLookup}, and otherwise an {@link IndexReader} in a transaction, after a catch-up if rows have
- * notes.
+ * notes. A stream of more than one page reads an {@link IndexVersion}.
  */
 final class IndexLookups<K, V> implements IndexAccess<K, V> {
     private static final long DELETED_BYTES_MAX = 16 << 20;
@@ -197,37 +201,107 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
     @Override
     public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
         requireComplete();
-        return transaction != null ? streamAfter(range, 0) : new SkippingStream<>(skipped -> streamAfter(range, skipped));
+        if (transaction != null) {
+            return new PagedIterator<>(IndexReader.paging(range), part -> page(range, part.after(), part.limit())).stream();
+        }
+        return OneStateStream.of((read, skipped, rowsMax) -> openRows(range, read, skipped, rowsMax), Function.identity());
     }
 
-    private Stream<Map.Entry<K, V>> streamAfter(final KeyRange range, final long skipped) {
-        final boolean isLimited = range.limit() != KeyRange.UNLIMITED;
-        if (isLimited && skipped >= range.limit()) {
-            return Stream.empty();
+    /** A few rows are read as one page, which needs no version afterwards. */
+    private Opened<Map.Entry<K, V>> openRows(final KeyRange range, final StreamRead read, final long skipped, final long rowsMax) {
+        final long wanted = Math.min(rowsMax, range.limit() == KeyRange.UNLIMITED ? Long.MAX_VALUE : range.limit() - skipped);
+        if (wanted <= 0) {
+            return Opened.of(List.of());
         }
-        return new PagedIterator<Map.Entry<K, V>>(IndexReader.paging(isLimited ? range.withLimit((int)(range.limit() - skipped)) : range), part -> {
-            final boolean skips = skipped > 0 && part.after().length == 0;
-            return decode(skips ? matchesAfter(range, skipped, part.limit()) : matches(range, part.after(), part.limit()));
-        }).stream();
+        if (wanted <= IndexReader.ROWS_MAX) {
+            final Part<Match<K, V>> page = skipped > 0 ? matchesAfter(range, skipped, (int)wanted) : matches(range, new byte[0], (int)wanted);
+            if (page.lastKey() == null || page.elements().size() == wanted) {
+                return Opened.of(entries(page.elements()));
+            }
+        }
+        final IndexVersion<K, V> version = tryOpenVersion(range, read);
+        if (version == null) {
+            return Opened.of(entries(read(range, reader -> reader.all().skip(skipped).limit(wanted).toList())));
+        }
+        return openPages(version, wanted, part -> {
+            final byte[] after = skipped > 0 && part.after().length == 0 ? positionAfter(version, range, skipped) : part.after();
+            return decode(pageAfter(after, position -> version.page(range, position, part.limit())));
+        });
+    }
+
+    /**
+     * Returns null if the stream must be read at once in a transaction, as where all members are in invoker mode. Within the body of another, that
+     * is refused.
+     */
+    private IndexVersion<K, V> tryOpenVersion(final KeyRange range, final StreamRead read) {
+        return CurrentAttempt.get() != null ? null : IndexVersion.tryOpen(table, maintenance, range, read);
+    }
+
+    private byte[] positionAfter(final IndexVersion<K, V> version, final KeyRange range, final long rowCount) {
+        final ExactEntries exact = version.exactEntries(range);
+        if (exact != null) {
+            return exact.positionAfter(range, rowCount);
+        }
+        final MutableLong readCount = new MutableLong();
+        final byte[] position = version.reader(range).skip(rowCount, readCount);
+        onRowsCounted(version.reader(range).index(), readCount.get());
+        return position;
+    }
+
+    /** The version is released with the last page. */
+    private static <T> Opened<T> openPages(final IndexVersion<?, ?> version, final long rowsMax, final Function<KeyRange, Part<T>> pages) {
+        final KeyRange paging = rowsMax < Integer.MAX_VALUE ? KeyRange.all().atMost((int)rowsMax) : KeyRange.all();
+        return new Opened<>(new PagedIterator<>(paging, part -> {
+            final Part<T> page = pages.apply(part);
+            if (page.lastKey() == null) {
+                version.close();
+            }
+            return page;
+        }), version::close);
     }
 
     @Override
     public Stream<byte[]> distinctKeys(final KeyRange range) {
-        return completePages(range, new DistinctKeys(range)::next);
+        if (transaction != null) {
+            return completePages(range, new DistinctKeys(range, this::matchesFromStart)::next);
+        }
+        requireComplete();
+        return OneStateStream.of((read, skipped, rowsMax) -> {
+            final long keysMax = Math.min(range.rowsMax(), StreamRows.sum(skipped, rowsMax));
+            return openKeys(range, read, keysMax).after(skipped, read);
+        }, Function.identity());
+    }
+
+    private Part<Match<K, V>> matchesFromStart(final KeyRange range, final int limit) {
+        return matches(range, new byte[0], limit);
+    }
+
+    private Opened<byte[]> openKeys(final KeyRange range, final StreamRead read, final long keysMax) {
+        if (keysMax == 1) {
+            return Opened.of(new DistinctKeys(range, this::matchesFromStart).next(KeyRange.all().atMost(1)).elements());
+        }
+        final IndexVersion<K, V> version = tryOpenVersion(range, read);
+        if (version == null) {
+            return Opened.of(catalog.store().transaction(own -> in(own).distinctKeys(range).limit(keysMax).toList()));
+        }
+        return openPages(version, keysMax, new DistinctKeys(range, (rest, limit) -> version.page(rest, new byte[0], limit))::next);
     }
 
     /** Reads a few rows, and continues beyond the key of the last. The fewer keys it finds among them, the fewer rows it reads next. */
     private final class DistinctKeys {
+        /** Returns the first rows of a range, up to a number. */
+        private final BiFunction<KeyRange, Integer, Part<Match<K, V>>> pages;
         private KeyRange rest;
         private int rowsMax = 1;
 
-        DistinctKeys(final KeyRange range) {
+        DistinctKeys(final KeyRange range, final BiFunction<KeyRange, Integer, Part<Match<K, V>>> pages) {
+            this.pages = pages;
             rest = range;
         }
 
         Part<byte[]> next(final KeyRange part) {
             final int limit = Math.min(rowsMax, part.limit());
-            final Part<Match<K, V>> page = matches(rest, new byte[0], limit);
+            final Part<Match<K, V>> page = pages.apply(rest, limit);
             final List<byte[]> keys = page.elements().stream()
                 .map(match -> ByteBuffer.wrap(match.row().indexKeys().get(name))).distinct().map(ByteBuffer::array).toList();
             if (page.lastKey() != null) {

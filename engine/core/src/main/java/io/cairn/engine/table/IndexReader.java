@@ -64,6 +64,8 @@ final class IndexReader<K, V> {
     private byte[] coveredUpTo;
     /** False once a sweep has not helped, as on a pinned version or a store that takes no writes. */
     private boolean maySweep;
+    /** The position of the first outdated entry that was passed without a sweep, or null. */
+    private byte[] firstUnswept;
     /** The keys of the noted rows within the range, by position in the range's direction; null until they are needed. */
     private NavigableMap<byte[], byte[]> noted;
     /** The same for the rows that the transaction has set through the raw table. */
@@ -225,8 +227,9 @@ final class IndexReader<K, V> {
     /** Like {@link #page}, but goes on until it has the number of rows, about a mebibyte of them, or the end of the range. */
     Part<Match<K, V>> fullPage(final byte[] after, final int limit) {
         final List<Match<K, V>> rows = new ArrayList<>();
+        final long bytesBefore = foundBytes;
         byte[] position = after;
-        while (position != null && rows.size() < limit && foundBytes < Transactions.PAGE_BYTES) {
+        while (position != null && rows.size() < limit && foundBytes - bytesBefore < Transactions.PAGE_BYTES) {
             final Part<Match<K, V>> part = page(position, limit - rows.size());
             rows.addAll(part.elements());
             position = part.lastKey();
@@ -307,11 +310,21 @@ final class IndexReader<K, V> {
                 rows.add(row);
                 rowKeys.add(keys.get(i));
                 bytes += keys.get(i).length + values.get(i).length;
-            } else if (maySweep && firstOutdated == null && !noted.containsKey(positions.get(i)) && !written.test(keys.get(i))) {
+            } else if (firstOutdated == null && !noted.containsKey(positions.get(i)) && !written.test(keys.get(i))) {
                 firstOutdated = positions.get(i);
             }
         }
-        return new Examined<>(new Part<>(rows, lastPosition), rowKeys, bytes, firstOutdated);
+        firstUnswept = maySweep || firstUnswept != null ? firstUnswept : firstOutdated;
+        return new Examined<>(new Part<>(rows, lastPosition), rowKeys, bytes, maySweep ? firstOutdated : null);
+    }
+
+    /** Deletes from the live state the outdated entries that were passed on a version, so that the next lookup need not read them. */
+    void sweepPassed(final int rowsMax) {
+        if (firstUnswept != null) {
+            final KeyRange entries = entriesFrom(firstUnswept);
+            firstUnswept = null;
+            new IndexSweep<>(catalog, index).clear(entries, rowsMax);
+        }
     }
 
     private KeyRange entriesFrom(final byte[] position) {

@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.stream.Stream;
 
 /** The keys of a {@link TableMap}. */
 final class TableKeySet<K, V> extends TableMapViews.SetView<K, V, K> implements NavigableSet<K> {
@@ -19,6 +20,11 @@ final class TableKeySet<K, V> extends TableMapViews.SetView<K, V, K> implements 
     @Override
     public Iterator<K> iterator() {
         return map.keyIterator();
+    }
+
+    @Override
+    public Stream<K> stream() {
+        return map.keyStream();
     }
 
     @Override

@@ -28,7 +28,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Implements {@link TypedTable#asMap()}, and its views of a part of the keys. Immutable. An update of a key is a transaction, so that the
@@ -171,7 +173,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
     @Override
     public boolean containsValue(final Object value) {
         final GivenValue<V> wanted = GivenValue.of(table, Objects.requireNonNull(value, "value"));
-        return PagedIterator.ofRows(range(), table.raw()::page).stream().anyMatch(row -> wanted.matches(row.key(), row.value()));
+        return rowStream(Function.identity()).anyMatch(row -> wanted.matches(row.key(), row.value()));
     }
 
     /** Removes the first row that has the value. Returns false if there is none. */
@@ -194,7 +196,7 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
             if (!QueryRefusals.isUnsupported(ex)) {
                 throw ex;
             }
-            return PagedIterator.ofRows(range(), table.raw()::pageKeys).stream().count();
+            return table.stream(range(), false, Function.identity()).count();
         }
     }
 
@@ -349,6 +351,14 @@ final class TableMap<K, V> extends AbstractMap<K, V> implements ConcurrentNaviga
 
     Iterator<Row> rowIterator() {
         return PagedIterator.ofRows(range(), table.raw()::page);
+    }
+
+    Stream<K> keyStream() {
+        return table.streamKeys(range());
+    }
+
+    <T> Stream<T> rowStream(final Function<Row, T> decoder) {
+        return table.stream(range(), true, decoder);
     }
 
     /** Returns the keys of one state. */

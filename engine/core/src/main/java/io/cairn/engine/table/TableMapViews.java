@@ -1,7 +1,6 @@
 package io.cairn.engine.table;
 
 import io.cairn.engine.client.KeyValueTable.Row;
-import io.cairn.engine.client.typed.PagedIterator;
 
 import java.util.AbstractCollection;
 import java.util.AbstractMap;
@@ -14,6 +13,7 @@ import java.util.Spliterator;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The entries and the values of a {@link TableMap}. */
 final class TableMapViews {
@@ -99,7 +99,16 @@ final class TableMapViews {
 
         @Override
         public Spliterator<E> spliterator() {
-            return PagedIterator.spliteratorOf(iterator(), Spliterator.DISTINCT);
+            return stream().spliterator();
+        }
+
+        /** Reads one state too. */
+        @Override
+        public abstract Stream<E> stream();
+
+        @Override
+        public Stream<E> parallelStream() {
+            return stream().parallel();
         }
 
         @Override
@@ -126,6 +135,11 @@ final class TableMapViews {
         @Override
         public Iterator<Map.Entry<K, V>> iterator() {
             return new ViewIterator<>(map.rowIterator(), row -> new WritingEntry<>(map, row, map.decode(row)), map::deleteRow);
+        }
+
+        @Override
+        public Stream<Map.Entry<K, V>> stream() {
+            return map.rowStream(row -> new WritingEntry<>(map, row, map.decode(row)));
         }
 
         @Override
@@ -186,7 +200,17 @@ final class TableMapViews {
 
         @Override
         public Spliterator<V> spliterator() {
-            return PagedIterator.spliteratorOf(iterator(), 0);
+            return stream().spliterator();
+        }
+
+        @Override
+        public Stream<V> stream() {
+            return map.rowStream(row -> map.decode(row).getValue());
+        }
+
+        @Override
+        public Stream<V> parallelStream() {
+            return stream().parallel();
         }
 
         @Override

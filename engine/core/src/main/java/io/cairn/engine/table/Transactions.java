@@ -3,6 +3,7 @@ package io.cairn.engine.table;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.attempt.AttemptTable;
+import io.cairn.engine.client.typed.StreamSource;
 import org.agrona.collections.MutableBoolean;
 
 import java.util.ArrayList;
@@ -55,6 +56,10 @@ final class Transactions {
 
     /** Returns the values of some leading keys, and null for an absent one. It stops after the value with which they reach a mebibyte. */
     static List<byte[]> leadingValues(final Transaction table, final List<byte[]> keys) {
+        final List<byte[]> together = table instanceof StreamSource.LeadingValues version ? version.tryReadLeading(keys) : null;
+        if (together != null) {
+            return together;
+        }
         final List<byte[]> values = new ArrayList<>();
         int readCount = 0;
         long bytes = 0;

@@ -1,6 +1,7 @@
 package io.cairn.engine.versions;
 
 import io.cairn.engine.client.StreamPosition;
+import io.cairn.engine.client.typed.StreamRead;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.salvage.Losses;
 import org.agrona.DirectBuffer;
@@ -47,6 +48,15 @@ public interface Version extends AutoCloseable {
          */
         default FirstPage tryScan(final byte[] scan, final Runnable whileWaiting) {
             return null;
+        }
+
+        /** Returns a source whose versions are {@linkplain RevocableVersion revocable}, or this one if its versions hold nothing of their own. */
+        default Source forStream(final StreamRead read) {
+            return this;
+        }
+
+        /** Releases the versions of all streams, for good. */
+        default void closeStreams() {
         }
 
         /** Returns the position of a state that was read in this process without a pin, or null if it is unknown. */

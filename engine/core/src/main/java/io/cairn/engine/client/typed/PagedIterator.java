@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * Reads a range on demand, one page at a time. It pins nothing between pages, and so needs no closing. The first page is small, because many callers
- * stop early. Not thread-safe.
+ * Reads a range on demand, one page at a time. The function that reads the pages decides whether they are of one state. The first page is small,
+ * because many callers stop early. Not thread-safe.
  */
 public final class PagedIterator<T> implements Iterator<T> {
     private static final int FIRST_ROWS = 16;
@@ -50,13 +50,8 @@ public final class PagedIterator<T> implements Iterator<T> {
             page -> new Part<>(page.rows(), page.hasMore() ? page.rows().get(page.rows().size() - 1).key() : null)));
     }
 
-    /** Returns a spliterator that never asks for a size, which concurrent writes would make wrong. */
-    public static <T> Spliterator<T> spliteratorOf(final Iterator<T> iterator, final int more) {
-        return Spliterators.spliteratorUnknownSize(iterator, Spliterator.ORDERED | Spliterator.NONNULL | Spliterator.CONCURRENT | more);
-    }
-
     public Stream<T> stream() {
-        return StreamSupport.stream(spliteratorOf(this, 0), false);
+        return StreamSupport.stream(Spliterators.spliteratorUnknownSize(this, Spliterator.ORDERED | Spliterator.NONNULL), false);
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.AbstractMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** A table with its codecs: converts its rows, and names the table and the key if a row cannot be decoded. It knows nothing of indexes. */
@@ -58,6 +59,11 @@ public record TypedRows<K, V>(KeyValueTable raw, KeyCodec<K> keys, Codec<V> valu
     }
 
     public Stream<K> streamKeys(final KeyRange range) {
-        return PagedIterator.ofRows(range, raw::pageKeys).stream().map(row -> decodeKey(row.key()));
+        return stream(range, false, row -> decodeKey(row.key()));
+    }
+
+    /** Returns the decoded rows of a range, from one state. */
+    public <T> Stream<T> stream(final KeyRange range, final boolean withValues, final Function<KeyValueTable.Row, T> decoder) {
+        return OneStateStream.of(new TableRows(raw, range, withValues), decoder);
     }
 }

@@ -90,9 +90,9 @@ public final class RangeQueries {
         return new KeyValueCommands().encodeScan(query, 0, tableId, scan);
     }
 
-    static byte[] scan(final int tableId, final KeyRange part) {
+    static byte[] scan(final int tableId, final KeyRange part, final boolean withValues) {
         final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
-        final int length = encodeScan(query, tableId, part);
+        final int length = withValues ? encodeScan(query, tableId, part) : encodeScanKeys(query, tableId, part, 0);
         return Arrays.copyOf(query.byteArray(), length);
     }
 

@@ -4,13 +4,11 @@ import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.BatchResult;
 import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.ExportSummary;
-import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.ReplyStatus;
-import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.versions.Version;
@@ -23,7 +21,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -92,8 +89,16 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
     @Override
     public <T> T transaction(final Function<Transaction, T> body) {
         try (PinnedReads reads = PinnedReads.of(versions.open(0))) {
-            return body.apply(new Reader(reads, id()));
+            return body.apply(new VersionTransaction(reads, id(), this::idOfOwn, this::readOnlyError));
         }
+    }
+
+    private int idOfOwn(final KeyValueTable table) {
+        if (table.call(CompletableFuture::completedFuture) instanceof ReadOnlyTable own && own.versions == versions) {
+            return own.id();
+        }
+        throw new IllegalArgumentException(
+            "table '" + table.name() + "' belongs to another store; open it through the store that runs the transaction");
     }
 
     @Override
@@ -137,12 +142,12 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
     }
 
     /** It reads through a pinned store, which is released with this one, and refuses reads once it is closed. */
-    private final class OpenReader extends Reader implements OpenTransaction {
+    private final class OpenReader extends VersionTransaction implements OpenTransaction {
         private final ReadOnlyStore pinned;
         private boolean isEnded;
 
         OpenReader(final ReadOnlyStore pinned) {
-            super(PinnedReads.of(pinned.versions.open(0)), pinned.id());
+            super(PinnedReads.of(pinned.versions.open(0)), pinned.id(), ReadOnlyStore.this::idOfOwn, ReadOnlyStore.this::readOnlyError);
             this.pinned = pinned;
         }
 
@@ -158,106 +163,6 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
         public void close() {
             isEnded = true;
             pinned.close();
-        }
-    }
-
-    /** One table of a transaction, which reads one version and so never conflicts. */
-    private class Reader implements Transaction {
-        private final PinnedReads reads;
-        private final int tableId;
-
-        Reader(final PinnedReads reads, final int tableId) {
-            this.reads = reads;
-            this.tableId = tableId;
-        }
-
-        @Override
-        public Transaction table(final KeyValueTable table) {
-            if (table.call(CompletableFuture::completedFuture) instanceof ReadOnlyTable own && own.versions == versions) {
-                return new Reader(reads, own.id());
-            }
-            throw new IllegalArgumentException(
-                "table '" + table.name() + "' belongs to another store; open it through the store that runs the transaction");
-        }
-
-        @Override
-        public byte[] get(final byte[] key) {
-            return valueOf(reads.row(tableId, key));
-        }
-
-        @Override
-        public List<byte[]> multiGet(final List<byte[]> keys) {
-            return valuesOf(reads, tableId, keys);
-        }
-
-        @Override
-        public Row getRow(final byte[] key) {
-            return reads.row(tableId, key.clone());
-        }
-
-        @Override
-        public List<Entry> scan(final KeyRange range) {
-            final int rowsMax = range.limit() == KeyRange.UNLIMITED ? Integer.MAX_VALUE : range.limit();
-            final List<Entry> rows = new ArrayList<>();
-            KeyRange rest = range;
-            while (true) {
-                final Page page = reads.page(tableId, rest.atMost(rowsMax - rows.size()));
-                page.rows().forEach(row -> rows.add(new Entry(row.key(), row.value())));
-                if (!page.hasMore() || rows.size() == rowsMax) {
-                    return rows;
-                }
-                rest = range.after(rows.get(rows.size() - 1).key());
-            }
-        }
-
-        @Override
-        public long count(final KeyRange range) {
-            return reads.count(tableId, range);
-        }
-
-        @Override
-        public RowIterator iterate(final KeyRange range) {
-            return VersionRows.borrowing(reads, tableId, range);
-        }
-
-        @Override
-        public Transaction unchecked() {
-            return this;
-        }
-
-        @Override
-        public void put(final byte[] key, final byte[] value, final Duration timeToLive) {
-            throw readOnlyError();
-        }
-
-        @Override
-        public void putKeepingExpiry(final byte[] key, final byte[] value) {
-            throw readOnlyError();
-        }
-
-        @Override
-        public void putWithExpiryOf(final byte[] key, final byte[] value, final Transaction source, final byte[] sourceKey) {
-            throw readOnlyError();
-        }
-
-        @Override
-        public void requireLease(final long leaseId) {
-            throw new UnsupportedOperationException("a transaction of a pinned or read-only store cannot require leases; use the running store");
-        }
-
-        @Override
-        public void putLeased(final byte[] key, final byte[] value, final long leaseId) {
-            requireLease(leaseId);
-        }
-
-        @Override
-        public void delete(final byte[] key) {
-            throw readOnlyError();
-        }
-
-        @Override
-        public void deleteRange(final byte[] from, final byte[] to) {
-            throw readOnlyError();
         }
     }
 }

@@ -6,6 +6,8 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
+import io.cairn.engine.client.typed.StreamRead;
+import io.cairn.engine.client.typed.StreamSource;
 import io.cairn.engine.client.typed.TypedTables;
 import io.cairn.engine.table.StoredTables;
 import io.cairn.engine.versions.Version;
@@ -23,7 +25,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** A table of a {@link ReadOnlyStore}. Each read opens a version and runs on the caller's thread, so all futures are complete. Thread-safe. */
-public class ReadOnlyTable implements KeyValueTable, TypedTables.Source {
+public class ReadOnlyTable implements KeyValueTable, TypedTables.Source, StreamSource {
     public final Version.Source versions;
     private final String name;
     private final int id;
@@ -167,9 +169,27 @@ public class ReadOnlyTable implements KeyValueTable, TypedTables.Source {
     @Override
     public final RowIterator iterate(final KeyRange range) {
         Objects.requireNonNull(range, "range");
+        final StreamRead stream = StreamRead.opening();
+        if (stream != null) {
+            return iterate(range, true, stream);
+        }
         final Version version = versions.open(0);
         return version instanceof SharedVersion ? VersionRows.borrowing(PinnedReads.of(version), id, range) :
             VersionRows.owning(version, id, range);
+    }
+
+    @Override
+    public final RowIterator iterate(final KeyRange range, final boolean withValues, final StreamRead read) {
+        return VersionRows.owning(openForStream(read), id, range, withValues, null);
+    }
+
+    @Override
+    public final Pinned tryPin(final StreamRead read) {
+        return new StreamPin(openForStream(read));
+    }
+
+    private StreamVersion openForStream(final StreamRead read) {
+        return new StreamVersion(versions.forStream(read).open(0), 0);
     }
 
     @Override

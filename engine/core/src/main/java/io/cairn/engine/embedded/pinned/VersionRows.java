@@ -50,12 +50,12 @@ public final class VersionRows implements RowIterator {
 
     /** Returns an iterator that owns the version, which is closed if this throws. */
     public static RowIterator owning(final Version version, final int tableId, final KeyRange range) {
-        return owning(version, tableId, range, null);
+        return owning(version, tableId, range, true, null);
     }
 
     /** Returns the query for the first page of an iterator that owns its version. */
-    public static byte[] firstScan(final int tableId, final KeyRange range) {
-        return RangeQueries.scan(tableId, range.atMost(PagedRows.firstPageRows(range)));
+    public static byte[] firstScan(final int tableId, final KeyRange range, final boolean withValues) {
+        return RangeQueries.scan(tableId, range.atMost(PagedRows.firstPageRows(range)), withValues);
     }
 
     /**
@@ -63,15 +63,16 @@ public final class VersionRows implements RowIterator {
      *
      * @param answer that to the {@link #firstScan}, or null if it has not been run.
      */
-    public static RowIterator owning(final Version version, final int tableId, final KeyRange range, final Version.Answer answer) {
+    public static RowIterator owning(
+        final Version version, final int tableId, final KeyRange range, final boolean withValues, final Version.Answer answer) {
         try {
-            final ViewCursor cursor = answer == null ? ViewCursor.open(version, tableId, range, true) : null;
+            final ViewCursor cursor = answer == null ? ViewCursor.open(version, tableId, range, withValues) : null;
             final Page first = answer != null ? pageOf(answer) : cursor != null ? cursor.pageIfShort(range.rowsMax()) : null;
             if (first != null && !first.hasMore()) {
                 version.close();
                 return copied(version.index(), version.position(), first, range);
             }
-            final Function<KeyRange, Page> pages = part -> pageOf(version.query(RangeQueries.scan(tableId, part)));
+            final Function<KeyRange, Page> pages = part -> pageOf(version.query(RangeQueries.scan(tableId, part, withValues)));
             final RowSource source = ViewRows.open(cursor, first, range, pages, PagedRows.firstPageRows(range));
             return new VersionRows(version.index(), version.position(), range, source, version);
         } catch (final Throwable ex) {
@@ -83,6 +84,11 @@ public final class VersionRows implements RowIterator {
     /** Returns an iterator over a page that has the whole range. It needs no version. */
     public static RowIterator copied(final long index, final StreamPosition position, final Page whole, final KeyRange range) {
         return new VersionRows(index, position, range, new CopiedRows(whole.rows()), null);
+    }
+
+    /** Returns an iterator without a version, which gets the rows after its first page from a function. */
+    public static RowIterator paged(final long index, final Page first, final KeyRange range, final Function<KeyRange, Page> pages) {
+        return new VersionRows(index, null, range, new PagedRows(pages, range, first.rows().size(), first), null);
     }
 
     /** Returns an iterator that borrows a version. It can seek even after its last row, and starts with a small page, as a join needs. */

@@ -103,6 +103,7 @@ public final class ApplierAgent implements Agent {
     private final SimulationHooks hooks;
     private final LookAhead lookAhead;
     private final LongEntries longEntries;
+    private final StreamPages streamPages;
     private final MachineGuard guard;
     private final QueryServer queries;
     private final ApplyTimer timer;
@@ -156,6 +157,7 @@ public final class ApplierAgent implements Agent {
         localTicksMs =
             settings.runsMachineLocally() ? TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.SESSION_TIMEOUT)) : 0;
         admission = path.admission();
+        streamPages = new StreamPages(positions, storage, admission, requests.wakeup());
         replies = new ReplyPublisher(path.clients());
         handover = requests.snapshot();
         viewWaiters = requests.views();
@@ -365,7 +367,7 @@ public final class ApplierAgent implements Agent {
         if (hasMore != positions.isFreeingPages && (hasMore || !isFrozen)) {
             positions.isFreeingPages = hasMore;
         }
-        return work;
+        return streamPages.giveWay(state, !hasMore, isFrozen) ? work + 1 : work;
     }
 
     /** Serves requests while a rebuilt state catches up. Full snapshots continue, in order to bound the dirty pages. */

@@ -73,6 +73,9 @@ public final class PipelinePositions {
 
     /** Reserves disk space for each entry. */
     public final SpaceLedger space = new SpaceLedger();
+
+    /** The versions of streams, which give way to writers. */
+    public final NodeStreams streams = new NodeStreams();
     /** How long the last snapshot took. Writer: Snapshotter. */
     public final Position snapshotDurationNs = new Position(0);
     /** Hashes of a custom state machine's effects, which members compare to detect divergence. Writer: Applier. */

@@ -30,7 +30,12 @@ record PageRule(StateAdmission state, SpaceDemands demands, PipelinePositions po
         if (hasSnapshot && state.mayFitWithoutOldVersions(needs.pages, growth)) {
             return Verdict.AWAIT_SNAPSHOT;
         }
-        return isFreeing || needs.isTimerDue ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;
+        if (isFreeing || needs.isTimerDue) {
+            return Verdict.AWAIT_FREE_PAGES;
+        }
+        final boolean awaitsStreams = state.mayFitWithoutOldVersions(needs.pages, growth) && positions.streams.requestPages(positions.applied.get());
+        // The Applier may have freed the pages of the last stream since the first check.
+        return awaitsStreams || !state.isFull(needs.pages, growth) ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;
     }
 
     @Override

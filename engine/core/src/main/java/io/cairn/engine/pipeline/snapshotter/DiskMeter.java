@@ -52,6 +52,7 @@ final class DiskMeter {
     private final PipelinePositions positions;
     private final SpaceLedger ledger;
     private final AgentReports reports;
+    private final StreamFiles streamFiles;
     private final boolean isMember;
     private final boolean mustKeepFallback;
     private final long startupLastIndex;
@@ -88,6 +89,7 @@ final class DiskMeter {
         use = planner.budget.use;
         input = planner.input;
         ledger = positions.space;
+        streamFiles = new StreamFiles(positions.streams, use, planner.plan);
         store = storage.snapshots();
         maintenance = store.upkeep();
         log = storage.log();
@@ -222,6 +224,7 @@ final class DiskMeter {
         }
         use.pinnedBytes = withParity(maintenance.measureHeldBytes(arena, hasViews, nowNs));
         use.isFreeingPinned = maintenance.isFreeingHeldBytes() && nowNs - Math.max(lastPinnedNs, lastDeletionNs) < FREEING_MAX_NS;
+        use.isFreeingPinned |= streamFiles.giveWay(store.newestIndex(), nowNs);
     }
 
     /** Measures whether files were deleted or could be, whose space may not show as free yet. */

@@ -28,6 +28,8 @@ final class RemoteVersion implements Version {
     private final Runnable driver;
     private final long index;
     private final StreamPosition position;
+    /** True if the member has said that it may take this version away. */
+    final boolean isRevocable;
     /** The requests that were sent ahead, by their queries. */
     private Map<ByteBuffer, MemberVersion.Request> ahead = Map.of();
 
@@ -37,10 +39,12 @@ final class RemoteVersion implements Version {
         this.driver = driver;
         index = opened.index();
         position = opened.position();
+        isRevocable = VersionReply.REVOCABLE.equals(opened.text());
     }
 
-    static Version open(final MemberVersion memberVersion, final KnownTables tables, final long leastIndex, final Runnable driver) {
-        return new RemoteVersion(memberVersion, tables, awaitOpen(memberVersion, memberVersion.send(leastIndex, NO_QUERY), driver), driver);
+    /** @param flags those of a {@link VersionRequest}. */
+    static Version open(final MemberVersion memberVersion, final KnownTables tables, final long leastIndex, final int flags, final Runnable driver) {
+        return new RemoteVersion(memberVersion, tables, awaitOpen(memberVersion, memberVersion.send(leastIndex, flags, NO_QUERY), driver), driver);
     }
 
     /**
@@ -74,6 +78,11 @@ final class RemoteVersion implements Version {
             memberVersion.end();
             throw ex;
         }
+    }
+
+    /** Returns false if the first page had the whole range. */
+    boolean isHeld() {
+        return memberVersion.isHeld();
     }
 
     @Override

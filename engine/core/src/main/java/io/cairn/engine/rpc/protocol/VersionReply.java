@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
  * @param code {@link #OK}, {@link #ELSEWHERE} or {@link #GONE}.
  * @param versionId the id for further requests, or 0 if the member holds no version.
  * @param index the last log index that the version includes.
- * @param text a human-readable explanation, if there is no version.
+ * @param text a human-readable explanation if there is no version, or {@link #REVOCABLE}.
  * @param body the state machine's answer to the query.
  * @param position the position of the version, or null. Its history and term follow the message as two i64.
  */
@@ -29,6 +29,8 @@ public record VersionReply(int code, long versionId, long index, int status, Str
     public static final int ELSEWHERE = 1;
     /** The member no longer holds the version. */
     public static final int GONE = 2;
+    /** The text with which a member confirms that a new version is {@linkplain VersionRequest#REVOCABLE revocable}. */
+    public static final String REVOCABLE = "revocable";
 
     private static final int SCRATCH_LENGTH = 256;
     private static final int POSITION_LENGTH = 2 * Long.BYTES;

@@ -14,7 +14,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * @param versionId the version's id, or 0 to create one.
  * @param kind {@link #STATE} or {@link #SNAPSHOTS}, for a new version.
  * @param indexMin the log index that a new version must include.
- * @param flags {@link #LAST}, and for a member with {@link ClientMessage#FLAG_TAGS} also {@link #LINEARIZABLE} and {@link #LAST_IF_COMPLETE}.
+ * @param flags {@link #LAST}, and for a member with {@link ClientMessage#FLAG_TAGS} also the others.
  * @param query the query to run, or empty for none.
  */
 public record VersionRequest(long versionId, int kind, long indexMin, int flags, byte[] query) {
@@ -29,6 +29,10 @@ public record VersionRequest(long versionId, int kind, long indexMin, int flags,
     public static final int LINEARIZABLE = 2;
     /** The query is a scan, and the new version is kept only if rows remain after the reply. Otherwise the reply's version id is 0. */
     public static final int LAST_IF_COMPLETE = 4;
+    /** The new version is for a stream: it counts against no limit of other readers, and the member may take it away. Release 0.7.0 ignores this. */
+    public static final int REVOCABLE = 8;
+    /** That stream is read by a terminal operation, which will release the version. */
+    public static final int ATTENDED = 16;
 
     private static final int SCRATCH_LENGTH = 256;
     /**

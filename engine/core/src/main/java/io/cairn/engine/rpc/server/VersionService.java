@@ -2,8 +2,11 @@ package io.cairn.engine.rpc.server;
 
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.StreamPosition;
+import io.cairn.engine.client.typed.StreamRead;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
+import io.cairn.engine.versions.RevocableVersion;
+import io.cairn.engine.versions.RevocableVersions;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ApplyStatus;
@@ -33,7 +36,8 @@ import java.util.function.Supplier;
  * work or a pinned version, so readers take no time from the threads that commit.
  *
  * <p>A pinned version prevents pages from being reused, so iterators get {@value #VERSIONS_MAX}, and {@value #CLIENT_VERSIONS_MAX} per client. A
- * version that is unused for {@value #IDLE_S} seconds is released; a live client sends keep-alives more often than that.
+ * version that is unused for {@value #IDLE_S} seconds is released; a live client sends keep-alives more often than that. The versions of
+ * streams count against neither limit. They join the node's {@link RevocableVersions}, which may take them away on any thread.
  *
  * <p>Thread-safe. Only the service's thread touches the versions.
  */
@@ -43,6 +47,8 @@ public final class VersionService implements AutoCloseable {
 
     /** Further versions for backups, so that iterators cannot keep the operator from taking one. */
     private static final int BACKUP_VERSIONS = 4;
+    /** The most streams that are remembered. Beyond the idle ones, they are attended or have lost their versions. */
+    private static final int STREAMS_MAX = 2 * RevocableVersions.NODE_IDLE_MAX;
     private static final long IDLE_S = 60;
     /** Bounds the memory of the requests that are not answered yet. */
     private static final long OPEN_BYTES_MAX = 160 << 20;
@@ -54,10 +60,12 @@ public final class VersionService implements AutoCloseable {
     private final Supplier<Version> views;
     private final Version.Source snapshots;
     private final LongSupplier appliedIndex;
+    private final RevocableVersions revocable;
     /** Version ids must be unpredictable, because the id is all that a client needs to read a version. */
     private final SecureRandom ids = new SecureRandom();
     private final AtomicLong openBytes = new AtomicLong();
     private final Map<Long, PinnedVersion> versions = new HashMap<>();
+    private final Map<Long, PinnedVersion> streams = new HashMap<>();
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> Threads.daemon(task, "cairn-versions"));
     private final Reply reply = new Reply();
     /** Takes the answers of all versions, so that a short-lived one allocates no buffer. Null before the first query. */
@@ -68,8 +76,11 @@ public final class VersionService implements AutoCloseable {
      * @param views opens a view of the latest state.
      * @param snapshots opens a backup session; if it throws, the client is sent to another member.
      * @param appliedIndex supplies the applied index, which any new view includes.
+     * @param revocable holds the versions of streams.
      */
-    public VersionService(final Supplier<Version> views, final Version.Source snapshots, final LongSupplier appliedIndex) {
+    public VersionService(
+        final Supplier<Version> views, final Version.Source snapshots, final LongSupplier appliedIndex, final RevocableVersions revocable) {
+        this.revocable = revocable;
         this.views = views;
         this.snapshots = snapshots;
         this.appliedIndex = appliedIndex;
@@ -88,9 +99,12 @@ public final class VersionService implements AutoCloseable {
         private final Version version;
         private final int kind;
         private final String client;
+        /** Null unless the version is that of a stream. */
+        private final StreamRead stream;
         private long lastUsedNs = System.nanoTime();
 
-        PinnedVersion(final Version version, final int kind, final String client) {
+        PinnedVersion(final Version version, final int kind, final String client, final StreamRead stream) {
+            this.stream = stream;
             this.kind = kind;
             this.client = client;
             this.version = version;
@@ -146,7 +160,8 @@ public final class VersionService implements AutoCloseable {
             return refusal(load());
         }
         final boolean isScan = request.kind() == VersionRequest.STATE && request.has(VersionRequest.LAST_IF_COMPLETE);
-        final String noRoom = lackOfRoom(request.kind(), client);
+        final boolean isStream = request.kind() == VersionRequest.STATE && request.has(VersionRequest.REVOCABLE);
+        final String noRoom = isStream ? lackOfRoomForStream() : lackOfRoom(request.kind(), client);
         if (noRoom != null && !isScan) {
             return refusal(noRoom);
         }
@@ -162,9 +177,15 @@ public final class VersionService implements AutoCloseable {
             }
             final long id = ids.nextLong(1, Long.MAX_VALUE);
             scheduleSweep();
-            versions.put(id, new PinnedVersion(version, request.kind(), client));
+            if (isStream) {
+                final StreamRead read = new StreamRead(client, request.has(VersionRequest.ATTENDED));
+                streams.put(id, new PinnedVersion(revocable.add(version, read), request.kind(), client, read));
+            } else {
+                versions.put(id, new PinnedVersion(version, request.kind(), client, null));
+            }
             isKept = true;
-            return success(id, version, answer, version.position());
+            final String text = isStream ? VersionReply.REVOCABLE : "";
+            return new VersionReply(VersionReply.OK, id, version.index(), answer.status(), text, answer.body(), version.position());
         } finally {
             if (!isKept) {
                 version.close();
@@ -180,6 +201,13 @@ public final class VersionService implements AutoCloseable {
         return versions.size() >= VERSIONS_MAX + (kind == VersionRequest.SNAPSHOTS ? BACKUP_VERSIONS : 0) ? load() : null;
     }
 
+    private String lackOfRoomForStream() {
+        if (streams.size() >= STREAMS_MAX) {
+            streams.values().removeIf(pinned -> pinned.version instanceof RevocableVersion version && version.endReason() != null);
+        }
+        return streams.size() >= STREAMS_MAX ? "this member serves " + STREAMS_MAX + " streams, which is the limit" : null;
+    }
+
     private String load() {
         return "this member holds " + versions.size() + " versions for readers, and has applied entry " + appliedIndex.getAsLong();
     }
@@ -189,7 +217,8 @@ public final class VersionService implements AutoCloseable {
     }
 
     private VersionReply read(final VersionRequest request) {
-        final PinnedVersion pinned = versions.get(request.versionId());
+        final Map<Long, PinnedVersion> holder = streams.containsKey(request.versionId()) ? streams : versions;
+        final PinnedVersion pinned = holder.get(request.versionId());
         if (pinned == null) {
             return VersionReply.empty(VersionReply.GONE, "it was not read for too long, or the member has restarted");
         }
@@ -199,12 +228,22 @@ public final class VersionService implements AutoCloseable {
         }
         pinned.lastUsedNs = System.nanoTime();
         try {
-            return success(request.versionId(), pinned.version, query(pinned.version, request.query()), null);
+            return pinned.version instanceof RevocableVersion version ? readStream(request, version, pinned.stream) :
+                success(request.versionId(), pinned.version, query(pinned.version, request.query()), null);
         } finally {
             if (request.isLast()) {
-                versions.remove(request.versionId()).version.close();
+                holder.remove(request.versionId()).version.close();
             }
         }
+    }
+
+    private VersionReply readStream(final VersionRequest request, final RevocableVersion version, final StreamRead read) {
+        final boolean isKeepAlive = request.query().length == 0;
+        if (!isKeepAlive) {
+            read.onRead();
+        }
+        final Version.Answer answer = version.tryRead(held -> query(held, request.query()));
+        return answer == null ? VersionReply.empty(VersionReply.GONE, version.endReason().text) : success(request.versionId(), version, answer, null);
     }
 
     private Version.Answer query(final Version version, final byte[] query) {
@@ -249,13 +288,18 @@ public final class VersionService implements AutoCloseable {
 
     private void sweep() {
         isSweepScheduled = false;
-        if (!versions.isEmpty()) {
+        if (!versions.isEmpty() || !streams.isEmpty()) {
             scheduleSweep();
         }
+        releaseUnused(versions);
+        releaseUnused(streams);
+    }
+
+    private static void releaseUnused(final Map<Long, PinnedVersion> held) {
         final long nowNs = System.nanoTime();
-        for (final long id : List.copyOf(versions.keySet())) {
-            if (nowNs - versions.get(id).lastUsedNs > TimeUnit.SECONDS.toNanos(IDLE_S)) {
-                versions.remove(id).version.close();
+        for (final long id : List.copyOf(held.keySet())) {
+            if (nowNs - held.get(id).lastUsedNs > TimeUnit.SECONDS.toNanos(IDLE_S)) {
+                held.remove(id).version.close();
             }
         }
     }
@@ -266,8 +310,10 @@ public final class VersionService implements AutoCloseable {
         boolean isInterrupted = Thread.interrupted();
         try {
             executor.submit(() -> {
-                versions.values().forEach(pinned -> pinned.version.close());
-                versions.clear();
+                for (final Map<Long, PinnedVersion> held : List.of(versions, streams)) {
+                    held.values().forEach(pinned -> pinned.version.close());
+                    held.clear();
+                }
             }).get(CLOSING_S, TimeUnit.SECONDS);
         } catch (final InterruptedException ex) {
             isInterrupted = true;

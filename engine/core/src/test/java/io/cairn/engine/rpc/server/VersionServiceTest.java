@@ -4,6 +4,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.rpc.protocol.VersionReply;
 import io.cairn.engine.rpc.protocol.VersionRequest;
+import io.cairn.engine.versions.RevocableVersions;
 import io.cairn.engine.versions.ViewVersion;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
@@ -28,7 +29,7 @@ final class VersionServiceTest {
     @Test
     void shouldServeAnyNumberOfShortIteratorsButNoneWhoseEntryIsMissing(@TempDir final Path dir) {
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small"));
-            VersionService service = new VersionService(() -> new ViewVersion(engine.readView()), null, () -> 1)) {
+            VersionService service = new VersionService(() -> new ViewVersion(engine.readView()), null, () -> 1, new RevocableVersions(1))) {
             assertEquals(VersionReply.ELSEWHERE, open(service, 2).join().code());
             for (int i = 0; i < 1_200; i++) {
                 assertEquals(VersionReply.OK, open(service, 1).join().code());

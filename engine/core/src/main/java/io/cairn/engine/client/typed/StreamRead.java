@@ -1,0 +1,70 @@
+package io.cairn.engine.client.typed;
+
+import io.cairn.engine.client.KeyRange;
+import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.RowIterator;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Tells the holder of a stream's version who reads it and how actively, so that it can choose which version to take away. It must not refer to the
+ * stream, which would then stay reachable. One thread at a time records the reads, and any thread may look at them.
+ */
+public final class StreamRead {
+    private static final ThreadLocal<StreamRead> OPENING = new ThreadLocal<>();
+
+    private final Object owner;
+    private final boolean isAttended;
+    private final AtomicLong count = new AtomicLong();
+    private final AtomicLong lastNs = new AtomicLong();
+
+    /**
+     * @param owner identifies the thread or the remote client.
+     * @param isAttended true if a terminal operation reads the stream, and will release its version. Such a stream cannot be abandoned.
+     */
+    public StreamRead(final Object owner, final boolean isAttended) {
+        this.owner = owner;
+        this.isAttended = isAttended;
+        onRead();
+    }
+
+    /** Returns the stream for which an application's wrapper of a table is opening an iterator on this thread, or null. */
+    public static StreamRead opening() {
+        return OPENING.get();
+    }
+
+    /** A wrapper may change the rows, so a stream must read through it. The wrapped table learns from {@link #opening} what the iterator is for. */
+    RowIterator iterateThrough(final KeyValueTable wrapper, final KeyRange range) {
+        final StreamRead outer = OPENING.get();
+        OPENING.set(this);
+        try {
+            return wrapper.iterate(range);
+        } finally {
+            OPENING.set(outer);
+        }
+    }
+
+    public void onRead() {
+        if (!isAttended) {
+            count.lazySet(count.getPlain() + 1);
+            lastNs.lazySet(System.nanoTime());
+        }
+    }
+
+    public Object owner() {
+        return owner;
+    }
+
+    public boolean isAttended() {
+        return isAttended;
+    }
+
+    /** Returns the number of reads, with the opening as the first. Like {@link #lastNs}, it is recorded only unless the stream is attended. */
+    public long count() {
+        return count.get();
+    }
+
+    public long lastNs() {
+        return lastNs.get();
+    }
+}

@@ -1,0 +1,77 @@
+package io.cairn.engine.space;
+
+import io.cairn.engine.EngineAccess;
+import io.cairn.engine.EngineInternals;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.typed.StreamRead;
+import io.cairn.engine.fixture.VolumeRig;
+import io.cairn.engine.versions.RevocableVersion;
+import io.cairn.engine.versions.ViewVersion;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.List;
+import java.util.stream.IntStream;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+/** Writes that a read view would have refused succeed beside the version of a stream. */
+@Tag("full")
+final class StreamRoomTest {
+    private static final long VOLUME_BYTES = (2L << 30) / VolumeRig.SCALE;
+
+    private VolumeRig rig;
+
+    @AfterEach
+    void close() {
+        rig.close();
+    }
+
+    private RevocableVersion openStream(final int member, final boolean isAttended) {
+        return EngineInternals.positions(rig.members[member]).streams.versions
+            .add(new ViewVersion(EngineAccess.readersView(rig.members[member])), new StreamRead("reader", isAttended));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldDeleteScatteredRowsOfAFullVolume(final boolean isAttended) {
+        rig = new VolumeRig(1, VOLUME_BYTES).launch();
+        assertEquals(ReplyStatus.NO_SPACE, rig.fill());
+        final RevocableVersion stream = openStream(0, isAttended);
+        final int[] next = {0};
+
+        assertEquals(ReplyStatus.OK, rig.write(rig.versions.size() / 4, () -> 4 * next[0]++, true), rig::describe);
+        assertEquals(RevocableVersion.Reason.NO_ROOM, stream.endReason());
+        rig.verify();
+    }
+
+    @Test
+    void shouldKeepAStreamAcrossSnapshotsWhileTheVolumeHasRoom() {
+        rig = new VolumeRig(1, 4 * VOLUME_BYTES).launch();
+        rig.load(2_000);
+        rig.await(rig.members[0].takeSnapshot());
+        try (RevocableVersion stream = openStream(0, false)) {
+            rig.overwrite(4_000, 2_000);
+            rig.await(rig.members[0].takeSnapshot());
+            rig.driveFor(5_000);
+            assertNull(stream.endReason());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true", "3, false"})
+    void shouldRewriteAStateThatTakesMostOfItsLimit(final int members, final boolean isAttended) {
+        rig = new VolumeRig(members, 1L << 40).set("state.memory.max", "4m");
+        rig.launch().load(2_600);
+        final List<RevocableVersion> streams = IntStream.range(0, members).mapToObj(member -> openStream(member, isAttended)).toList();
+        final int[] next = {0};
+
+        assertEquals(ReplyStatus.OK, rig.write(2_600, () -> next[0]++, false), rig::describe);
+        streams.forEach(stream -> assertEquals(RevocableVersion.Reason.NO_ROOM, stream.endReason()));
+    }
+}

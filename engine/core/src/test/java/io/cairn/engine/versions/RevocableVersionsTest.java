@@ -1,0 +1,83 @@
+package io.cairn.engine.versions;
+
+import io.cairn.engine.client.KeyValueException;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.typed.StreamRead;
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.stream.IntStream;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+final class RevocableVersionsTest {
+    private static final byte[] QUERY = new byte[0];
+
+    private final RevocableVersions versions = new RevocableVersions(32);
+    private int closeCount;
+    private Runnable duringQuery = () -> { };
+
+    private RevocableVersion add(final long index, final StreamRead read) {
+        return versions.add(new Version() {
+            @Override
+            public long index() {
+                return index;
+            }
+
+            @Override
+            public Answer query(final byte[] query) {
+                duringQuery.run();
+                return new Answer(0, null);
+            }
+
+            @Override
+            public void close() {
+                closeCount++;
+            }
+        }, read);
+    }
+
+    @Test
+    void shouldReleaseAVersionOnceAndOnlyAfterItsRunningQuery() {
+        final RevocableVersion version = add(1, new StreamRead("reader", false));
+        duringQuery = () -> {
+            assertTrue(versions.takeStalest(2));
+            assertEquals(0, closeCount);
+        };
+        version.query(QUERY);
+        assertEquals(1, closeCount);
+        assertEquals(ReplyStatus.UNAVAILABLE, assertThrows(KeyValueException.class, () -> version.query(QUERY)).status());
+        version.close();
+        assertEquals(1, closeCount);
+    }
+
+    @Test
+    void shouldSpareOtherOwnersReadersThatReturnedAndAttendedOnes() {
+        IntStream.range(0, 100).forEach(i -> add(1, new StreamRead("careless", false)));
+        final StreamRead returning = new StreamRead("careless", false);
+        final List<RevocableVersion> spared =
+            List.of(add(1, new StreamRead("other", false)), add(1, returning), add(1, new StreamRead("careless", true)));
+        returning.onRead();
+        IntStream.range(0, 1_000).forEach(i -> add(1, new StreamRead("careless", false)));
+
+        spared.forEach(version -> assertNull(version.endReason()));
+        assertTrue(1_103 - closeCount <= 33);
+    }
+
+    @Test
+    void shouldTakeNoVersionThatHoldsNothingOldAndAttendedOnesOnlyOnRequest() {
+        final RevocableVersion current = add(5, new StreamRead("reader", false));
+        final RevocableVersion attended = add(4, new StreamRead("reader", true));
+
+        assertFalse(versions.takeStalest(5));
+        assertFalse(versions.takeIdle(5, RevocableVersion.Reason.NO_ROOM));
+        assertTrue(versions.takeAttended(5));
+        assertFalse(versions.holdsBefore(5));
+        assertNull(current.endReason());
+        assertEquals(RevocableVersion.Reason.NO_ROOM, attended.endReason());
+    }
+}
