@@ -132,12 +132,14 @@ record ClusterNetwork(
                 tls.service().start();
             }
             return new ClusterNetwork(network, own, addresses, macWrite, tls, member);
-        } catch (final RegistrationException ex) {
+        } catch (final Exception ex) {
+            // Aeron throws checked exceptions without declaring them.
             CloseHelper.quietCloseAll(network, own);
-            throw new EngineException(
-                "member " + id + " cannot listen on the ten ports from " + local + " on: " + explainDriverError(ex.getMessage()), ex);
-        } catch (final RuntimeException ex) {
-            CloseHelper.quietCloseAll(network, own);
+            AeronNetwork.throwIfInterrupted(ex);
+            if (ex instanceof RegistrationException) {
+                throw new EngineException(
+                    "member " + id + " cannot listen on the ten ports from " + local + " on: " + explainDriverError(ex.getMessage()), ex);
+            }
             throw ex;
         }
     }

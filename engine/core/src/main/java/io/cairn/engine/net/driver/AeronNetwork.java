@@ -157,8 +157,10 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
             driver = mode == DriverMode.EXTERNAL ? null : launchOrCleanUp();
             burst = mode == DriverMode.INVOKER ? new DatagramBurst(driver.sharedAgentInvoker().agent()) : null;
             aeron = connect();
-        } catch (final RuntimeException ex) {
+        } catch (final Exception ex) {
+            // Aeron throws checked exceptions without declaring them.
             closeClientAndDriver();
+            throwIfInterrupted(ex);
             throw ex;
         }
         cncFile = directory.resolve(CncFileDescriptor.CNC_FILE).toFile();
@@ -167,6 +169,13 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         startedNs = clock.nanoTime();
         checkedNs = startedNs;
         isOnline = true;
+    }
+
+    /** Names an interrupt as the cause of a failed start. It closes Aeron's files and sockets, which Aeron reports as their fault. */
+    public static void throwIfInterrupted(final Exception failure) {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new EngineException("the thread was interrupted while it opened the network", failure);
+        }
     }
 
     private Aeron connect() {
@@ -382,7 +391,9 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     }
 
     private void closeClientAndDriver() {
+        final boolean interrupted = Thread.interrupted();
         CloseHelper.quietCloseAll(aeron, driver);
+        Threads.keepInterrupt(interrupted);
         aeron = null;
         driver = null;
         burst = null;
@@ -401,7 +412,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     private MediaDriver launchOrCleanUp() {
         try {
             return launch();
-        } catch (final RuntimeException ex) {
+        } catch (final Exception ex) {
             try {
                 Files.deleteIfExists(directory);
             } catch (final IOException suppressed) {

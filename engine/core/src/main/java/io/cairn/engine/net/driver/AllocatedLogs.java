@@ -12,6 +12,7 @@ import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
+import io.cairn.wal.io.disk.InterruptedChannels;
 import io.cairn.wal.io.system.Fallbacks;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.CloseHelper;
@@ -127,7 +128,7 @@ final class AllocatedLogs implements LogFactory {
 
     private static void write(final Path file, final long from, final long to) throws IOException {
         final ByteBuffer zeros = ZEROS.duplicate();
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        try (FileChannel channel = InterruptedChannels.open(file, StandardOpenOption.WRITE)) {
             for (long at = from; at < to;) {
                 zeros.clear().limit((int)Math.min(CHUNK_BYTES, to - at));
                 at += channel.write(zeros, at);
@@ -140,7 +141,7 @@ final class AllocatedLogs implements LogFactory {
      * file's mapping stays valid.
      */
     private static void allocate(final Path file, final long length) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        try (FileChannel channel = InterruptedChannels.open(file, StandardOpenOption.WRITE)) {
             channel.truncate(0);
         }
         try (StorageFile allocated = new MappedStorageIo().open(file, OpenMode.READ_WRITE)) {

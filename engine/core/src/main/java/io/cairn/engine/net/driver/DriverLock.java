@@ -1,12 +1,12 @@
 package io.cairn.engine.net.driver;
 
 import io.cairn.wal.io.disk.FileTrees;
+import io.cairn.wal.io.disk.InterruptedChannels;
 import io.cairn.wal.lock.LockFile;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.CloseHelper;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -74,7 +74,8 @@ public final class DriverLock implements AutoCloseable {
         final Path unnamed = directory.resolveSibling(directory.getFileName() + ".new");
         LockFile lock = null;
         try {
-            lock = new LockFile(FileChannel.open(unnamed, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE));
+            lock = new LockFile(
+                InterruptedChannels.open(unnamed, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE));
             if (lock.tryLock(unnamed, purpose + ", process " + ProcessHandle.current().pid() + "\n")) {
                 Files.move(unnamed, file, StandardCopyOption.ATOMIC_MOVE);
                 return new DriverLock(directory, file, lock);
@@ -137,7 +138,8 @@ public final class DriverLock implements AutoCloseable {
                 Files.exists(candidate, LinkOption.NOFOLLOW_LINKS) && !self.equals(Files.getOwner(candidate, LinkOption.NOFOLLOW_LINKS))) {
                 return false;
             }
-            try (LockFile lock = new LockFile(FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS))) {
+            try (LockFile lock = new LockFile(
+            InterruptedChannels.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS))) {
                 final boolean isFree = lock.tryLock(file, null);
                 if (isFree) {
                     FileTrees.delete(candidate);

@@ -6,6 +6,7 @@ import com.kenai.jffi.Invoker;
 import com.kenai.jffi.LastError;
 import com.kenai.jffi.Library;
 import com.kenai.jffi.Type;
+import io.cairn.wal.platform.NativeStub;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.ByteBuffer;
@@ -15,7 +16,7 @@ import java.nio.ByteBuffer;
  * {@link io.cairn.wal.io.system.NativeMemory#hasNativeCode} is true. Thread-safe.
  */
 final class SocketCalls {
-    private static final Invoker INVOKER = Invoker.getInstance();
+    private static final Invoker INVOKER = NativeStub.invoker();
     private static final CallContext OPTION = signature(Type.SINT, Type.SINT, Type.SINT, Type.SINT, Type.POINTER, Type.UINT64);
     private static final CallContext MESSAGE = signature(Type.SINT64, Type.SINT, Type.POINTER, Type.SINT);
     private static final long GETSOCKOPT = Library.getDefault().getSymbolAddress("getsockopt");
