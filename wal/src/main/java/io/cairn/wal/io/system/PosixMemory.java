@@ -51,17 +51,12 @@ public final class PosixMemory {
     }
 
     private static CLibrary load() {
-        // Clear the interrupt status while loading. An interrupt would close the channel that unpacks the library, disabling native code permanently.
-        final boolean isInterrupted = Thread.interrupted();
         try {
             return new CLibrary();
         } catch (final RuntimeException | LinkageError failure) {
             return reportUnavailable(failure);
         } finally {
             UnpackedLibraries.delete("jffi", System.getProperty(JFFI_DIRECTORY, System.getProperty("java.io.tmpdir")));
-            if (isInterrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 
