@@ -436,8 +436,8 @@ public final class ConfigKeys {
     /** Whether a member requires, accepts or disables TLS; see {@link TlsMode}. */
     public static final ConfigKey TLS_MODE = register(ConfigKey.choice("tls.mode", TlsMode.class, TlsMode.AUTO)
         .doc("Whether members and clients must use TLS. require accepts only TLS, accept allows clear text too (for a migration), off disables TLS. "
-            + "auto means off without certificates; with them require, or accept on an existing data directory that was not last started with "
-            + "require. There it requires TLS of members as soon as all of them use it.")
+            + "auto means off without certificates, and require with them. If that differs from the member's last start, it refuses to start "
+            + "until another mode is set.")
         .cost("A few microseconds and about 1.3 KB of garbage for each message that is sent or received."));
 
     /** The rate limit for sending a snapshot to another member, in bytes per second. */
