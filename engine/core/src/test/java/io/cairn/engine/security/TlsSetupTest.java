@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -164,6 +165,15 @@ final class TlsSetupTest {
         restartAll("auto");
         put(members.context().tls(issue("client", "write", "PKIX", "EC").context()), "encrypted");
         assertRefusesClearText();
+
+        members.stop(2);
+        CollectedEvents.clear();
+        members.engine(engine -> engine.set("tls.mode", "off")).launch(2);
+        awaitLog(0, "member 2 does not use TLS and is ignored");
+        awaitLog(1, "member 2 does not use TLS and is ignored");
+        assertEquals(-1, members.status(2).leader());
+        members.stop(2);
+        members.engine(engine -> engine.set("tls.mode", "accept")).launch(2);
 
         restartAll("accept");
         putInClearText("back");
