@@ -237,11 +237,11 @@ final class DiskSpaceTest {
         }
     }
 
-    /** At this rate the first snapshot alone would take a minute. */
+    /** At this rate, storing that much would take a minute. */
     @Test
     void shouldExceedTheRateToKeepTheReplayShort() {
         try (StorageEngine engine = StorageEngine.launch(context().set("snapshot.trigger.replay", "10ms").set("snapshot.rate", "64k"))) {
-            for (int round = 0; round < 50 && EngineAccess.snapshots(engine).newestIndex() == 0; round++) {
+            for (int round = 0; round < 50 && EngineAccess.snapshots(engine).liveBytes() <= 3 * MIB; round++) {
                 write(engine, 8, 8);
             }
             assertTrue(EngineAccess.snapshots(engine).liveBytes() > 3 * MIB);
