@@ -99,14 +99,6 @@ public final class StateAdmission {
         return arena.hasDroppedPages() || fits((long)arena.pagesMax() - arena.livePages(), pagesBound, pagesGrowth);
     }
 
-    /**
-     * Returns true while the pages of a deleted range or dropped table are being freed, so that more room may soon be available. May be called from
-     * any thread.
-     */
-    public boolean isFreeing() {
-        return arena.hasDroppedPages();
-    }
-
     /** Returns true if the state may grow by this many pages in ticks, which may use what is set aside for them. Sequencer thread only. */
     public boolean hasRoomForTicks(final long pages) {
         return arena.availablePages() - pages >= reservePages + headroomPages;

@@ -61,6 +61,8 @@ public final class DiskBudget {
     private final Measurements input;
     private final Plan plan;
     private State state = State.AMPLE;
+    /** True from when a snapshot must measure the state until the files that it replaces are freed. The capacity is understated meanwhile. */
+    private boolean isMeasuring;
 
     DiskBudget(final PlanLimits limits, final Measurements input, final Plan plan) {
         this.input = input;
@@ -86,7 +88,12 @@ public final class DiskBudget {
         plan.deleteReserveBytes = terms.deleteReserveBytes;
         final boolean mustWait = use.commandBytes > 0 && (use.isLogFull || !terms.fitsCommand(plan.deleteBytes));
         final boolean isHopeless = !isReclaiming || (terms.neverFits && isSettled);
-        plan.refusesCommand = mustWait && isHopeless;
+        plan.isApplierStuck = use.entryBytes > plan.applyBytes && !isReclaiming;
+        isMeasuring = terms.needsMeasuring || (isMeasuring && (terms.isWriting() || terms.isFreeing));
+        final boolean isSizeUnknown = !input.isFailing && !plan.isApplierStuck && (use.isEffectPending || isMeasuring);
+        plan.refusesCommand = mustWait && isHopeless && !(use.isEffectAwaited && isSizeUnknown);
+        // Cleaning cannot raise the capacity, so a state that is too large does not wait for it.
+        plan.mayGainRoom = state.refusesGrowth() && (isSizeUnknown || (isReclaiming && terms.capacityLeft >= 0));
 
         plan.cleaningBytes = terms.cleaningBytes;
         plan.isPinnedByViews = terms.isPinnedByViews;

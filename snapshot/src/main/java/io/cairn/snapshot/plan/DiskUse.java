@@ -82,6 +82,9 @@ public final class DiskUse {
     public long commandBytes;
     public boolean isCommandGrowth;
     public long entryBytes;
+    /** Whether a command waits for the effect of earlier entries, and whether those or deleted pages are still missing from the state's size. */
+    public boolean isEffectAwaited;
+    public boolean isEffectPending;
     /** The cost of the largest batch of deletes, and whether it is still a loose guess. */
     public long largestDeleteBytes;
     public boolean isLargestDeleteGuessed;

@@ -37,6 +37,10 @@ public final class Plan {
     public long deleteReserveBytes;
     /** True if the waiting command does not fit, and waiting would not help. */
     public boolean refusesCommand;
+    /** True if growth is refused for now, but what was deleted so far may end that. */
+    public boolean mayGainRoom;
+    /** True if a committed entry does not fit, and waiting would not help. No later delete takes effect then. */
+    public boolean isApplierStuck;
 
     /** The most that one snapshot may copy from older files, and whether that is nothing because of open views, or of hard links. */
     public long cleaningBytes;

@@ -44,6 +44,8 @@ final class SpaceTerms {
     private static final int MARGINS_PER_VOLUME_MIN = 8;
     private static final int MARGIN_BYTES_PER_UNGRANTED_BYTE = 8;
     private static final int LIVE_BYTES_PER_SLACK_BYTE = 8;
+    /** A stored byte counts against the capacity at most this often: in the state, its fallback, a machine's own files, and the room to copy each. */
+    private static final int COPIES_MAX = 6;
 
     final CleaningModel model;
 
@@ -72,6 +74,8 @@ final class SpaceTerms {
     long deleteReserveBytes;
     /** True if the waiting command would not fit even then. */
     boolean neverFits;
+    /** What the capacity lacks for the state to grow and for that command; at most 0 if it lacks nothing. */
+    private long lackingBytes;
 
     /** The shares of the spare space: for all writers, for those of them that add data, for cleaning beyond its reserve, and for spill files. */
     long writeBytes;
@@ -91,6 +95,10 @@ final class SpaceTerms {
     boolean isPinnedByViews;
     boolean isPinnedByLinks;
     long cleaningBytes;
+    /** The most that the next snapshot writes or frees. */
+    long snapshotContentBytes;
+    /** True if a snapshot is worth its overhead, and could show that the capacity suffices. Only a snapshot tells what changed pages take on disk. */
+    boolean needsMeasuring;
 
     private final PlanLimits limits;
     private final DiskUse use;
@@ -113,6 +121,7 @@ final class SpaceTerms {
         deriveCapacity();
         deriveShares();
         deriveShortage(previous);
+        deriveUnmeasured();
     }
 
     /** Returns true if something still takes space that the node gives up in this state. */
@@ -175,6 +184,7 @@ final class SpaceTerms {
         capacityLeft = potentialBytes - Math.max(roomToCleanBytes, roomToDeleteBytes);
         deleteReserveBytes = use.largestDeleteBytes + Math.max(limits.unitBytes(), margin / 2);
         neverFits = !isReservedDelete() && commandSpaceBytes() > potentialBytes - ungrantedBytes;
+        lackingBytes = Math.max(-capacityLeft, neverFits ? commandSpaceBytes() - potentialBytes + ungrantedBytes : 0);
     }
 
     private void deriveShares() {
@@ -214,6 +224,14 @@ final class SpaceTerms {
         final boolean hasUnfreedFiles = isHeldByReaders || (input.isCompacting && hasOptionalFallback());
         final boolean isCleaningPaused = isPinned() || (isLow && hasUnfreedFiles);
         cleaningBytes = isCleaningPaused ? 0 : copyBytes();
+    }
+
+    private void deriveUnmeasured() {
+        snapshotContentBytes = use.machineDeadBytes + use.nextDirtyBytes + input.logBytes + (isPinnedByViews ? 0 : use.shrunkBytes());
+        final long unmeasuredBytes = use.machineDeadBytes + Math.min(use.liveBytes, input.dirtyBytes + use.shrunkBytes());
+        final boolean isWorthIt = Math.max(snapshotContentBytes, input.isWriting ? input.dirtyBytes : 0) >= tighterMargin / 8;
+        final boolean maySnapshot = isShort && input.entries > 0 && !input.isBackingOff;
+        needsMeasuring = maySnapshot && isWorthIt && COPIES_MAX * unmeasuredBytes >= lackingBytes;
     }
 
     /** Returns how much a snapshot may copy. Less headroom gives smaller files, and so a smaller reserve. Copies that free nothing get no reserve. */

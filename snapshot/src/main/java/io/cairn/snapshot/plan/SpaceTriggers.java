@@ -36,13 +36,14 @@ final class SpaceTriggers {
         // It would also use up the space of a compaction that waits for those entries to shrink the state.
         final boolean fitsLater = terms.freeBytes >= use.snapshotBytes() + use.entryBytes + terms.ungrantedBytes;
         final boolean mayWait = fitsLater && terms.model.awaitsEntries(terms.canCompact, terms.cleaningBytes);
-        return terms.writableHeadroom < 0 && use.hasUnapplied && (mayWait || snapshotContentBytes() < terms.tighterMargin / 8);
+        return terms.writableHeadroom < 0 && use.hasUnapplied && (mayWait || terms.snapshotContentBytes < terms.tighterMargin / 8);
     }
 
     boolean wantsSnapshot(final boolean wasFull) {
-        final boolean isUrgent = terms.isAwaited || (wasFull && input.ageNs >= FULL_INTERVAL_NS);
+        final boolean isAwaited = terms.isAwaited || (use.isEffectAwaited && terms.needsMeasuring);
+        final boolean isUrgent = isAwaited || (wasFull && input.ageNs >= FULL_INTERVAL_NS);
         final long dueBytes = isUrgent ? 0 : (terms.writableHeadroom + (wasFull ? terms.tighterMargin : 0)) / 2;
-        final boolean isWorthIt = snapshotContentBytes() >= Math.max(terms.tighterMargin / 8, dueBytes);
+        final boolean isWorthIt = terms.snapshotContentBytes >= Math.max(terms.tighterMargin / 8, dueBytes);
         return terms.isShort && (isWorthIt || unblocksDivision());
     }
 
@@ -56,10 +57,6 @@ final class SpaceTriggers {
         final boolean stopsWriters = use.cleaningSpaceBytes > terms.fileBytesMax && (terms.isLow || terms.isAwaited);
         final boolean canDivide = !terms.keepsFallback() && terms.cleaningBytes > 0 && terms.freeBytes >= terms.neededBytes + use.overheadBytes;
         return stopsWriters && canDivide;
-    }
-
-    private long snapshotContentBytes() {
-        return use.machineDeadBytes + use.nextDirtyBytes + input.logBytes + (terms.isPinnedByViews ? 0 : use.shrunkBytes());
     }
 
     /** The more headroom is left, the more a compaction must free. An optional fallback is dropped first, because it doubles the cycles needed. */

@@ -76,7 +76,8 @@ final class RocksDbSpace implements MachineDirectory {
         if (database != null && System.nanoTime() - staleNs >= 0) {
             measure();
         }
-        return usage;
+        // A put may be waiting for the effect of the last delete.
+        return new Usage(usage.stateBytes(), usage.compactionBytes(), usage.unsharedBytes(), Math.min(usage.stateBytes(), deletedBytes.get()));
     }
 
     private void measure() {
@@ -89,7 +90,7 @@ final class RocksDbSpace implements MachineDirectory {
         final long tableBytes = property(database, TABLE_BYTES);
         final long stateBytes = memoryBytes + tableBytes;
         final long unsharedBytes = Arrays.stream(files).filter(file -> !io.hasOtherLinks(file.toPath())).mapToLong(File::length).sum();
-        usage = new Usage(stateBytes, Math.min(stateBytes, COMPACTION_BYTES_MAX), unsharedBytes, Math.min(stateBytes, deletedBytes.get()));
+        usage = new Usage(stateBytes, Math.min(stateBytes, COMPACTION_BYTES_MAX), unsharedBytes, 0);
         final long unfinishedBytes = Math.max(0, Arrays.stream(files).mapToLong(File::length).sum() - tableBytes);
         setAutoCompacting(usage.compactionBytes() - unfinishedBytes <= roomBytes());
         staleNs = System.nanoTime() + files.length * REUSE_PER_FILE_NS;

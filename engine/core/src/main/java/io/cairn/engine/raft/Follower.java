@@ -266,6 +266,20 @@ final class Follower {
         }
     }
 
+    /** Sets what acknowledgements say about the volume. A command may be waiting for that, so the last one is repeated if it has become outdated. */
+    void onVolumeStatus(final boolean isFull, final long asOfIndex) {
+        final boolean isSettled = asOfIndex >= lastAckIndex;
+        final long fullIndex = isSettled && isWaitingForSpace() ? Long.MAX_VALUE : asOfIndex;
+        final boolean hasSettled = isSettled && state.fullAsOfIndex < lastAckIndex;
+        final boolean isOutdated = state.isVolumeFull && (!isFull || hasSettled);
+        state.isVolumeFull = isFull;
+        state.fullAsOfIndex = fullIndex;
+        final boolean hasAcknowledged = !state.isLeader() && state.leaderId != RaftState.NONE && lastAckIndex > 0;
+        if (isOutdated && hasAcknowledged && !isBlockedByDamage) {
+            outbox.acknowledge(state.leaderId);
+        }
+    }
+
     /** Returns the index to send in the next acknowledgement. */
     long indexToAcknowledge() {
         return Math.min(durableMatchedIndex(), acknowledgedIndexMax);

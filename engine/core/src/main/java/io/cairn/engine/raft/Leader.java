@@ -245,6 +245,8 @@ final class Leader {
         peer.isUnfitToLead = message.isUnfitToLead;
         peer.hasSubscribers = message.hasSubscribers;
         fullPeers = message.isVolumeFull ? fullPeers | 1L << message.from : fullPeers & ~(1L << message.from);
+        final long fullIndex = message.mayGainRoom ? message.logIndex : Long.MAX_VALUE;
+        peer.fullAsOfIndex = message.isRoomPending ? 0 : fullIndex;
         if (peer.match < state.configurationIndex) {
             peer.configurationStoredNs = state.nowNs;
         }
@@ -327,7 +329,9 @@ final class Leader {
         }
         final long sendable = Math.min(state.lastIndex, state.log.faultyFrom(peer.next) - 1);
         final boolean entries = !isHeartbeatOnly && peer.next <= sendable && peer.maySend() && !isPaused(id, peer);
-        final boolean mayCommitWait = state.settings.isGatherCommits && !peer.isCommitDue && !peer.hasSubscribers;
+        // A command may be waiting for a full peer to apply a delete.
+        final boolean isApplyAwaited = peer.hasSubscribers || (fullPeers & 1L << id) != 0;
+        final boolean mayCommitWait = state.settings.isGatherCommits && !peer.isCommitDue && !isApplyAwaited;
         final boolean commit = peer.lacksCommit(state.commitIndex) && !mayCommitWait;
         if (!entries && !peer.heartbeatDue && !commit) {
             return -1;
@@ -552,17 +556,19 @@ final class Leader {
         return heard;
     }
 
-    /** @return true if no quorum can be formed without a member whose volume is full. */
-    boolean needsFullPeer() {
+    /** @return true if no quorum can be formed without a member whose volume is full as of this index. */
+    boolean needsFullPeer(final long index) {
         if (fullPeers == 0) {
             return false;
         }
         long working = 1L << state.selfId;
+        long full = 0;
         for (long rest = otherMembers(); rest != 0; rest &= rest - 1) {
             final int id = Long.numberOfTrailingZeros(rest);
             working |= hasRecentContact(id) && peers[id].state != PeerProgress.SNAPSHOT ? 1L << id : 0;
+            full |= peers[id].fullAsOfIndex >= index ? fullPeers & 1L << id : 0;
         }
-        return (working & fullPeers) != 0 && !Quorum.isQuorum(state.membership, working & ~fullPeers);
+        return (working & full) != 0 && !Quorum.isQuorum(state.membership, working & ~full);
     }
 
     /** Sends TimeoutNow to the voter with the highest match index, so that it campaigns as soon as this leader has stepped down. */

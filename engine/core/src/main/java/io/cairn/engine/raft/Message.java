@@ -11,7 +11,8 @@ package io.cairn.engine.raft;
  *  VOTE             candidate's last entry          voterIncarnation, needsAllVoters, isTransfer
  *  *VOTE_RESPONSE   -, term of an abstention        isGranted, isUnsure
  *  APPEND           prevLogIndex, prevLogTerm       commitIndex, readRound, isRepairingLeader, isKeepAlive
- *  APPEND_RESPONSE  highest acknowledged entry, -   readRound, isUnfit, isVolumeFull, hasSubscribers, commitIndex (partialBytes)
+ *  APPEND_RESPONSE  highest acknowledged entry, -   readRound, isUnfit, isVolumeFull, isRoomPending, mayGainRoom, hasSubscribers,
+ *                                                   commitIndex (partialBytes)
  *  APPEND_REJECTED  hint: entry to probe next       readRound, refusedIndex, lacksEntry
  *  READ             -                               readTicket
  *  READ_RESPONSE    -                               readTicket, commitIndex (the read index)
@@ -97,6 +98,9 @@ public final class Message {
     public boolean isUnfitToLead;
     /** True if the sender has no disk space for commands that may grow the state. Releases below feature level 3 neither set nor read this flag. */
     public boolean isVolumeFull;
+    /** With {@link #isVolumeFull}: whether the entries up to {@link #logIndex} may yet make room, and whether later ones may. */
+    public boolean isRoomPending;
+    public boolean mayGainRoom;
     /** True if a subscriber waits for the sender to apply entries. */
     public boolean hasSubscribers;
     /** True if the sender still lacks the entry at {@link #rejectedIndex}, and knows of no lost or damaged entries ({@link RevertedPeers}). */
@@ -170,6 +174,8 @@ public final class Message {
         nonce = other.nonce;
         needsAllVoters = other.needsAllVoters;
         isVolumeFull = other.isVolumeFull;
+        isRoomPending = other.isRoomPending;
+        mayGainRoom = other.mayGainRoom;
         hasSubscribers = other.hasSubscribers;
         isKeepAlive = other.isKeepAlive;
         fromWire(other.wireContext(), other.wireFlag());

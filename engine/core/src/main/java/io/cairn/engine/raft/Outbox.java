@@ -160,6 +160,8 @@ final class Outbox {
                 out.logIndex = acknowledge;
                 out.isUnfitToLead = state.isUnfitToLead();
                 out.isVolumeFull = state.isVolumeFull;
+                out.isRoomPending = state.isVolumeFull && state.fullAsOfIndex < acknowledge;
+                out.mayGainRoom = state.isVolumeFull && state.fullAsOfIndex != Long.MAX_VALUE;
                 out.hasSubscribers = state.hasSubscribers;
                 out.readRound = receivedRound;
             }

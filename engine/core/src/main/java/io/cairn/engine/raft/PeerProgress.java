@@ -62,6 +62,8 @@ public final class PeerProgress {
     boolean isUnfitToLead;
     /** True if the peer's last acknowledgement reported a waiting subscriber. */
     boolean hasSubscribers;
+    /** If that acknowledgement reported a full volume, the last entry that is known not to make room there; {@link Long#MAX_VALUE} if none can. */
+    long fullAsOfIndex;
     /** The number of completed catch-up rounds, at most {@link #THROTTLED_ROUNDS_MAX}. */
     int catchUpRounds;
     /** A throttled peer is sent no entries before this time. */

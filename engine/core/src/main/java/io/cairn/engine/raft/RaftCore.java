@@ -132,10 +132,11 @@ public final class RaftCore {
      * Sets the disk space status that this follower reports in its acknowledgements.
      *
      * @param isFull true if there is no space for commands that may grow the state.
+     * @param fullAsOfIndex the last entry that is known not to make room; {@link Long#MAX_VALUE} if no entry can.
      * @param acknowledgedIndexMax the highest index to acknowledge for now, which slows the leader down; {@link Long#MAX_VALUE} for no limit.
      */
-    public void onVolumeStatus(final boolean isFull, final long acknowledgedIndexMax) {
-        state.isVolumeFull = isFull;
+    public void onVolumeStatus(final boolean isFull, final long fullAsOfIndex, final long acknowledgedIndexMax) {
+        follower.onVolumeStatus(isFull, fullAsOfIndex);
         follower.limitAcknowledgements(acknowledgedIndexMax);
     }
 
@@ -146,7 +147,12 @@ public final class RaftCore {
 
     /** Returns true if no entry can commit without a follower whose volume is full. Call only while {@link #acceptsCommands} is true. */
     public boolean needsFullFollower() {
-        return leader.needsFullPeer();
+        return leader.needsFullPeer(0);
+    }
+
+    /** Like {@link #needsFullFollower}, but counts only the followers for which the entries up to {@code index} are known not to make room. */
+    public boolean needsFollowerFullAsOf(final long index) {
+        return leader.needsFullPeer(index);
     }
 
     /** Returns the object to which the owner reports appends, truncations, installed snapshots and fsyncs. */

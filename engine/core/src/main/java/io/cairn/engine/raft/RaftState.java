@@ -56,6 +56,8 @@ final class RaftState {
     boolean isRecentlySick;
     /** True while this member has no space for commands that may grow the state. Only its acknowledgements use it. */
     boolean isVolumeFull;
+    /** The entries up to this index have not changed that, and will not. It is {@link Long#MAX_VALUE} if no entry can. */
+    long fullAsOfIndex = Long.MAX_VALUE;
     /** True if a subscriber waits for this member to apply entries. */
     boolean hasSubscribers;
 

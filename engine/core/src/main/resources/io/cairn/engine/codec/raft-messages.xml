@@ -41,7 +41,8 @@
     <field name="from" id="11" type="uint8" description="Member id"/>
     <field name="to" id="12" type="uint8" description="Member id"/>
     <field name="flags" id="13" type="uint8"
-           description="Bit 0: engine.raft.Message.wireFlag; bit 1: needsAllVoters; bit 2: isVolumeFull; bit 3: isKeepAlive; bit 4: hasSubscribers"/>
+           description="Bit 0: engine.raft.Message.wireFlag; bit 1: needsAllVoters; bit 2: isVolumeFull; bit 3: isKeepAlive; bit 4: hasSubscribers;
+                        bit 5: isRoomPending; bit 6: mayGainRoom"/>
     <field name="checksum" id="14" type="uint32" description="CRC32C of header, block (this field as zero) and length of the records"/>
     <data name="records" id="15" type="recordsEncoding"/>
   </sbe:message>

@@ -546,14 +546,35 @@ final class ReplicationTest {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
         assertFalse(leader.core.needsFullFollower());
-        cluster.member(1).core.onVolumeStatus(true, Long.MAX_VALUE);
-        cluster.member(2).core.onVolumeStatus(true, Long.MAX_VALUE);
+        cluster.member(1).core.onVolumeStatus(true, Long.MAX_VALUE, Long.MAX_VALUE);
+        cluster.member(2).core.onVolumeStatus(true, Long.MAX_VALUE, Long.MAX_VALUE);
         cluster.run(20);
         assertTrue(leader.core.needsFullFollower());
 
         cluster.isolate(2);
-        cluster.member(1).core.onVolumeStatus(false, Long.MAX_VALUE);
+        cluster.member(1).core.onVolumeStatus(false, 0, Long.MAX_VALUE);
         cluster.run(250);
+        assertFalse(leader.core.needsFullFollower());
+    }
+
+    @Test
+    void shouldLearnAtOnceAsOfWhichEntryAFollowerIsFull() {
+        final Cluster cluster = Cluster.of(3);
+        final Member leader = cluster.elect(0);
+        final long index = leader.core.commitIndex();
+        cluster.member(1).core.onVolumeStatus(true, 0, Long.MAX_VALUE);
+        cluster.member(2).core.onVolumeStatus(true, Long.MAX_VALUE, Long.MAX_VALUE);
+        cluster.run(20);
+        assertTrue(leader.core.needsFullFollower());
+        assertFalse(leader.core.needsFollowerFullAsOf(index));
+
+        cluster.member(1).core.onVolumeStatus(true, index, Long.MAX_VALUE);
+        cluster.run(1);
+        assertTrue(leader.core.needsFollowerFullAsOf(index));
+        assertFalse(leader.core.needsFollowerFullAsOf(index + 1));
+
+        cluster.member(1).core.onVolumeStatus(false, 0, Long.MAX_VALUE);
+        cluster.run(1);
         assertFalse(leader.core.needsFullFollower());
     }
 

@@ -59,7 +59,7 @@ final class SickMemberTest {
         final Member sick = cluster.elect(0);
         for (int id = 0; id < 3; id++) {
             cluster.member(id).health = Health.DEGRADED;
-            cluster.member(id).core.onVolumeStatus(true, Long.MAX_VALUE);
+            cluster.member(id).core.onVolumeStatus(true, Long.MAX_VALUE, Long.MAX_VALUE);
         }
         cluster.run(2_000);
         assertEquals(sick, cluster.leader());
@@ -73,15 +73,15 @@ final class SickMemberTest {
     void shouldKnowWhenNoQuorumHasRoom() {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
-        cluster.member(1).core.onVolumeStatus(true, Long.MAX_VALUE);
+        cluster.member(1).core.onVolumeStatus(true, Long.MAX_VALUE, Long.MAX_VALUE);
         cluster.run(50);
         assertFalse(leader.core.needsFullFollower());
 
-        cluster.member(2).core.onVolumeStatus(true, Long.MAX_VALUE);
+        cluster.member(2).core.onVolumeStatus(true, Long.MAX_VALUE, Long.MAX_VALUE);
         cluster.run(50);
         assertTrue(leader.core.needsFullFollower());
 
-        cluster.member(2).core.onVolumeStatus(false, Long.MAX_VALUE);
+        cluster.member(2).core.onVolumeStatus(false, 0, Long.MAX_VALUE);
         cluster.run(50);
         assertFalse(leader.core.needsFullFollower());
 
@@ -95,14 +95,14 @@ final class SickMemberTest {
         final Cluster cluster = Cluster.of(3);
         final Member leader = cluster.elect(0);
         final long committed = leader.core.commitIndex();
-        cluster.member(1).core.onVolumeStatus(false, committed);
-        cluster.member(2).core.onVolumeStatus(false, committed);
+        cluster.member(1).core.onVolumeStatus(false, 0, committed);
+        cluster.member(2).core.onVolumeStatus(false, 0, committed);
         leader.propose(1);
         cluster.run(1_000);
         assertEquals(leader, cluster.leader());
         assertEquals(committed, leader.core.commitIndex());
 
-        cluster.member(2).core.onVolumeStatus(false, Long.MAX_VALUE);
+        cluster.member(2).core.onVolumeStatus(false, 0, Long.MAX_VALUE);
         cluster.exchange();
         assertEquals(committed + 1, leader.core.commitIndex());
     }

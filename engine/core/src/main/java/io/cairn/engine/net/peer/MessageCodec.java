@@ -69,7 +69,8 @@ public final class MessageCodec {
             .from((short)message.from)
             .to((short)message.to)
             .flags((short)((message.wireFlag() ? 1 : 0) | (message.needsAllVoters ? 2 : 0) | (message.isVolumeFull ? 4 : 0) |
-                (message.isKeepAlive ? 8 : 0) | (message.hasSubscribers ? 16 : 0)))
+                (message.isKeepAlive ? 8 : 0) | (message.hasSubscribers ? 16 : 0) | (message.isRoomPending ? 32 : 0) |
+                (message.mayGainRoom ? 64 : 0)))
             .checksum(0);
         final int lengthOffset = PREFIX_LENGTH - RaftMessageEncoder.recordsHeaderLength();
         prefix.putInt(lengthOffset, records.length(), LITTLE_ENDIAN);
@@ -111,6 +112,8 @@ public final class MessageCodec {
         message.isVolumeFull = (decoder.flags() & 4) != 0;
         message.isKeepAlive = (decoder.flags() & 8) != 0;
         message.hasSubscribers = (decoder.flags() & 16) != 0;
+        message.isRoomPending = (decoder.flags() & 32) != 0;
+        message.mayGainRoom = (decoder.flags() & 64) != 0;
         final int recordsLength = offset + length - recordsOffset;
         final int count = decoder.recordCount();
         if (count == 0 && recordsLength == 0) {

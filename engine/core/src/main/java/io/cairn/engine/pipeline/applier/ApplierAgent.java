@@ -295,7 +295,8 @@ public final class ApplierAgent implements Agent {
         if (isIdle && (!state.views.hasBufferedPuts() || !throttle.hasMissedLately())) {
             cursor.releaseIfDone();
             idleSteps = Math.min(FREEING_STEPS_MAX, idleSteps + 1);
-            work += (int)Outlined.call(FREE_WHEN_IDLE, this, idleSteps);
+            final long shortages = positions.space.demands.pageShortages;
+            work += space.onFreed(shortages, (int)Outlined.call(FREE_WHEN_IDLE, this, idleSteps));
         }
         if (state.isCatchingUp()) {
             return work + serveWhileCatchingUp();

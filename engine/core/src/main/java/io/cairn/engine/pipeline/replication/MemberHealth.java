@@ -56,6 +56,8 @@ public final class MemberHealth {
     /** The counter of waits for disk reads as last seen, and when it last changed. */
     private long readWaits;
     private long readWaitedNs;
+    /** The applied index when the Snapshotter was last woken because the volume is full. */
+    private long signalledIndex;
     /** The Applier's total stall time as last seen. */
     private long applierStalledNs;
     /** Until this time the Applier counts as throttled for lack of disk space. */
@@ -135,7 +137,7 @@ public final class MemberHealth {
         // is waiting for. Once it has applied all committed entries it acknowledges the rest, so commits always make progress.
         final boolean isSlowed = isThrottledForSpace(nowNs) && core.leaderId() != selfId;
         final boolean isFull = positions.volumeFull.get() != 0;
-        core.onVolumeStatus(isFull, isSlowed && applied < core.commitIndex() ? applied : Long.MAX_VALUE);
+        reportVolume(isFull, applied, isSlowed && applied < core.commitIndex() ? applied : Long.MAX_VALUE);
         // A member with a full volume stays ready, because it serves reads and deletes.
         final boolean isDegraded = isSlow || now.isDiskFault() || isFull || isSlowed;
         final boolean isNotApplying = now == MemberCondition.APPLYING_SLOWLY && !isThrottledForSpace(nowNs);
@@ -144,6 +146,15 @@ public final class MemberHealth {
             condition = now;
         }
         updatedNs.set(monotonicNs);
+    }
+
+    /** The leader may be holding a command until this member knows whether its last entries have made room, so the Snapshotter looks at once. */
+    private void reportVolume(final boolean isFull, final long applied, final long acknowledgedIndexMax) {
+        core.onVolumeStatus(isFull, positions.space.grants.fullAsOfIndex, acknowledgedIndexMax);
+        if (isFull && applied != signalledIndex) {
+            signalledIndex = applied;
+            positions.space.snapshotterWakeup.signal();
+        }
     }
 
     private static Health health(final boolean isStalled, final boolean isNotApplying, final boolean isDegraded) {

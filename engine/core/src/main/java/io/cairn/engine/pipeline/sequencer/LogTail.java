@@ -36,6 +36,7 @@ final class LogTail {
     private long commandBytes;
     /** True while the log holds entries that neither its readers nor the Raft core know of. */
     private boolean hasUnpublished;
+    private boolean lacksSpaceForTicks;
 
     LogTail(
         final MemberCore member,
@@ -98,12 +99,23 @@ final class LogTail {
     /** Appends up to {@code count} ticks, and returns how many the log accepted. They are published with this cycle's commands. */
     int appendTicks(final int count) {
         int appended = 0;
-        while (appended < count && log.append(RecordDescriptor.TICK, 0, lastIndex + 1, core.term(), timestampMs, emptyCrc, emptyPayload, 0, 0) > 0) {
+        while (appended < count && tryAppendTick()) {
             lastIndex++;
             appended++;
             hasUnpublished = true;
         }
         return appended;
+    }
+
+    private boolean tryAppendTick() {
+        final long result = log.append(RecordDescriptor.TICK, 0, lastIndex + 1, core.term(), timestampMs, emptyCrc, emptyPayload, 0, 0);
+        lacksSpaceForTicks = result == WriteAheadLog.NO_SPACE;
+        return result > 0;
+    }
+
+    /** Returns true if the disk had no room for the last tick that {@link #appendTicks} tried. */
+    boolean lacksSpaceForTicks() {
+        return lacksSpaceForTicks;
     }
 
     /** Appends a control entry without a payload. */

@@ -11,7 +11,9 @@ import io.cairn.fsm.state.StateAdmission;
  *
  * <p>Pages pass from a snapshot to the Applier, which frees them. They are looked for in that order, so that none is missed on its way.
  */
-record PageRule(StateAdmission state, SpaceDemands demands, PipelinePositions positions, Position refusalCount) implements WriteRule {
+record PageRule(
+    StateAdmission state, SpaceDemands demands, PipelinePositions positions, EarlierEntries earlier, OldPages oldPages, Position refusalCount)
+    implements WriteRule {
     @Override
     public Verdict check(final CommandNeeds needs, final Reserved reserved) {
         if (needs.isTick()) {
@@ -23,14 +25,18 @@ record PageRule(StateAdmission state, SpaceDemands demands, PipelinePositions po
             return Verdict.FITS;
         }
         final boolean hasSnapshot = positions.snapshotSteps != 0;
-        final boolean isFreeing = state.isFreeing() || positions.isFreeingPages;
+        final boolean mayShrink = reserved.hasClientEntries() || earlier.areUnfinished() || needs.isCommand() && oldPages.mayMakeRoom(needs);
+        final boolean isFreeing = positions.isFreeingPages;
         if (!state.isFull(needs.pages, growth)) {
             return Verdict.AWAIT_RESERVED_PAGES;
         }
         if (hasSnapshot && state.mayFitWithoutOldVersions(needs.pages, growth)) {
             return Verdict.AWAIT_SNAPSHOT;
         }
-        if (isFreeing || needs.isTimerDue) {
+        if (mayShrink && needs.isCommand()) {
+            return Verdict.AWAIT_EARLIER_ENTRIES;
+        }
+        if (isFreeing || mayShrink || earlier.isExpiryComing(needs)) {
             return Verdict.AWAIT_FREE_PAGES;
         }
         final boolean awaitsStreams = state.mayFitWithoutOldVersions(needs.pages, growth) && positions.streams.requestPages(positions.applied.get());

@@ -10,13 +10,15 @@ enum Verdict {
     AWAIT_SLOT(StallCause.BACKLOG),
     /** Earlier commands have reserved the room. They will use less than that. */
     AWAIT_RESERVED_PAGES(StallCause.PAGES), AWAIT_RESERVED_SPACE(StallCause.SPACE),
-    /** Expired keys, dropped pages or old page versions are being freed. */
+    /** The {@link EarlierEntries} are not applied yet, or the pages of the rows that they removed are not freed yet. */
+    AWAIT_EARLIER_ENTRIES(StallCause.PAGES, true, 30),
+    /** Keys are about to expire, or old page versions are being freed. */
     AWAIT_FREE_PAGES(StallCause.PAGES, false, 1),
     /** A snapshot holds the pages, as old versions. It is asked to end at full speed, and each of its steps restarts the time limit. */
     AWAIT_SNAPSHOT(StallCause.PAGES, true, 30),
     /** The Applier is asked to count the state's pages, or those that the batch reaches, because that may lower the bound. */
     AWAIT_CENSUS(StallCause.SPACE), AWAIT_FOOTPRINT(StallCause.FOOTPRINT, true, 0),
-    /** The Snapshotter is asked to make room. */
+    /** The Snapshotter is asked to make room, or the members whose volumes are full to find out whether they have gained some. */
     AWAIT_SPACE(StallCause.SPACE, true, 30),
     AWAIT_SEGMENT(StallCause.SEGMENT), AWAIT_TURN(StallCause.REPLICATION), AWAIT_UPGRADE(StallCause.UPGRADE);
 

@@ -133,6 +133,7 @@ final class Waiting {
             verdict = null;
             unblockedNs = blocksOthers ? clock.nanoTime() : unblockedNs;
             demands.footprintRequest = null;
+            demands.awaitedIndex = 0;
             stalls.onLogging(null, clock);
         }
     }

@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.sequencer;
 
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.replication.MemberCore;
@@ -29,7 +30,10 @@ final class WriteGate {
     final Waiting waiting;
 
     private final WriteRule[] rules;
+    private final GrowthRule growth;
     private final DiskRule disk;
+    private final EarlierEntries earlier;
+    private final OldPages oldPages;
     private final Reserved reserved = new Reserved();
     private final LogTail tail;
     private final PipelinePositions positions;
@@ -52,10 +56,13 @@ final class WriteGate {
         demands = ledger.demands;
         mustCopy = path.remote() != null;
         disk = new DiskRule(ledger, new PageRoom(settings, member.storage::cache));
+        earlier = new EarlierEntries(path, tail, waiting, counts.leases);
+        oldPages = new OldPages(ledger, path.admission(), member.storage, earlier);
+        growth = new GrowthRule(member.core, tail, positions, member.storage, earlier);
         rules = new WriteRule[] {
-            new GrowthRule(member.core, tail, positions, member.storage),
+            growth,
             new SlotRule(path.pending().capacity()),
-            new PageRule(path.admission(), demands, positions, counts.stateFullRefusals),
+            new PageRule(path.admission(), demands, positions, earlier, oldPages, counts.stateFullRefusals),
             disk};
     }
 
@@ -94,10 +101,21 @@ final class WriteGate {
         if (verdict.cause == null) {
             return verdict == Verdict.FITS ? ADMITTED : refuse(objector, needs);
         }
-        if (verdict == Verdict.AWAIT_SPACE) {
-            return awaitSpace(needs, needs.isGrowth());
+        if (verdict == Verdict.AWAIT_SPACE && objector == disk) {
+            return awaitGrant(needs);
         }
-        if (verdict == Verdict.AWAIT_CENSUS) {
+        if (objector == growth) {
+            // If the volume filled up while the command waited for a grant, the answer to that request would be outdated by the end of this wait.
+            withdrawRequest(needs);
+            if (growth.tryHandOver(needs)) {
+                waiting.timeLimit.restart();
+                return ReplyStatus.NOT_LEADER;
+            }
+            earlier.await(needs);
+        } else if (verdict == Verdict.AWAIT_EARLIER_ENTRIES) {
+            earlier.await(needs);
+            oldPages.request(needs);
+        } else if (verdict == Verdict.AWAIT_CENSUS) {
             ledger.requestCensus();
         } else if (verdict == Verdict.AWAIT_SNAPSHOT) {
             hurrySnapshot();
@@ -120,12 +138,25 @@ final class WriteGate {
         }
     }
 
+    /** The refusal is read first, because the entries that the Snapshotter had seen by then may have started a backlog, which voids it. */
+    private long awaitGrant(final CommandNeeds needs) {
+        final Request refused = ledger.grants.refusedRequest;
+        if (needs.isCommand() && needs.isGrowth() && earlier.await(needs)) {
+            withdrawRequest(needs);
+        }
+        return awaitSpace(needs, needs.isGrowth(), refused);
+    }
+
     /** Asks the Snapshotter for room, in its grants or in the log. The request outlasts the time limit, so that a later command gets that room. */
     long awaitSpace(final CommandNeeds needs, final boolean isGrowth) {
+        return awaitSpace(needs, isGrowth, ledger.grants.refusedRequest);
+    }
+
+    private long awaitSpace(final CommandNeeds needs, final boolean isGrowth, final Request refused) {
         final boolean isInTime = waiting.await(needs, Verdict.AWAIT_SPACE);
         if (waiting.isFor(needs.id)) {
             ledger.requestSpace(needs.costBytes, isGrowth, needs.id);
-            if (demands.request == ledger.grants.refusedRequest) {
+            if (demands.request == refused) {
                 return refuseAsFull(needs);
             }
         }

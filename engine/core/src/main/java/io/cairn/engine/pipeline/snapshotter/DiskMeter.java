@@ -1,7 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.pipeline.link.PipelinePositions;
-import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.space.DiskHolders;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.storage.NodeSettings;
@@ -51,7 +50,6 @@ final class DiskMeter {
     private final LogCompaction logCompaction;
     private final PipelinePositions positions;
     private final SpaceLedger ledger;
-    private final AgentReports reports;
     private final StreamFiles streamFiles;
     private final boolean isMember;
     private final boolean mustKeepFallback;
@@ -81,11 +79,10 @@ final class DiskMeter {
 
     DiskMeter(
         final Planner planner, final PlanLimits limits, final NodeSettings settings, final NodeStorage storage, final LogCompaction logCompaction,
-        final PipelinePositions positions, final AgentReports reports) {
+        final PipelinePositions positions) {
         this.storage = storage;
         this.logCompaction = logCompaction;
         this.positions = positions;
-        this.reports = reports;
         use = planner.budget.use;
         input = planner.input;
         ledger = positions.space;
@@ -137,8 +134,8 @@ final class DiskMeter {
         use.lacksFallback = lacksFallback();
         use.liveBytes = store.liveBytes();
         use.liveStoredBytes = withParity(store.liveStoredBytes());
-        final long stateBytes = reports.counts().livePages.get() * storage.state().tables().arena().pageSize();
-        use.sizeChangeBytes = stateBytes == 0 ? 0 : stateBytes - use.liveBytes;
+        final long stateBytes = ledger.charges.livePages * storage.state().tables().arena().pageSize();
+        use.sizeChangeBytes = stateBytes - use.liveBytes;
         // The rest requires walking the chains, so it is recomputed only when the snapshots or the mode have changed.
         final int mode = (input.isCompacting ? 1 : 0) | (use.isFallbackDropped ? 2 : 0) | (maintenance.isShortOfSpace() ? 4 : 0);
         if (store.allBytes() == measuredBytes && store.releasableIndex() + store.newestIndex() == measuredIndex && mode == measuredMode) {

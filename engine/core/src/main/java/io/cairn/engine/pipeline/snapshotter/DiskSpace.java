@@ -55,6 +55,7 @@ final class DiskSpace {
     private final Plan plan;
     private final Measurements input;
     private final DiskMeter meter;
+    private final NodeStorage storage;
     private final SnapshotStore store;
     private final SnapshotUpkeep maintenance;
     private final WriteAheadLog log;
@@ -69,6 +70,9 @@ final class DiskSpace {
     /** The ledger's charges and the waiting command before the volume was last measured. Grants and refusals refer to these. */
     private long chargedBytes;
     private SpaceLedger.Request request;
+    /** The applied index and the pins on the state at that time. A finding that the volume is full refers to these. */
+    private long appliedIndex;
+    private int pins;
     /** The fallback is not dropped before this time, which follows the last attempt by {@link #VERIFY_RETRY_NS}. */
     private long nextVerifyNs;
     /** When writers were last seen not to wait for files that a backup holds. */
@@ -79,10 +83,11 @@ final class DiskSpace {
     DiskSpace(
         final Planner planner, final PlanLimits limits, final NodeSettings settings, final NodeStorage storage, final Compaction compaction,
         final PipelinePositions positions, final AgentReports reports) {
+        this.storage = storage;
         this.compaction = compaction;
         this.positions = positions;
         this.reports = reports;
-        meter = new DiskMeter(planner, limits, settings, storage, compaction.ofLog, positions, reports);
+        meter = new DiskMeter(planner, limits, settings, storage, compaction.ofLog, positions);
         budget = planner.budget;
         use = budget.use;
         plan = planner.plan;
@@ -110,12 +115,38 @@ final class DiskSpace {
         spilledTotalBytes = ledger.holders.spilledTotalBytes();
         use.spilledBytes = ledger.holders.spillBytes();
         request = ledger.openRequest();
+        readDeletes();
         use.commandBytes = withParity(request.bytes());
         use.isCommandGrowth = request.isGrowth();
         use.storedPerLogByte = ledger.storedPerLogByte();
         use.entryBytes = withParity(ledger.charges.awaitedEntryBytes);
         use.isLargestDeleteGuessed = ledger.charges.census == TreeCensus.UNKNOWN;
         use.largestDeleteBytes = withParity(cost.deletesBytes(deletesMax));
+    }
+
+    /** Each value is read before those that its writer publishes earlier: the request, the awaited and the applied index, the state's pages. */
+    private void readDeletes() {
+        final long awaitedIndex = ledger.demands.awaitedIndex;
+        final long previousIndex = appliedIndex;
+        appliedIndex = positions.applied.get();
+        pins = storage.state().tables().arena().pinsHeld();
+        use.isEffectAwaited = awaitedIndex != 0;
+        // The room that is kept for deletes follows the census, so it shrinks only with a new one.
+        final boolean hasDroppedPages = ledger.charges.hasDroppedPages;
+        final boolean needsCensus = budget.state().refusesGrowth() && isEffectAwaited() && !ledger.charges.isCensusCurrent;
+        if (needsCensus && !hasDroppedPages) {
+            ledger.requestCensus();
+        }
+        use.isEffectPending = appliedIndex < awaitedIndex || hasDroppedPages || needsCensus;
+        final boolean mayHaveChanged = appliedIndex != previousIndex || pins < ledger.grants.fullWithPins || isEffectAwaited();
+        if (budget.state().refusesGrowth() && mayHaveChanged) {
+            meter.requestSample();
+        }
+    }
+
+    /** Returns true while a command, here or on the leader, may be waiting to learn whether earlier entries have made room. */
+    boolean isEffectAwaited() {
+        return use.isEffectAwaited || plan.mayGainRoom;
     }
 
     /** Fills in the {@link DiskUse}, after the planner's other measurements. */
@@ -182,10 +213,6 @@ final class DiskSpace {
         positions.headroomBytes.set(plan.growthHeadroomBytes);
         final long roomBytes = Math.max(0, use.roomBytes() + meter.machineSpace.withheldBytes());
         final long freeBytes = use.isLogOnOtherVolume ? Math.min(roomBytes, use.logFreeBytes) : roomBytes;
-        if (budget.state().refusesGrowth() != (positions.volumeFull.get() != 0)) {
-            positions.volumeFull.set(budget.state().refusesGrowth() ? 1 : 0);
-            reports.statistics().onVolume(budget.state().refusesGrowth(), freeBytes, freeBytes - plan.growthHeadroomBytes);
-        }
         ledger.grants.freeBytes = freeBytes;
         ledger.grants.reservedBytes = freeBytes - plan.growthHeadroomBytes;
         ledger.grants.quotaBytes = meter.volumes.bindingBytes(use);
@@ -200,11 +227,24 @@ final class DiskSpace {
         final boolean waitsInVain = input.isFollowing && use.entryBytes > plan.applyBytes && !isReclaiming && plan.action == Plan.Action.NONE;
         ledger.grants.wantedSnapshotBytesMax = waitsInVain ? plan.freeBytes : 0;
         ledger.grants.answerCount += use.commandBytes > 0 ? 1 : 0;
+        publishFullness(freeBytes);
         if (plan.refusesCommand) {
             ledger.grants.refusedRequest = request;
         }
         if (budget.state().isShort() && use.isLargestDeleteGuessed) {
             ledger.requestCensus();
+        }
+    }
+
+    /** Follows the grants, so that a command that has waited finds the new limits, or the sizes for its refusal. */
+    private void publishFullness(final long freeBytes) {
+        final boolean isFull = budget.state().refusesGrowth();
+        final long fullIndex = plan.isApplierStuck ? Long.MAX_VALUE : appliedIndex;
+        ledger.grants.fullAsOfIndex = isFull && !plan.mayGainRoom ? fullIndex : 0;
+        ledger.grants.fullWithPins = isFull && use.pinnedBytes > 0 ? pins : 0;
+        if (isFull != (positions.volumeFull.get() != 0)) {
+            positions.volumeFull.set(isFull ? 1 : 0);
+            reports.statistics().onVolume(isFull, freeBytes, freeBytes - plan.growthHeadroomBytes);
         }
     }
 

@@ -302,7 +302,7 @@ public final class SnapshotterAgent implements Agent {
     private boolean isReclaimingSpace() {
         final boolean isNearlyFull = planner.budget.state().isShort() && !planner.budget.state().refusesGrowth();
         final boolean isFreeingFast = plan.freeWithinNs == 0 && storage.snapshotRemoval().isFreeing();
-        return isFreeingFast || store.upkeep().isRewriting() || isNearlyFull || compaction.isRequested();
+        return isFreeingFast || store.upkeep().isRewriting() || isNearlyFull || compaction.isRequested() || space.isEffectAwaited();
     }
 
     @Override

@@ -19,6 +19,10 @@ public final class SpaceCharges {
     /** The pages of the state, and its {@code timerPagesBound}. */
     public volatile long livePages;
     public volatile long timerPages;
+    /** True while {@link #livePages} includes those of deleted ranges, tables or values. It is published after them. */
+    public volatile boolean hasDroppedPages;
+    /** The Applier has freed all pages that it could since {@link SpaceDemands#pageShortages} had this value. */
+    public volatile long answeredShortages;
     /** The pages that ticks have added since the start, less those they freed, and what the last one to change that added. */
     public volatile long tickGrowthPages;
     public volatile long tickStepPages;

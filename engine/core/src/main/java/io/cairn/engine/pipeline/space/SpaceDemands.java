@@ -6,11 +6,13 @@ import io.cairn.engine.pipeline.space.SpaceLedger.Request;
 public final class SpaceDemands {
     /** The request of the command that waits for disk space. */
     public volatile Request request = Request.NONE;
+    /** The last entry that may make room for the command that waits: {@link Long#MAX_VALUE} while ticks remove rows, and 0 if none waits. */
+    public volatile long awaitedIndex;
     /** The batch that waits for its footprint, or null. */
     public volatile FootprintRequest footprintRequest;
     /** For how long timers have been late, because their ticks add data and there is no room; 0 if they are not. */
     public volatile long timersWaitedMs;
-    /** Grows whenever a command waits for the pages that a snapshot holds. */
+    /** Grows whenever a command waits for old pages, such as those that a snapshot holds. */
     public volatile long pageShortages;
 
     /** The cost of the last refused command, or 0 if this volume was not the cause. */

@@ -13,6 +13,13 @@ public final class SpaceGrants {
     /** True while most of the margin for deletes is left. */
     public volatile boolean hasMargin;
 
+    /**
+     * The applied index as of which the volume is full, with nothing left that could change that. It is 0 if the volume has room or may gain some,
+     * and {@link Long#MAX_VALUE} if not even the next entry can be applied.
+     */
+    public volatile long fullAsOfIndex;
+    /** The pins that were held then, if they kept the space of deleted rows; otherwise 0. It is published after that index. */
+    public volatile int fullWithPins;
     /** The last request that did not fit when nothing was left to reclaim. */
     public volatile Request refusedRequest;
     /** Counts the plans that were made while a command waited, which shows that the Snapshotter does not hang. */

@@ -27,12 +27,16 @@ final class MessageCodecTest {
             final Message message = message(type, random);
             message.isVolumeFull = type == Message.APPEND_RESPONSE;
             message.hasSubscribers = type == Message.APPEND_RESPONSE;
+            message.isRoomPending = type % 2 == 0;
+            message.mayGainRoom = type % 3 == 0;
             final int length = encode(message, new RecordRun().empty());
             assertTrue(codec.decode(buffer, 0, length, decoded, records));
             assertEquals(message.toString(), decoded.toString());
             assertEquals(message.fromIncarnation, decoded.fromIncarnation);
             assertEquals(message.isVolumeFull, decoded.isVolumeFull);
             assertEquals(message.hasSubscribers, decoded.hasSubscribers);
+            assertEquals(message.isRoomPending, decoded.isRoomPending);
+            assertEquals(message.mayGainRoom, decoded.mayGainRoom);
             assertEquals(0, records.count());
         }
     }
