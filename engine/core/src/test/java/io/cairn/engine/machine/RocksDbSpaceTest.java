@@ -74,22 +74,6 @@ final class RocksDbSpaceTest {
         }
     }
 
-    /** With a fallback, the space of deleted rows comes back a moment after a put may have been refused. */
-    private static void putOnceThereIsSpace(final KeyValueStore store, final int from, final int to) {
-        for (int id = from; id < to; id++) {
-            final int row = id;
-            Members.await(() -> {
-                try {
-                    put(store, row, row + 1);
-                    return true;
-                } catch (final KeyValueException refused) {
-                    assertEquals(ReplyStatus.NO_SPACE, refused.status());
-                    return false;
-                }
-            });
-        }
-    }
-
     private static void assertRows(final KeyValueStore store, final int from, final int to) {
         for (int id = from; id < to; id++) {
             assertArrayEquals(value(id), store.get(key(id)));
@@ -146,11 +130,7 @@ final class RocksDbSpaceTest {
             for (int id = 0; id < deleted; id++) {
                 assertTrue(store.delete(key(id)));
             }
-            if ("true".equals(fallback)) {
-                putOnceThereIsSpace(store, rows, rows + rows / 4);
-            } else {
-                put(store, rows, rows + rows / 4);
-            }
+            put(store, rows, rows + rows / 4);
 
             assertNull(store.get(key(0)));
             assertRows(store, deleted, rows + rows / 4);
