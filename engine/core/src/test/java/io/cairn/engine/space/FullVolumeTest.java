@@ -179,7 +179,8 @@ final class FullVolumeTest {
     void shouldMoveTheLeadershipAwayFromTheOnlyFullMember() {
         rig = new VolumeRig(3, 16 * VOLUME_BYTES).launch();
         final int full = rig.leader();
-        rig.disks[full].capacityBytes(VOLUME_BYTES);
+        // On a smaller volume the bound on one put exceeds a quarter of the margin, so a put can be refused before the volume is full.
+        rig.disks[full].capacityBytes(2 * VOLUME_BYTES);
         assertEquals(ReplyStatus.NOT_LEADER, rig.fill(), rig::describe);
         rig.driveUntil("another member leads", () -> rig.leader() != full);
         rig.overwrite(50, rig.versions.size());
