@@ -10,6 +10,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.TableIndex;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
@@ -391,7 +392,7 @@ final class IndexSimulationTest {
     }
 
     private Duration timeToLive() {
-        return Duration.ofMillis(random.nextInt(3) == 0 ? random.nextInt(1, 20_000) : 0);
+        return random.nextInt(3) == 0 ? Duration.ofMillis(random.nextInt(1, 20_000)) : TimeToLive.NONE;
     }
 
     private void writeTyped() {
