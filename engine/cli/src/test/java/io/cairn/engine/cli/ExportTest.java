@@ -10,6 +10,7 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.client.typed.OwnTables;
 import io.cairn.engine.export.ExportReader;
 import io.cairn.engine.fixture.Members;
 import org.junit.jupiter.api.Tag;
@@ -54,6 +55,7 @@ final class ExportTest {
     private static Map<String, List<Row>> content(final KeyValueStore store) {
         final Map<String, List<Row>> content = new LinkedHashMap<>();
         store.tableNames().forEach(name -> content.put(name, store.table(name).scan(KeyRange.all())));
+        OwnTables.of(store).forEach(table -> content.put(table.name(), table.scan(KeyRange.all())));
         return content;
     }
 

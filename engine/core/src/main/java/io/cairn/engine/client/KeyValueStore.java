@@ -150,7 +150,10 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
         return await(dropTableAsync(name));
     }
 
-    /** Returns the names of all tables: the default table first, then the others in order of creation. */
+    /**
+     * Returns the names of the application's tables: the default table first, then the others in order of creation. It leaves out those in which
+     * Cairn keeps codecs, indexes and locks.
+     */
     default List<String> tableNames() {
         return await(tableNamesAsync());
     }

@@ -10,6 +10,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.typed.OwnTables;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.table.StoredTables;
 import org.agrona.CloseHelper;
@@ -93,8 +94,7 @@ public final class Importer implements ExportReader.Visitor {
 
     /** Returns true if an existing table has keys that only a merge may replace. */
     public static boolean isNonEmpty(final KeyValueTable table) {
-        return !List.of(KeyValueStore.CODECS_TABLE, KeyValueStore.INDEXES_TABLE).contains(table.name()) &&
-            !table.scan(KeyRange.all().atMost(1)).isEmpty();
+        return !OwnTables.contains(table.name()) && !table.scan(KeyRange.all().atMost(1)).isEmpty();
     }
 
     @Override

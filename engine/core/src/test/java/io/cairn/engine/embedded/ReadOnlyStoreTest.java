@@ -14,6 +14,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.client.typed.OwnTables;
 import io.cairn.engine.fixture.WordCountMachine;
 import io.cairn.wal.WalException;
 import io.cairn.wal.io.StorageException;
@@ -66,6 +67,7 @@ final class ReadOnlyStoreTest {
     static Map<String, List<Row>> rows(final KeyValueStore store) {
         final Map<String, List<Row>> rows = new TreeMap<>();
         store.tableNames().forEach(name -> rows.put(name, store.table(name).scan(KeyRange.all())));
+        OwnTables.of(store).forEach(table -> rows.put(table.name(), table.scan(KeyRange.all())));
         return rows;
     }
 

@@ -13,6 +13,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
+import io.cairn.engine.client.typed.OwnTables;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueCommands;
 import io.cairn.fsm.Limits;
@@ -309,10 +310,14 @@ public final class KvGroup extends Subcommand {
     @Command(name = "tables", description = "Prints the names of the tables, one per line.")
     void tables(
         @Option(names = "--sizes", description = "Add estimates of each table's rows, and of the bytes of its keys and values, separated by tabs.")
-        final boolean withSizes) {
+        final boolean withSizes,
+        @Option(names = "--all", description = "Add the tables in which Cairn keeps codecs, indexes and locks.") final boolean withOwn) {
         rejectTableOption("tables lists all tables");
         try (KvSource node = store.openSource(command(), root.console()); KeyValueStore tables = node.keyValueStore()) {
-            final List<String> names = tables.tableNames();
+            final List<String> names = new ArrayList<>(tables.tableNames());
+            if (withOwn) {
+                OwnTables.of(tables).forEach(table -> names.add(table.name()));
+            }
             final Json json = new Json().object().array("tables");
             names.forEach(json::add);
             json.endArray();

@@ -11,6 +11,7 @@ import io.cairn.engine.client.OpenTransaction;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.client.typed.OwnTables;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.ApplyStatus;
@@ -73,7 +74,7 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
 
     @Override
     public CompletableFuture<List<String>> tableNamesAsync() {
-        return completed(() -> List.copyOf(tableIds().keySet()));
+        return completed(() -> tableIds().keySet().stream().filter(name -> !OwnTables.contains(name)).toList());
     }
 
     @Override
