@@ -49,6 +49,8 @@ public final class ApplyStatus {
     public static final int RESULT_TOO_LONG = -14;
     /** The command sets a key of a table with a unique index, and does not come from a typed table that was opened with that index. */
     public static final int UNIQUE_INDEX = -15;
+    /** The command changes or drops the table of the secondary indexes, and does not come from the code that maintains them. */
+    public static final int RESERVED_TABLE = -16;
 
     /** The session was never opened, or it has been closed, expired or evicted. The command was not executed. */
     public static final int SESSION_EXPIRED = -32;
@@ -94,6 +96,7 @@ public final class ApplyStatus {
             case REPLY_TOO_LONG -> "REPLY_TOO_LONG";
             case RESULT_TOO_LONG -> "RESULT_TOO_LONG";
             case UNIQUE_INDEX -> "UNIQUE_INDEX";
+            case RESERVED_TABLE -> "RESERVED_TABLE";
             case SESSION_EXPIRED -> "SESSION_EXPIRED";
             case SESSION_GAP -> "SESSION_GAP";
             case SESSION_WINDOW_EXCEEDED -> "SESSION_WINDOW_EXCEEDED";
@@ -134,6 +137,8 @@ public final class ApplyStatus {
             case RESULT_TOO_LONG -> "the command took effect, but its result overflowed the reply; return less, or raise reply.ring.size";
             case UNIQUE_INDEX -> "the table has a unique index that this write cannot be checked against; open the table with the index and use " +
                 "its put or putAll, or call dropIndex, import the rows, and then open the table with the index";
+            case RESERVED_TABLE -> "the table cairn.indexes holds the indexes of other tables, and only Cairn changes it; leave it out, " +
+                "or call dropIndex, invalidateIndexes or rebuild";
             case SESSION_EXPIRED -> "the session is unknown or has expired, the command was not executed; open a new one";
             case SESSION_GAP -> "an earlier serial of the session is missing, the command was not executed; send the missing one first";
             case SESSION_WINDOW_EXCEEDED -> "too many replies wait for acknowledgement, the command was not executed; acknowledge and retry";

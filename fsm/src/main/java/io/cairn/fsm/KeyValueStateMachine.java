@@ -91,8 +91,9 @@ public final class KeyValueStateMachine implements StateMachine {
         final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
         final boolean isPrefetched = prefetchedCount > 0;
         prefetchedCount -= isPrefetched ? 1 : 0;
-        if (notes.refuses(templateId, reader, entry)) {
-            reply.only(ApplyStatus.UNIQUE_INDEX);
+        final int refusal = notes.refusal(templateId, reader, entry);
+        if (refusal != ApplyStatus.OK) {
+            reply.only(refusal);
             return;
         }
         if (!isPrefetched && templateId == PutDecoder.TEMPLATE_ID && tryBuffer()) {
@@ -334,6 +335,12 @@ public final class KeyValueStateMachine implements StateMachine {
     /** Lasts until the next restore. */
     void checkCountsWith(final Predicate<BatchReader> check) {
         batches.checkCountsWith(check);
+    }
+
+    /** Returns true if {@link #apply} would refuse an entry's command for the sake of an index. */
+    boolean refuses(final LogEntry entry) {
+        notes.refresh();
+        return notes.refusal(reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP), reader, entry) != ApplyStatus.OK;
     }
 
     void bufferPuts(final WriteBuffer value) {

@@ -103,14 +103,14 @@ final class PartialReplay {
         final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
         switch (templateId) {
             case CreateTableDecoder.TEMPLATE_ID, DropTableDecoder.TEMPLATE_ID, GrantLeaseDecoder.TEMPLATE_ID ->
-                changeCatalog(templateId, entry, isCertain, reply);
+                changeCatalog(templateId, entry, isCertain && !mayBeRefusedDrop(templateId, entry), reply);
             case RenewLeaseDecoder.TEMPLATE_ID, RevokeLeaseDecoder.TEMPLATE_ID -> machine.apply(entry, reply);
             default -> {
                 // The feature level may be among the lost rows.
                 final boolean areRulesKnown = templateId != BatchDecoder.TEMPLATE_ID || reader.batch().isAllowedIn(entry);
                 if (!isCertain || !areRulesKnown || mayBeRefused(entry) || !loadInputs(templateId)) {
                     skip(entry);
-                } else if (templateId == DeleteRangeDecoder.TEMPLATE_ID && reader.number() > 0) {
+                } else if (templateId == DeleteRangeDecoder.TEMPLATE_ID && reader.number() > 0 && !machine.refuses(entry)) {
                     deleteFirst(entry);
                 } else {
                     execute(entry, reply);
@@ -140,6 +140,13 @@ final class PartialReplay {
         if (areNewTablesUnknown && hasCreated) {
             loseTable(tables.nextTableId() - 1);
         }
+    }
+
+    /** The rows of the table of the indexes decide whether it can be dropped. */
+    private boolean mayBeRefusedDrop(final int templateId, final LogEntry entry) {
+        final boolean mayBeGuarded = !hasFeatureLevel || ReplayRules.guardsIndexTable(entry.featureLevel());
+        return templateId == DropTableDecoder.TEMPLATE_ID && mayBeGuarded && unknownTables.contains(indexesId()) &&
+            IndexKeys.TABLE_NAME.equals(KeyValueStateMachine.tableName(reader.key()));
     }
 
     /** Returns true if a command sets a key of a table that may refuse it. A batch with the marker depends on the unknown indexes anyway. */

@@ -4,6 +4,7 @@ import io.cairn.fsm.Limits;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.regex.Pattern;
 
 /** The rows of the table of secondary indexes that both clients and the state machine use (docs/formats/indexes.md). */
 public final class IndexKeys {
@@ -28,6 +29,8 @@ public final class IndexKeys {
     public static final byte REQUESTED = '0';
     public static final byte CONFIRMED = '1';
 
+    private static final Pattern INDEX_LINE = Pattern.compile("[0-9]+( [^ ]+){4}");
+
     private IndexKeys() {
     }
 
@@ -39,6 +42,11 @@ public final class IndexKeys {
     public static boolean enforcesUniqueness(final String record) {
         return record.lines().skip(1).map(line -> line.split(" "))
             .anyMatch(fields -> fields.length == 5 && "unique".equals(fields[2]) && !"building".equals(fields[4]));
+    }
+
+    /** Returns true if the text of a record lists an index, and clients can parse all its lines, as they must to drop one. */
+    public static boolean listsIndexes(final String record) {
+        return record.lines().count() > 1 && record.lines().skip(1).allMatch(line -> INDEX_LINE.matcher(line).matches());
     }
 
     public static byte[] certificate(final int tableId) {

@@ -1,5 +1,6 @@
 package io.cairn.fsm.kv;
 
+import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.LogEntry;
@@ -14,7 +15,6 @@ import io.cairn.fsm.command.CommandReader;
 import io.cairn.fsm.command.StoredValue;
 import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseRules;
-import io.cairn.fsm.page.BTree;
 import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -33,6 +33,7 @@ public final class IndexNotes {
     private static final int STORED_STAMP_BYTES = StoredValue.PLAIN_HEADER + IndexKeys.STAMP_BYTES;
 
     private final IndexedTables tables;
+    private final IndexGuard guard;
     /** Starts with a table's id and zeros, and so also holds the keys of its certificate and its header. */
     private final UnsafeBuffer noteKey = new UnsafeBuffer(new byte[Limits.KEY_BYTES_MAX]);
     /** The stored value of a confirmed header. Its first byte alone is the empty value of a note. */
@@ -45,6 +46,7 @@ public final class IndexNotes {
 
     public IndexNotes(final UserTables tables) {
         this.tables = new IndexedTables(tables);
+        guard = new IndexGuard(this.tables);
     }
 
     public boolean mayNoteAny() {
@@ -60,12 +62,7 @@ public final class IndexNotes {
 
     /** Returns false if {@link #onSet} does nothing for this table. */
     public boolean watches(final int tableId) {
-        return isIndexes(tableId) || noted(tableId) != null;
-    }
-
-    private boolean isIndexes(final int tableId) {
-        final BTree indexes = tables.indexes();
-        return indexes != null && tableId == indexes.tableId();
+        return tables.isIndexes(tableId) || noted(tableId) != null;
     }
 
     /** Returns null unless the table gets notes. */
@@ -74,19 +71,29 @@ public final class IndexNotes {
         return table != null && table.isNoted ? table : null;
     }
 
-    /** Returns true if a command must be refused, because it may set a key past a unique index. */
-    public boolean refuses(final int templateId, final CommandReader command, final LogEntry entry) {
+    /** Returns the status with which a command must be refused for the sake of an index, or {@link ApplyStatus#OK}. */
+    public int refusal(final int templateId, final CommandReader command, final LogEntry entry) {
+        if (tables.indexes() == null) {
+            return ApplyStatus.OK;
+        }
+        if (ReplayRules.guardsIndexTable(entry.featureLevel()) && guard.refuses(templateId, command)) {
+            return ApplyStatus.RESERVED_TABLE;
+        }
+        return bypassesUniqueIndex(templateId, command, entry) ? ApplyStatus.UNIQUE_INDEX : ApplyStatus.OK;
+    }
+
+    private boolean bypassesUniqueIndex(final int templateId, final CommandReader command, final LogEntry entry) {
         return tables.hasUnique() && ReplayRules.refusesUncheckedPuts(entry.featureLevel()) && switch (templateId) {
             case PutDecoder.TEMPLATE_ID, PutIfAbsentDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID, IncrementDecoder.TEMPLATE_ID -> {
                 final IndexedTable table = tables.find(command.tableId());
                 yield table != null && table.isUnique;
             }
-            case BatchDecoder.TEMPLATE_ID -> command.batch().isAllowedIn(entry) && refuses(command.batch());
+            case BatchDecoder.TEMPLATE_ID -> command.batch().isAllowedIn(entry) && bypassesUniqueIndex(command.batch());
             default -> false;
         };
     }
 
-    private boolean refuses(final BatchReader batch) {
+    private boolean bypassesUniqueIndex(final BatchReader batch) {
         findMarkers(batch, null);
         batch.firstOperation();
         for (int i = 0; i < batch.operations(); i++) {
@@ -110,7 +117,7 @@ public final class IndexNotes {
         for (int i = 0; i < batch.conditions(); i++) {
             batch.nextCondition();
             final Bytes key = batch.key();
-            if (batch.kind() != ABSENT || !isIndexes(batch.tableId())) {
+            if (batch.kind() != ABSENT || !tables.isIndexes(batch.tableId())) {
                 continue;
             }
             final IndexedTable marked = isIdAndZeros(key, IndexKeys.MARKER_BYTES) ? tables.find(tableIdOf(key)) : null;
@@ -154,14 +161,14 @@ public final class IndexNotes {
     private void onPutUntil(final BatchReader batch, final LogEntry entry) {
         // The reader gives the time that is left at this entry.
         final boolean isLeased = batch.isPutUntil() && LeaseRules.isId(batch.number() + entry.timestampMs());
-        if (isLeased && isIndexes(batch.tableId()) && batch.key().length() >= IndexKeys.RECORD_BYTES) {
+        if (isLeased && tables.isIndexes(batch.tableId()) && batch.key().length() >= IndexKeys.RECORD_BYTES) {
             deleteCertificate(noted(tableIdOf(batch.key())), entry);
         }
     }
 
     /** Call it after a key got a value. */
     public void onSet(final int tableId, final Bytes key, final LogEntry entry) {
-        if (isIndexes(tableId)) {
+        if (tables.isIndexes(tableId)) {
             onSetInIndexes(key, entry);
             return;
         }
@@ -199,7 +206,7 @@ public final class IndexNotes {
     }
 
     public void onDeleted(final int tableId, final Bytes key, final LogEntry entry) {
-        if (isIndexes(tableId)) {
+        if (tables.isIndexes(tableId)) {
             onChangedInIndexes(key);
         } else {
             onWritten(noted(tableId), entry);
@@ -207,7 +214,7 @@ public final class IndexNotes {
     }
 
     public void onRangeDeleted(final int tableId, final Bytes from, final Bytes to, final LogEntry entry) {
-        if (isIndexes(tableId)) {
+        if (tables.isIndexes(tableId)) {
             tables.onRangeDeleted(from, to);
         } else {
             onWritten(noted(tableId), entry);
@@ -251,11 +258,11 @@ public final class IndexNotes {
         tables.refresh();
     }
 
-    private static int tableIdOf(final Bytes key) {
+    static int tableIdOf(final Bytes key) {
         return key.buffer().getInt(key.offset(), BIG_ENDIAN);
     }
 
-    private static boolean isIdAndZeros(final Bytes key, final int length) {
+    static boolean isIdAndZeros(final Bytes key, final int length) {
         boolean isSo = key.length() == length;
         for (int i = IndexKeys.RECORD_BYTES; isSo && i < length; i++) {
             isSo = key.buffer().getByte(key.offset() + i) == 0;

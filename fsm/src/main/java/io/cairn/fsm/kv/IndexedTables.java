@@ -65,6 +65,22 @@ final class IndexedTables {
         return indexes == null ? null : byId.get(tableId);
     }
 
+    boolean isIndexes(final int tableId) {
+        return indexes != null && tableId == indexes.tableId();
+    }
+
+    /** Returns true if a table whose record lists an index has an id from {@code first} to {@code last}. */
+    boolean hasGuarded(final long first, final long last) {
+        final int[] ids = reservedIds;
+        final int found = first > Integer.MAX_VALUE ? ids.length : Arrays.binarySearch(ids, (int)first);
+        for (int i = found < 0 ? ~found : found; i < ids.length && ids[i] <= last; i++) {
+            if (byId.get(ids[i]).isGuarded) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     boolean hasUnique() {
         return uniqueCount > 0;
     }
@@ -92,7 +108,7 @@ final class IndexedTables {
     }
 
     /** Returns the first four bytes of a bound as an unsigned number, with zeros for those that it lacks. */
-    private static long leadingInt(final Bytes bound) {
+    static long leadingInt(final Bytes bound) {
         long number = 0;
         for (int i = 0; i < Integer.BYTES; i++) {
             number = number << Byte.SIZE | (i < bound.length() ? bound.buffer().getByte(bound.offset() + i) & 0xFF : 0);
@@ -165,19 +181,26 @@ final class IndexedTables {
         }
         final IndexedTable table = new IndexedTable(tableId);
         table.isNoted = isNoted;
-        table.isUnique = hasRecord && enforcesUniqueness(tableId);
+        final String record = hasRecord ? viewedText() : "";
+        if (isRecordOf(record, tableId)) {
+            table.isUnique = IndexKeys.enforcesUniqueness(record);
+            table.isGuarded = IndexKeys.listsIndexes(record);
+        }
         uniqueCount += table.isUnique ? 1 : 0;
         byId.put(tableId, table);
         return before == null;
     }
 
-    /** The record in the view counts only if it names its table, because an import of an old export may have stored it under the id of another. */
-    private boolean enforcesUniqueness(final int tableId) {
+    private String viewedText() {
         final byte[] text = new byte[view.length() - StoredValue.PLAIN_HEADER];
         view.copyTo(StoredValue.PLAIN_HEADER, new UnsafeBuffer(text), 0, text.length);
-        final String record = new String(text, US_ASCII);
+        return new String(text, US_ASCII);
+    }
+
+    /** A record counts only if it names its table, because an import of an old export may have stored it under the id of another. */
+    boolean isRecordOf(final String record, final int tableId) {
         final String[] head = record.split(" ", 3);
-        return head.length == 3 && "1".equals(head[0]) && tables.userTableId(head[1]) == tableId && IndexKeys.enforcesUniqueness(record);
+        return head.length == 3 && "1".equals(head[0]) && tables.userTableId(head[1]) == tableId;
     }
 
     /** A row with an expiry does not count, so that evictions cannot outdate the cached tables. */

@@ -117,4 +117,9 @@ public final class ReplayRules {
     public static boolean checksNamedSessions(final int level) {
         return level >= FeatureLevel.CHECKED_WRITES;
     }
+
+    /** If false, any command may change or drop the table of the indexes. */
+    public static boolean guardsIndexTable(final int level) {
+        return level >= FeatureLevel.GUARDED_STATE;
+    }
 }

@@ -78,7 +78,7 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     String DEFAULT_TABLE = "default";
     /** The table in which {@link #table(String, KeyCodec, Codec)} records the names of codecs, by table name (docs/formats/codecs.md). */
     String CODECS_TABLE = "cairn.codecs";
-    /** The table that holds the secondary indexes of all typed tables (docs/formats/indexes.md). */
+    /** The table that holds the secondary indexes of all typed tables (docs/formats/indexes.md). Writing to it fails with {@code RESERVED_TABLE}. */
     String INDEXES_TABLE = "cairn.indexes";
 
     @Override

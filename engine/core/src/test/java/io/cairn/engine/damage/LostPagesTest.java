@@ -382,6 +382,26 @@ final class LostPagesTest {
         }
     }
 
+    /** The replay must not take a refused write for one that has switched the index off. */
+    @ParameterizedTest
+    @ValueSource(strings = {"default", "cairn.indexes", "$sessions"})
+    void shouldNotLoseATypedWriteThatFollowsRefusedWritesToTheIndexes(final String lostTable) throws IOException {
+        final Index<String, String> byName = Index.unique("name", KeyCodec.STRING, name -> name);
+        fill(smallCache());
+        try (Cairn store = Cairn.open(smallCache())) {
+            final TypedTable<Long, String> users = store.table("users", KeyCodec.LONG, Codec.STRING, List.of(byName));
+            store.engine().compact().join();
+            assertThrows(KeyValueException.class, () -> store.table("cairn.indexes").deleteRange(KeyRange.all().atMost(1)));
+            assertThrows(KeyValueException.class, () -> store.dropTable("cairn.indexes"));
+            users.put(1L, "Ada");
+        }
+        new ChainDamage(dir, 0).hitRoot(dir, lostTable);
+        try (Cairn store = Cairn.open(ModelledStore.context(dir))) {
+            assertEquals("default".equals(lostTable),
+                isAnswered(() -> assertArrayEquals(Codec.STRING.encode("Ada"), store.table("users").get(KeyCodec.LONG.encode(1L)))));
+        }
+    }
+
     @Test
     void shouldUseTheIndexOfATableThatHasLostItsFirstAndLastRows() throws IOException {
         final Index<String, String> byName = Index.of("name", KeyCodec.STRING, text -> text.substring(0, 3));

@@ -146,7 +146,8 @@ final class IndexBuildTest {
             final List<Integer> ids =
                 LongStream.range(0, tableCount).mapToObj(i -> cairn.table("t" + i, LONG, USERS, List.of(AGE)).raw().id()).toList();
             final KeyValueTable entries = cairn.table(KeyValueStore.INDEXES_TABLE);
-            ids.forEach(id -> entries.put(IndexRecord.key(id), new IndexRecord(id, "dropped", 1).encode()));
+            // Unlike dropTable, this leaves the records behind.
+            LongStream.range(0, tableCount).forEach(i -> cairn.await(cairn.dropTableAsync("t" + i)));
             cairn.table("empty", LONG, USERS, List.of(AGE));
             assertEquals(tableCount - 8, ids.stream().filter(id -> entries.get(IndexRecord.key(id)) != null).count());
             load(cairn, tableCount, "");

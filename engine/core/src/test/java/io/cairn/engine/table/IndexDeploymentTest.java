@@ -16,6 +16,7 @@ import io.cairn.engine.client.TableIndex;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.embedded.EmbeddedKeyValueStore;
+import io.cairn.engine.fixture.IndexRows;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.UncheckedRows;
 import io.cairn.engine.table.IndexModel.User;
@@ -177,7 +178,7 @@ final class IndexDeploymentTest {
     void shouldRestartTheBuildOfAnOlderClientThatAnImportOverlaps() {
         final IndexCatalog<?> catalog = IndexCatalog.find(start(List.of(AGE)).users().raw());
         IndexModel.importRows(cairn, IndexTest.users(3));
-        catalog.entries().put(catalog.read().find("age").progressKey(), LONG.encode(2L));
+        IndexRows.put(catalog.entries(), catalog.read().find("age").progressKey(), LONG.encode(2L));
         catalog.onImport();
         assertEquals(List.of("emptied"), recordedStates());
         IndexModel.assertMatches(IndexTest.users(3), IndexModel.open(cairn));
@@ -187,8 +188,8 @@ final class IndexDeploymentTest {
     void shouldLeaveAnIndexCompleteInAnImportIfTheFirstReleaseWithNotesRecordedIt() {
         final byte[] key = IndexRecord.key(rawOf(cairn).raw().id());
         final KeyValueTable entries = cairn.createTable(KeyValueStore.INDEXES_TABLE);
-        entries.put(key, Codec.STRING.encode("1 users 2\n1 age plain " + KeyCodec.INT.name() + " complete"));
-        entries.put(Arrays.copyOf(key, IndexKeys.HEADER_BYTES), new byte[] {IndexKeys.REQUESTED});
+        IndexRows.put(entries, key, Codec.STRING.encode("1 users 2\n1 age plain " + KeyCodec.INT.name() + " complete"));
+        IndexRows.put(entries, Arrays.copyOf(key, IndexKeys.HEADER_BYTES), new byte[] {IndexKeys.REQUESTED});
         final TypedTable<Long, User> users = start(List.of(NEXT_AGE, AGE)).users();
         IndexModel.importRows(cairn, IndexTest.users(3));
         assertEquals(List.of("complete", "complete"), recordedStates());
@@ -199,7 +200,7 @@ final class IndexDeploymentTest {
     void shouldLeaveAnIndexCompleteInAnImportOnceTheFirstReleaseWithNotesHasOpenedIt() {
         final int tableId = start(List.of(NEXT_AGE, AGE)).users().raw().id();
         // That release deletes every list that no index uses.
-        assertTrue(cairn.table(KeyValueStore.INDEXES_TABLE).delete(IndexKeys.header(tableId, -1)));
+        IndexRows.delete(cairn.table(KeyValueStore.INDEXES_TABLE), IndexKeys.header(tableId, -1));
         start(List.of(NEXT_AGE, AGE));
         IndexModel.importRows(cairn, IndexTest.users(3));
         assertEquals(List.of("complete", "complete"), recordedStates());

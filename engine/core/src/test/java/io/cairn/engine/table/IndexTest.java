@@ -14,6 +14,7 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.TableIndex;
 import io.cairn.engine.client.TypedTable;
+import io.cairn.engine.fixture.IndexRows;
 import io.cairn.engine.fixture.UncheckedRows;
 import io.cairn.engine.table.IndexModel.User;
 import io.cairn.fsm.ApplyStatus;
@@ -207,7 +208,7 @@ final class IndexTest {
             others.put(2L, BOB);
             final KeyValueTable imported = copy.createTable(KeyValueStore.INDEXES_TABLE);
             cairn.table(KeyValueStore.INDEXES_TABLE).scan(KeyRange.all())
-                .forEach(row -> imported.put(ByteBuffer.wrap(row.key().clone()).putInt(0, others.raw().id()).array(), row.value()));
+                .forEach(row -> IndexRows.put(imported, ByteBuffer.wrap(row.key().clone()).putInt(0, others.raw().id()).array(), row.value()));
             assertEquals(List.of(), others.indexNames());
             IndexModel.assertMatches(new TreeMap<>(Map.of(2L, BOB)), copy.table("others", LONG, USERS, List.of(EMAIL, AGE)));
             assertEquals(ROWS_WITHOUT_ENTRIES + CERTIFICATE_ROWS + 2, copy.table(KeyValueStore.INDEXES_TABLE).count());

@@ -15,6 +15,7 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.TableIndex;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.fixture.IndexRows;
 import io.cairn.engine.table.IndexModel.User;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.key.IndexKeys;
@@ -164,7 +165,7 @@ final class UniqueIndexTest {
             final KeyValueTable table = cairn.createTable("users");
             final KeyValueTable entries = cairn.createTable(KeyValueStore.INDEXES_TABLE);
             for (final String record : List.of("1 others 2\n1 email unique string complete", "", "1", "1 users 2\n\nunique", "\0".repeat(100_000))) {
-                entries.put(IndexKeys.record(table.id()), Codec.STRING.encode(record));
+                IndexRows.put(entries, IndexKeys.record(table.id()), Codec.STRING.encode(record));
                 table.put(KEY, VALUE);
             }
         }

@@ -45,7 +45,8 @@ final class ReplayRulesTest {
         UNCHECKED_PUT("0.6.0", "refusesUncheckedPuts"),
         UNGUARDED_CERTIFICATE("0.6.0", "guardsIndexCertificates"),
         REFUSED_COUNT("0.7.0", "countsAlongEdges"),
-        REUSED_SEQUENCE_NUMBER("0.6.0", "checksNamedSessions");
+        REUSED_SEQUENCE_NUMBER("0.6.0", "checksNamedSessions"),
+        EMPTIED_INDEX_TABLE("0.7.0", "guardsIndexTable");
 
         private final String release;
         private final String rule;

@@ -3,6 +3,9 @@ package io.cairn.engine.cli.kv;
 import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.cli.CliRun;
+import io.cairn.engine.client.Codec;
+import io.cairn.engine.client.Index;
+import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.junit.jupiter.api.Test;
@@ -33,6 +36,16 @@ final class KvTablesTest {
         assertEquals("{\"count\":2}", CliRun.success(kv("count --table rows --to c --limit 2 --json")).out.replaceAll("\\s", ""));
         assertEquals("cairn: no such table: row; 'cairn kv tables' lists them", CliRun.refusal(1, kv("count --table row")));
         assertTrue(CliRun.refusal(2, kv("count --from b --to a")).contains("give the lower key as --from"));
+    }
+
+    @Test
+    void shouldListTheTablesOfCairnOnlyOnRequestAndRefuseWritesToTheIndexes() {
+        try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir).profile("small"))) {
+            cairn.table("users", KeyCodec.LONG, Codec.STRING, List.of(Index.unique("name", KeyCodec.STRING, name -> name)));
+        }
+        assertEquals(List.of("default", "users"), CliRun.success(kv("tables")).out.lines().toList());
+        assertEquals(List.of("default", "users", "cairn.codecs", "cairn.indexes"), CliRun.success(kv("tables --all")).out.lines().toList());
+        assertTrue(CliRun.refusal(1, kv("put a 1 --table cairn.indexes")).contains("only Cairn changes it"));
     }
 
     @Test
