@@ -140,7 +140,8 @@ public final class ApplyStatus {
             case RESERVED_TABLE -> "the table cairn.indexes holds the indexes of other tables, and only Cairn changes it; leave it out, " +
                 "or call dropIndex, invalidateIndexes or rebuild";
             case SESSION_EXPIRED -> "the session is unknown or has expired, the command was not executed; open a new one";
-            case SESSION_GAP -> "an earlier serial of the session is missing, the command was not executed; send the missing one first";
+            case SESSION_GAP -> "an earlier serial of the session is missing, the command was not executed; send the missing one first, " +
+                "unless the session's name was forgotten after session.name.retention";
             case SESSION_WINDOW_EXCEEDED -> "too many replies wait for acknowledgement, the command was not executed; acknowledge and retry";
             case SESSION_REPLY_FORGOTTEN -> "a command with this serial took effect earlier, and its reply is no longer stored; do not repeat it";
             case SESSION_MISMATCH -> "this serial was used for another command, this one was not executed; use the session's next serial";

@@ -34,7 +34,10 @@ public final class FeatureLevel {
      * check values and ranges by their digests, and a write that may outdate an index entry deletes its table's certificate.
      */
     public static final int CHECKED_WRITES = 8;
-    /** The level of release 0.8.0. */
+    /**
+     * From this feature level on, the table of the secondary indexes refuses the writes that do not maintain an index. The name of an ended
+     * session is forgotten after its retention. A count condition is checked along the edges of its range, and may count any number of keys.
+     */
     public static final int GUARDED_STATE = 9;
 
     /** The highest feature level that this program supports. It raises every store to this level. */

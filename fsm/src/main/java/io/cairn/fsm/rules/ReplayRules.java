@@ -118,6 +118,11 @@ public final class ReplayRules {
         return level >= FeatureLevel.CHECKED_WRITES;
     }
 
+    /** If false, the row of a session's name has no time, and nothing records that the name has ended. */
+    public static boolean forgetsSessionNames(final int level) {
+        return level >= FeatureLevel.GUARDED_STATE;
+    }
+
     /** If false, any command may change or drop the table of the indexes. */
     public static boolean guardsIndexTable(final int level) {
         return level >= FeatureLevel.GUARDED_STATE;

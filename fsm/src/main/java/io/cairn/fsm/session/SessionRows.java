@@ -20,9 +20,11 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <pre>
  *   'd' i64 deadlineMs, i64 id  -> (nothing)
+ *   'f'                         -> i64 sinceMs, i64 keptSinceMs, key (the progress of EndedNames; absent while no name has ended)
  *   'h'                         -> i64 historyId, i64 firstKey (every id in this table is a storage key, see SessionIds)
  *   'n' name                    -> i64 id; or, after the session has ended, i64 -lastSerial (from feature level 8)
- *   'p'                         -> i64 postponedMs (log time less this is session time, which all other rows use; absent while 0)
+ *                                  From level 9, i64 endedMs follows. It is log time, and 0 while the session is open.
+ *   'p'                         -> i64 postponedMs (log time less this is session time, which 'd', 'r' and 's' use; absent while 0)
  *   'r' i64 id, i32 slot        -> i64 serial, i64 index, i64 timestampMs, i64 acknowledged, i32 status, reply bytes
  *   's' i64 id                  -> i64 lastSerial, i64 acknowledged, i64 lastActiveMs, i64 timeoutMs, i32 window, name
  *   'v'                         -> i32 featureLevel, i32 machineVersion (currently in effect; absent below feature level 2)
@@ -39,11 +41,14 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  */
 public final class SessionRows {
     static final int REPLY_HEADER = 4 * Long.BYTES + Integer.BYTES;
+    static final byte FORGETTING = 'f';
+    static final byte NAME = 'n';
+    /** Passed instead of a name's time at the feature levels whose rows have none. */
+    static final long NO_TIME = -1;
 
     public static final byte VERSIONS = 'v';
     private static final byte DEADLINE = 'd';
     private static final byte HISTORY = 'h';
-    private static final byte NAME = 'n';
     private static final byte POSTPONED = 'p';
     private static final byte REPLY = 'r';
     private static final byte SESSION = 's';
@@ -68,6 +73,11 @@ public final class SessionRows {
         final BTree existing = tables.table(SessionTable.TABLE_NAME);
         rows = existing == null ? tables.create(SessionTable.TABLE_NAME) : existing;
         cursor = rows.cursor();
+    }
+
+    /** Reads the progress of forgetting. */
+    EndedNames endedNames() {
+        return new EndedNames(rows);
     }
 
     void putIds(final SessionIds ids) {
@@ -149,10 +159,19 @@ public final class SessionRows {
         return cursor.key().getLong(ID_OFFSET + Long.BYTES, BIG_ENDIAN);
     }
 
-    void putName(final Bytes name, final long id) {
-        final int length = wrapName(name);
-        row.putLong(0, id, LITTLE_ENDIAN);
-        rows.put(key, 0, length, row, 0, Long.BYTES);
+    /** @param hasTime true to leave room for the time of the session's end, which then needs no further space. */
+    void putName(final Bytes name, final long id, final boolean hasTime) {
+        putName(wrapName(name), id, hasTime ? 0 : NO_TIME);
+    }
+
+    private void putName(final int keyLength, final long number, final long endedMs) {
+        row.putLong(0, number, LITTLE_ENDIAN);
+        row.putLong(Long.BYTES, endedMs, LITTLE_ENDIAN);
+        rows.put(key, 0, keyLength, row, 0, endedMs == NO_TIME ? Long.BYTES : 2 * Long.BYTES);
+    }
+
+    static boolean isNameLength(final int valueLength) {
+        return valueLength == Long.BYTES || valueLength == 2 * Long.BYTES;
     }
 
     /** Returns the stored id of the named session, or {@link SessionTable#UNKNOWN} if there is none. */
@@ -191,8 +210,9 @@ public final class SessionRows {
      * Removes the rows of a session, except its deadline row.
      *
      * @param keptSequenceNumber what the row of the session's name holds from now on, or 0 to remove that row too.
+     * @param endedMs the time in that row, or {@link #NO_TIME}.
      */
-    void removeSession(final long id, final long keptSequenceNumber) {
+    void removeSession(final long id, final long keptSequenceNumber, final long endedMs) {
         final int length = readSession(id);
         rows.remove(key, 0, SESSION_KEY);
         if (length > SESSION_NAME_OFFSET) {
@@ -201,8 +221,7 @@ public final class SessionRows {
             if (keptSequenceNumber == 0) {
                 rows.remove(key, 0, 1 + length - SESSION_NAME_OFFSET);
             } else {
-                row.putLong(0, -keptSequenceNumber, LITTLE_ENDIAN);
-                rows.put(key, 0, 1 + length - SESSION_NAME_OFFSET, row, 0, Long.BYTES);
+                putName(1 + length - SESSION_NAME_OFFSET, -keptSequenceNumber, endedMs);
             }
         }
         key.putByte(0, REPLY);
@@ -339,7 +358,7 @@ public final class SessionRows {
     }
 
     /** Rejects an invalid row. Restored pages can have valid checksums and still contain malformed session data. */
-    private static void check(final boolean isSound, final String problem) {
+    static void check(final boolean isSound, final String problem) {
         if (!isSound) {
             throw new PageStateException(SessionTable.TABLE_NAME + ": " + problem);
         }
@@ -382,7 +401,8 @@ public final class SessionRows {
         return switch (key[0]) {
             case HISTORY, POSTPONED, VERSIONS -> key.length == 1;
             case DEADLINE -> value.length == 0;
-            case NAME -> value.length == Long.BYTES;
+            case FORGETTING -> key.length == 1 && value.length > EndedNames.PROGRESS_BYTES;
+            case NAME -> isNameLength(value.length);
             case REPLY -> key.length == REPLY_KEY;
             case SESSION -> key.length == SESSION_KEY;
             default -> false;

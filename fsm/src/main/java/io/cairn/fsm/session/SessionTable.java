@@ -20,6 +20,7 @@ import org.agrona.collections.Long2ObjectHashMap;
  *
  * <p>An application chooses the sequence numbers of a named session itself, and may get them wrong. So from feature level 8, a name never executes a
  * number twice: it keeps its last number after its session has ended. And a retry gets a cached reply only if it repeats the original command.
+ * From level 9, that number is kept only until an entry has the name {@linkplain #forgetNames forgotten}.
  *
  * <p>See Ongaro's dissertation, section 6.3.
  */
@@ -38,6 +39,10 @@ public final class SessionTable {
      * full state.
      */
     public static final int OPENING_PAGES_BOUND = -24;
+    /** The most names that one entry forgets. It affects the replicated state. */
+    public static final int NAMES_FORGOTTEN_PER_ENTRY_MAX = 64;
+    /** The page bound of such an entry, which only deletes: a leaf for each name, and the paths to them and to its progress. */
+    public static final int FORGETTING_PAGES_BOUND = -NAMES_FORGOTTEN_PER_ENTRY_MAX + OPENING_PAGES_BOUND;
     /** Returned instead of an id or a sequence number if the session is not open. */
     public static final long UNKNOWN = -1;
     /**
@@ -55,6 +60,7 @@ public final class SessionTable {
     private final Tables tables;
     private final Long2ObjectHashMap<Session> open = new Long2ObjectHashMap<>();
     private SessionRows rows;
+    private EndedNames endedNames;
     private SessionIds ids = SessionIds.PLAIN;
     private int featureLevel;
     private int machineVersion;
@@ -87,8 +93,11 @@ public final class SessionTable {
         }
     }
 
-    /** Records the Cairn feature level and the state machine version that apply from the current entry on. Neither value ever decreases. */
-    public void raiseRules(final int level, final int version) {
+    /** Records the Cairn feature level and the state machine version that apply from the entry with this log time on. Neither ever decreases. */
+    public void raiseRules(final int level, final int version, final long timestampMs) {
+        if (ReplayRules.forgetsSessionNames(level) && !ReplayRules.forgetsSessionNames(featureLevel)) {
+            endedNames.adoptEarlierNames(timestampMs);
+        }
         if (level > featureLevel || version > machineVersion) {
             featureLevel = Math.max(featureLevel, level);
             machineVersion = Math.max(machineVersion, version);
@@ -138,7 +147,7 @@ public final class SessionTable {
         final Session session;
         if (existing == UNKNOWN) {
             if (open.size() >= Limits.SESSIONS_MAX) {
-                remove(leastRecentlyActive());
+                remove(leastRecentlyActive(), timestampMs);
             }
             final long ended = name.isEmpty() ? 0 : rows.endedSequenceNumber(name);
             session = new Session(key, timeoutMs, window, !name.isEmpty());
@@ -147,7 +156,7 @@ public final class SessionTable {
             open.put(key, session);
             rows.putSession(session, name);
             if (!name.isEmpty()) {
-                rows.putName(name, key);
+                rows.putName(name, key, ReplayRules.forgetsSessionNames(featureLevel));
             }
             putDeadline(session);
         } else {
@@ -237,17 +246,30 @@ public final class SessionTable {
     }
 
     /**
-     * Closes a session and discards its cached replies.
+     * Closes a session at a log time, and discards its cached replies.
      *
      * @return {@link ApplyStatus#OK}, or {@link ApplyStatus#SESSION_EXPIRED} if the session is not open.
      */
-    public int close(final long sessionId) {
+    public int close(final long sessionId, final long timestampMs) {
         final Session session = find(sessionId);
         if (session == null) {
             return ApplyStatus.SESSION_EXPIRED;
         }
-        remove(session);
+        remove(session, timestampMs);
         return ApplyStatus.OK;
+    }
+
+    /**
+     * Forgets some of the names whose sessions ended at least {@code retentionMs} before this log time. A session of such a name starts at sequence
+     * number 1 again. Does nothing unless {@link #namesEndedSinceMs} is that long ago.
+     */
+    public void forgetNames(final long timestampMs, final long retentionMs) {
+        endedNames.forget(timestampMs, retentionMs);
+    }
+
+    /** Returns the log time from which one retention must pass before {@link #forgetNames} has work, or {@link Long#MAX_VALUE} if it has none. */
+    public long namesEndedSinceMs() {
+        return endedNames.sinceMs();
     }
 
     /**
@@ -295,6 +317,7 @@ public final class SessionTable {
     /** Reloads the open sessions into memory. Call this after the tables have been restored from a snapshot. */
     public void restore() {
         rows = new SessionRows(tables);
+        endedNames = rows.endedNames();
         lastUsedSession = null;
         open.clear();
         ids = rows.ids();
@@ -373,7 +396,7 @@ public final class SessionTable {
             rows.removeDeadline(nextDeadlineMs, rows.deadlineId());
             // The session is null if it was closed earlier, because closing a session does not remove its deadline row.
             if (session != null && session.deadlineMs() <= timestampMs) {
-                remove(session);
+                remove(session, timestampMs + postponedMs);
                 expired++;
             } else if (session != null) {
                 putDeadline(session);
@@ -387,8 +410,13 @@ public final class SessionTable {
         nextDeadlineMs = Math.min(nextDeadlineMs, session.deadlineMs());
     }
 
-    private void remove(final Session session) {
-        rows.removeSession(session.id(), isChecked(session) ? session.lastSequenceNumber() : 0);
+    private void remove(final Session session, final long logTimeMs) {
+        final long keptSequenceNumber = isChecked(session) ? session.lastSequenceNumber() : 0;
+        final boolean startsRetention = keptSequenceNumber > 0 && ReplayRules.forgetsSessionNames(featureLevel);
+        rows.removeSession(session.id(), keptSequenceNumber, startsRetention ? logTimeMs : SessionRows.NO_TIME);
+        if (startsRetention) {
+            endedNames.onEnded(logTimeMs);
+        }
         open.remove(session.id());
         if (lastUsedSession == session) {
             lastUsedSession = null;

@@ -18,6 +18,7 @@ import io.cairn.fsm.key.IndexKeys;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.fsm.rules.ReplayRules;
+import io.cairn.fsm.session.SessionTable;
 import org.agrona.DirectBuffer;
 
 import java.util.function.IntPredicate;
@@ -121,9 +122,14 @@ public final class DirtyPageBound {
         return changedPages(keys, 0, keys);
     }
 
-    /** Returns the bound for an entry that changes only the session table. */
+    /** Returns the bound for an entry that opens, renews or closes a session. */
     public long session() {
         return changedPages(0, 0, 0);
+    }
+
+    /** Returns the bound for an entry that forgets the names of ended sessions. */
+    public long forgetting() {
+        return changedPages(SessionTable.NAMES_FORGOTTEN_PER_ENTRY_MAX, 0, 0);
     }
 
     /** Returns the bound for the keys, leases and sessions that any one entry may expire. */

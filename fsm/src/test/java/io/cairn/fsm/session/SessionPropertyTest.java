@@ -90,8 +90,8 @@ class SessionPropertyTest {
                 final long id = pickId();
                 tick();
                 final int status = model.close(id);
-                assertEquals(status, fixture.sessions().close(id));
-                assertEquals(status, other.sessions().close(id));
+                assertEquals(status, fixture.sessions().close(id, fixture.timestampMs()));
+                assertEquals(status, other.sessions().close(id, fixture.timestampMs()));
             } else if (kind < 10) {
                 final long id = pickId();
                 final long acknowledged = model.lastSerial(id) - random.nextInt(4);

@@ -146,8 +146,8 @@ class SessionTableTest {
         assertEquals(ApplyStatus.SESSION_RESUMED, reply.status());
         assertEquals(2, reply.buffer().getLong(8));
         assertEquals(1, reply.buffer().getLong(16));
-        assertEquals(ApplyStatus.OK, fixture.sessions().close(id));
-        assertEquals(ApplyStatus.SESSION_EXPIRED, fixture.sessions().close(id));
+        assertEquals(ApplyStatus.OK, fixture.sessions().close(id, fixture.timestampMs()));
+        assertEquals(ApplyStatus.SESSION_EXPIRED, fixture.sessions().close(id, fixture.timestampMs()));
         assertTrue(open("job", 8) > id);
         assertEquals(ApplyStatus.OK, reply.status());
     }
@@ -155,18 +155,18 @@ class SessionTableTest {
     @ParameterizedTest
     @ValueSource(strings = {"expired", "closed", "evicted"})
     void shouldNotExecuteASerialAgainWhenItsNamedSessionHasEnded(final String how) {
-        fixture.sessions().raiseRules(8, 0);
+        fixture.sessions().raiseRules(8, 0, fixture.timestampMs());
         final long id = open("job", 8);
         increment(id, 1, 0);
         switch (how) {
             case "expired" -> fixture.advance(TIMEOUT_MS);
-            case "closed" -> fixture.sessions().close(id);
+            case "closed" -> fixture.sessions().close(id, fixture.timestampMs());
             default -> IntStream.range(0, Limits.SESSIONS_MAX).forEach(i -> open("", 1));
         }
         fixture.tick();
         fixture.restart();
         assertEquals(SessionTable.UNKNOWN, fixture.sessions().byName(name("job")));
-        fixture.sessions().close(open("job", 8));
+        fixture.sessions().close(open("job", 8), fixture.timestampMs());
 
         final long reopened = open("job", 8);
         assertEquals(ApplyStatus.SESSION_RESUMED, reply.status());
@@ -181,7 +181,7 @@ class SessionTableTest {
 
     @Test
     void shouldKeepNoRowWhenAnEndedSessionHadNoNameOrNoCommand() {
-        fixture.sessions().raiseRules(8, 0);
+        fixture.sessions().raiseRules(8, 0, fixture.timestampMs());
         final long rowCount = fixture.tables().table(SessionTable.TABLE_NAME).size();
         open("unused", 8);
         increment(open("", 8), 1, 0);
@@ -192,10 +192,10 @@ class SessionTableTest {
 
     @Test
     void shouldRefuseAnotherCommandWithAUsedSerialFromLevelEightOn() {
-        fixture.sessions().raiseRules(7, 0);
+        fixture.sessions().raiseRules(7, 0, fixture.timestampMs());
         final long id = open("job", 8);
         increment(id, 1, 0);
-        fixture.sessions().raiseRules(8, 0);
+        fixture.sessions().raiseRules(8, 0, fixture.timestampMs());
         increment(id, 2, 0);
         final long index = fixture.index();
         fixture.restart();

@@ -295,8 +295,13 @@ public final class ConfigKeys {
 
     /** The time after which an idle session expires, measured by the timestamps in the log. */
     public static final ConfigKey SESSION_TIMEOUT = register(ConfigKey.duration("session.timeout", "3600s").between("1s", "10000000s")
-        .doc("Log time after which an idle session expires; its name then opens a new session, which knows no earlier command.")
+        .doc("Log time after which an idle session expires, and its cached results are discarded.")
         .cost("Longer keeps the cached results of dead clients in the state."));
+
+    /** How long the name of an ended session keeps its last sequence number, measured by the timestamps in the log. */
+    public static final ConfigKey SESSION_NAME_RETENTION = register(ConfigKey.duration("session.name.retention", "7d").between("1s", "36500d")
+        .doc("Log time for which the name of an ended session keeps its last serial; then it starts at 1 again. The leader's value applies.")
+        .cost("Longer keeps a row for each name in the state; shorter lets a late retry of serial 1 take effect again."));
 
     /** How often an idle node logs the time while sessions or keys with a time to live exist. */
     public static final ConfigKey LOG_TICK_INTERVAL = register(ConfigKey.duration("log.tick.interval", "1s").between("10ms", "3600s")

@@ -46,6 +46,7 @@ final class ReplayRulesTest {
         UNGUARDED_CERTIFICATE("0.6.0", "guardsIndexCertificates"),
         REFUSED_COUNT("0.7.0", "countsAlongEdges"),
         REUSED_SEQUENCE_NUMBER("0.6.0", "checksNamedSessions"),
+        TIMELESS_SESSION_NAME("0.7.0", "forgetsSessionNames"),
         EMPTIED_INDEX_TABLE("0.7.0", "guardsIndexTable");
 
         private final String release;

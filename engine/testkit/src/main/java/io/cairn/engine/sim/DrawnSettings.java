@@ -109,6 +109,10 @@ record DrawnSettings(int thresholdDivisor, Map<String, String> values) {
             .set("log.tick.interval", "100ms")
             .set("log.trailing.entries", Integer.toString(mix.trailingEntries()));
         values.forEach(context::set);
+        if (!values.isEmpty()) {
+            // The members differ, and must still forget the same names at the same entry.
+            context.set("session.name.retention", 1 + id % 3 + "s");
+        }
         if (thresholdDivisor > 1 && mix.isWeak(id) && mix.cachePagesOf(id) == 0) {
             // Preload the state, because the checkers assume that this member reads no pages from its damaged disk while it runs.
             context.set("state.preload", "true");

@@ -51,10 +51,18 @@ final class PageBoundChecker {
             bound = new DirtyPageBound(state.tables().arena().pageSize(), current::mayNote);
         }
         describe(state, TreeCensus.UNKNOWN);
-        final long pages = entry.type() == RecordDescriptor.COMMAND ? commandPages(state, entry) : bound.session();
+        final long pages = entry.type() == RecordDescriptor.COMMAND ? commandPages(state, entry) : sessionPages(entry);
         final boolean isTimerDue = Math.min(machine.nextTimerMs(), state.sessions().nextDeadlineMs()) <= entry.timestampMs();
         pagesMax = pages + (isTimerDue ? bound.expiry() : 0);
         dirtyPagesBefore = dirtyPages(storage);
+    }
+
+    private long sessionPages(final LogCursor entry) {
+        if (!EntryDescriptor.isForgetting(entry.type(), entry.flags())) {
+            return bound.session();
+        }
+        coverage.add(Coverage.Event.SESSION_NAMES_SWEPT);
+        return bound.forgetting();
     }
 
     private long commandPages(final NodeState state, final LogCursor entry) {

@@ -1,6 +1,7 @@
 package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.EngineContext;
+import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.cli.CliRun;
 import io.cairn.engine.embedded.EmbeddedClient;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -64,6 +66,20 @@ final class BatchSerialsTest {
         assertTrue(wrong.out.startsWith("ERR\tSESSION_GAP\t") && wrong.out.contains("next serial is 2"), wrong.out);
         assertEquals("NIL -", answers(11, "get\tother\n"));
         assertEquals("VAL 10, VAL 20", answers(1, INCREMENT + INCREMENT));
+    }
+
+    @Test
+    void shouldExecuteNoWriteOfARetryWithALaterSerialWhenTheNameIsForgotten() {
+        assertEquals("VAL 10, VAL 20", answers(1, INCREMENT + INCREMENT));
+        final EngineContext later = new EngineContext().dataDirectory(dir).profile("small")
+            .clocks(() -> System.currentTimeMillis() + TimeUnit.DAYS.toMillis(8), System::nanoTime);
+        try (StorageEngine engine = StorageEngine.launch(later)) {
+            while (EngineInternals.positions(engine).namesEndedSinceMs.get() != Long.MAX_VALUE) {
+                Thread.yield();
+            }
+        }
+        assertEquals("ERR SESSION_EXPIRED, ERR SESSION_EXPIRED", answers(2, INCREMENT + INCREMENT));
+        assertEquals("VAL 30", answers(1, INCREMENT));
     }
 
     @Test

@@ -651,6 +651,9 @@ public final class ApplierAgent implements Agent {
         if (isCustom && machineMs != positions.customTimerMs.getPlain()) {
             positions.customTimerMs.set(machineMs);
         }
+        if (state.sessions.namesEndedSinceMs() != positions.namesEndedSinceMs.getPlain()) {
+            positions.namesEndedSinceMs.set(state.sessions.namesEndedSinceMs());
+        }
         final long localMs = state.timestampMs < localTicksEndMs ? localTicksEndMs : PipelinePositions.NO_TIMER;
         final long dueMs = Math.min(machineMs, Math.min(sessionMs, localMs));
         if (dueMs != nextTimerMs) {

@@ -99,6 +99,8 @@ public final class PipelinePositions {
     public final Position nextTimerMs = new Position(NO_TIMER);
     /** Like {@link #nextTimerMs}, but only for the timers of a custom state machine, which commands need not fire. Writer: Applier. */
     public final Position customTimerMs = new Position(NO_TIMER);
+    /** The log time from which the retention of ended session names counts, or {@link Long#MAX_VALUE} if none is kept. Writer: Applier. */
+    public final Position namesEndedSinceMs = new Position(Long.MAX_VALUE);
     /** True once a close waits for the log to be applied, which timers that repeat must not prevent. Writer: the closing thread. */
     public volatile boolean isClosing;
 

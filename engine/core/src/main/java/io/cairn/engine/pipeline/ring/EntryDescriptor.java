@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.ring;
 
+import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
@@ -18,7 +19,7 @@ import org.agrona.MutableDirectBuffer;
  * <p>{@code serial} is the command's sequence number. The client has received all results up to {@code acknowledgedSerial}, so they can be discarded.
  *
  * <p>A {@code SESSION} with {@link #FLAG_OPEN} holds {@code i64 timeoutMs | i32 window | i32 nameLength | name}. With {@link #FLAG_CLOSE} or
- * {@link #FLAG_KEEP_ALIVE} it holds {@code i64 sessionId}.
+ * {@link #FLAG_KEEP_ALIVE} it holds {@code i64 sessionId}. From feature level 9, one with {@link #FLAG_FORGET} holds {@code i64 retentionMs}.
  *
  * <p>{@code NO_OP} and {@code TICK} without flags are empty. At a {@code TICK} with {@link #FLAG_DIGEST}, members compute a digest of their state.
  * From feature level 2, either type may have {@link #FLAG_RULES} and hold {@code i32 featureLevel | i32 machineVersion}. A {@code TICK} may then also
@@ -31,6 +32,9 @@ public final class EntryDescriptor {
     public static final int FLAG_CLOSE = 2;
     /** Renews a session, so that it does not expire. */
     public static final int FLAG_KEEP_ALIVE = 4;
+    /** Forgets some of the names whose sessions ended a retention ago. The leader logs it for no client. */
+    public static final int FLAG_FORGET = 8;
+    public static final int FORGET_LENGTH = 8;
     /** Marks a tick at which every member computes a digest of its state. */
     public static final int FLAG_DIGEST = 1;
     /** Marks a tick or no-op that raises the feature level and the state machine version. */
@@ -103,8 +107,12 @@ public final class EntryDescriptor {
         return (flags & IngressDescriptor.FLAG_SESSION) == 0 ? 0 : SESSION_HEADER_LENGTH;
     }
 
+    public static boolean isForgetting(final int type, final int flags) {
+        return type == RecordDescriptor.SESSION && flags == FLAG_FORGET;
+    }
+
     public static boolean isValidSessionChange(final int flags, final int length) {
-        return flags == FLAG_OPEN ? length >= OPEN_HEADER_LENGTH : length == CLOSE_LENGTH;
+        return flags == FLAG_OPEN ? length >= OPEN_HEADER_LENGTH : length == (flags == FLAG_FORGET ? FORGET_LENGTH : CLOSE_LENGTH);
     }
 
     public static long sessionId(final DirectBuffer buffer, final int offset) {

@@ -6,6 +6,7 @@ import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.census.BatchSummary;
+import io.cairn.fsm.session.SessionTable;
 import io.cairn.fsm.state.StateAdmission;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
@@ -15,6 +16,9 @@ import org.agrona.DirectBuffer;
  * all. Owner: the Sequencer.
  */
 final class CommandNeeds {
+    /** Stands in place of a record type, so that no rule takes such an entry for a client's change of its session. */
+    private static final int FORGETTING = -1;
+
     /** Set by {@link #begin}. The id tells an entry that is offered again from the others. */
     long id;
     boolean isTimerDue;
@@ -92,6 +96,14 @@ final class CommandNeeds {
         begin(RecordDescriptor.TICK, -1, -1, true);
         pages((int)Math.min(Integer.MAX_VALUE, number * cost.tickGrowthPages(state.headroomPages())));
         costBytes = cost.tickBytes();
+        isOverestimate = cost.isOverestimate();
+    }
+
+    /** Describes an entry that forgets names. It is admitted like any delete, because no client needs it in order to free space. */
+    void ofForgetting(final boolean hasDueTimer) {
+        begin(FORGETTING, -1, -2, hasDueTimer);
+        pages(SessionTable.FORGETTING_PAGES_BOUND);
+        costBytes = cost.forgettingBytes(hasDueTimer);
         isOverestimate = cost.isOverestimate();
     }
 

@@ -94,6 +94,7 @@ public final class SequencerAgent implements Agent {
     private final SyncBarrier syncBarrier;
     private final LogTail tail;
     private final UpgradeEntries upgrades;
+    private final ForgettingEntries forgetting;
     private final RequestAdmission requests;
     private final ElectionSpan election;
     private final CommitTimer commitTimer;
@@ -156,6 +157,7 @@ public final class SequencerAgent implements Agent {
             member.storage.state().machine() instanceof TimedStateMachine);
         postponingTicks = remoteClients == null ? null : new PostponingTicks(remoteClients, positions, waiting, tail);
         upgrades = new UpgradeEntries(member, positions, tail);
+        forgetting = new ForgettingEntries(settings, member, path, tail, gate, ticks);
         if (isMember) {
             final UnappliedCommands unapplied = new UnappliedCommands(log, path, new ReplyPublisher(path.clients()));
             final Replicator replicator = new Replicator(member, durability, unapplied, positions, syncer, reports, logClock, offsetWriter);
@@ -344,7 +346,7 @@ public final class SequencerAgent implements Agent {
             work += appendTick();
         }
         requests.tickAdmission().publish();
-        return work + peers.appendDue(lastPollNs);
+        return work + forgetting.appendDue() + peers.appendDue(lastPollNs);
     }
 
     /** Reads the monotonic clock, and returns the running time. */

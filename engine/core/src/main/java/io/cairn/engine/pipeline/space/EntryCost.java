@@ -1,5 +1,6 @@
 package io.cairn.engine.pipeline.space;
 
+import io.cairn.engine.pipeline.ring.EntryDescriptor;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.census.BatchCensus;
 import io.cairn.fsm.census.BatchFootprint;
@@ -59,6 +60,12 @@ public final class EntryCost {
         final long bytes = recordBytes(length) + (expiryPages + pages) * pageSize;
         // A negative bound marks a delete. Its cost is capped at the reserve, or an overestimate could get it refused forever on a full volume.
         return pagesBound < 0 ? Math.min(bytes, ledger.grants.deleteReserveBytes) : bytes;
+    }
+
+    /** Returns the cost of an entry that forgets the names of ended sessions. */
+    public long forgettingBytes(final boolean isTimerDue) {
+        final long expiryPages = useCurrentState(isTimerDue);
+        return recordBytes(EntryDescriptor.FORGET_LENGTH) + (expiryPages + bound.forgetting()) * pageSize;
     }
 
     /** Returns the cost of a tick that fires a custom machine's timers. The machine's bound is capped, because it may cover all pending timers. */

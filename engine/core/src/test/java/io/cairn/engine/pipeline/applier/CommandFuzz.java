@@ -243,7 +243,7 @@ public final class CommandFuzz implements FuzzTarget {
         } else if (flags == EntryDescriptor.FLAG_KEEP_ALIVE) {
             to.only(machine.sessions().keepAlive(EntryDescriptor.sessionId(payload, GUARD), 0, machine.timestampMs()));
         } else {
-            to.only(machine.sessions().close(EntryDescriptor.sessionId(payload, GUARD)));
+            to.only(machine.sessions().close(EntryDescriptor.sessionId(payload, GUARD), machine.timestampMs()));
         }
     }
 
