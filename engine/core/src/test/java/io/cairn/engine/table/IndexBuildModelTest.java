@@ -8,6 +8,7 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.TableIndex;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.typed.TypedRows;
@@ -225,7 +226,7 @@ final class IndexBuildModelTest {
     }
 
     private Duration timeToLive() {
-        return Duration.ofMillis(random.nextBoolean() ? random.nextInt(1, TTL_MAX_MS) : 0);
+        return random.nextBoolean() ? Duration.ofMillis(random.nextInt(1, TTL_MAX_MS)) : TimeToLive.NONE;
     }
 
     private List<Map.Entry<Long, User>> rows() {
