@@ -79,7 +79,8 @@ final class DirtyPageBoundTest {
             final int indexes = fixture.tables().create(IndexKeys.TABLE_NAME).tableId();
             final int[] ids = IntStream.range(0, tableCount).map(i -> fixture.tables().create("t" + i).tableId()).toArray();
             fixture.restart();
-            fixture.nextEntry(null, 0, 0).rules(FeatureLevel.CURRENT, 0);
+            // The last level that admits raw puts to the table of the indexes.
+            fixture.nextEntry(null, 0, 0).rules(FeatureLevel.CHECKED_WRITES, 0);
             for (final int id : ids) {
                 // The rows after the header give each certificate a leaf of its own.
                 for (int list = -1; list < 20; list++) {
@@ -88,6 +89,7 @@ final class DirtyPageBoundTest {
                     fixture.apply(batchBytes, 0, length, reply);
                 }
             }
+            fixture.nextEntry(null, 0, 0).rules(FeatureLevel.CURRENT, 0);
             final long before = fixture.tables().table(indexes).size();
             batch.begin(batchBytes, 0);
             IntStream.of(ids).forEach(id -> batch.delete(id, zeros, 0, 1));

@@ -48,7 +48,7 @@ final class EndpointsTest {
         final String endpoint;
         try (DatagramChannel holder = DatagramChannel.open().bind(new InetSocketAddress("127.0.0.1", 0))) {
             endpoint = Endpoints.of("127.0.0.1", holder.socket().getLocalPort());
-            assertTrue(BindFailure.explain(endpoint).startsWith(endpoint + " is taken"));
+            assertTrue(BindFailure.explain(endpoint).startsWith(endpoint + " is already taken"));
         }
         assertNull(BindFailure.explain(endpoint));
     }

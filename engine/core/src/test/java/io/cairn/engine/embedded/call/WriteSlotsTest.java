@@ -5,6 +5,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.stream.Stream;
 
+import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -25,13 +26,13 @@ final class WriteSlotsTest {
     @Test
     void shouldReuseASlotOnlyIfTheEngineHasFinishedItsWrite() {
         final WriteSlots.Slot slot = slots.take();
-        slot.encoder.put(0, new byte[1], new byte[1], 0);
+        slot.encoder.put(0, new byte[1], new byte[1], NO_EXPIRY);
         writes.accept(slot.prepare());
         writes.refuseAsClosed(slot.write);
         slot.close();
         assertSame(slot, slots.take());
 
-        slot.encoder.put(0, new byte[1], new byte[1], 0);
+        slot.encoder.put(0, new byte[1], new byte[1], NO_EXPIRY);
         writes.accept(slot.prepare());
         slot.close();
         assertNotSame(slot, slots.take());
