@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Spliterator;
+import java.util.Spliterators;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -18,6 +19,11 @@ import java.util.stream.Stream;
 /** The entries and the values of a {@link TableMap}. */
 final class TableMapViews {
     private TableMapViews() {
+    }
+
+    /** A stream's own spliterator would never split, and would lack the characteristics that a set must report. */
+    private static <E> Spliterator<E> spliteratorOf(final Stream<E> stream, final int more) {
+        return Spliterators.spliteratorUnknownSize(stream.iterator(), Spliterator.ORDERED | Spliterator.NONNULL | more);
     }
 
     /** Converts the elements of another iterator, and removes them from the map. Not thread-safe. */
@@ -99,7 +105,7 @@ final class TableMapViews {
 
         @Override
         public Spliterator<E> spliterator() {
-            return stream().spliterator();
+            return spliteratorOf(stream(), Spliterator.DISTINCT);
         }
 
         /** Reads one state too. */
@@ -200,7 +206,7 @@ final class TableMapViews {
 
         @Override
         public Spliterator<V> spliterator() {
-            return stream().spliterator();
+            return spliteratorOf(stream(), 0);
         }
 
         @Override

@@ -36,18 +36,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.Spliterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -199,6 +204,21 @@ final class OneStateStreamTest {
             assertTrue(pins(cairn.engine()) <= RevocableVersions.OWNER_IDLE_MAX + 1);
             assertEquals(ROWS - 1, countRest(slow));
             assertTaken(abandoned.get(RevocableVersions.OWNER_IDLE_MAX), "too many streams");
+        }
+    }
+
+    @Test
+    void shouldGiveMapViewsSpliteratorsThatSplitAndReadOneState() {
+        try (Cairn cairn = Cairn.open(context())) {
+            final TypedTable<Long, String> table = fill(plain(cairn), ROWS, "a");
+            final Map<Long, String> map = table.asMap();
+            for (final Collection<?> view : List.of(map.keySet(), map.entrySet(), map.values())) {
+                assertEquals(view instanceof Set, view.spliterator().hasCharacteristics(Spliterator.DISTINCT));
+                assertTrue(view.spliterator().hasCharacteristics(Spliterator.ORDERED | Spliterator.NONNULL));
+                assertNotNull(view.spliterator().trySplit());
+                checkOneState(table, () -> StreamSupport.stream(view.spliterator(), false));
+            }
+            assertEquals(0, pins(cairn.engine()));
         }
     }
 
