@@ -70,17 +70,19 @@ public final class RevocableVersions implements AutoCloseable {
     }
 
     /**
-     * Takes a sixteenth of the streams. The newer half may not have had the time to be read, and is spared. Of the rest it takes those that were
-     * read least, and among equals the newest, because an outer loop has opened its stream before those that its body abandons.
+     * Takes a sixteenth of the streams. The newer half may not have had the time to be read, and is spared. So is the oldest eighth, because an
+     * outer loop has opened its stream before those that its body abandons, and may have read fewer rows than each of them. Of the rest it takes
+     * those that were read least, and among equals the newest.
      */
     private void thinOut(final Set<RevocableVersion> streams) {
         record Candidate(RevocableVersion version, long readCount) {
         }
         final List<Candidate> older = new ArrayList<>();
-        streams.stream().limit(streams.size() / 2).forEach(version -> older.add(new Candidate(version, version.read.count())));
+        final int count = streams.size();
+        streams.stream().limit(count / 2).skip(count / 8).forEach(version -> older.add(new Candidate(version, version.read.count())));
         Collections.reverse(older);
         older.sort(Comparator.comparingLong(Candidate::readCount));
-        older.subList(0, Math.max(1, older.size() / 8)).forEach(candidate -> take(candidate.version(), Reason.TOO_MANY));
+        older.subList(0, Math.max(1, count / 16)).forEach(candidate -> take(candidate.version(), Reason.TOO_MANY));
     }
 
     public boolean isEmpty() {

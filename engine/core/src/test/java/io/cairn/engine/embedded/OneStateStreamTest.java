@@ -208,6 +208,21 @@ final class OneStateStreamTest {
     }
 
     @Test
+    void shouldKeepAnOuterLoopWhoseBodyAbandonsStreamsAfterReadingThemFurther() {
+        try (Cairn cairn = Cairn.open(context())) {
+            final TypedTable<Long, String> table = fill(plain(cairn), ROWS, "a".repeat(100));
+            final Iterator<?> outer = begin(table);
+            final List<Iterator<?>> inner = new ArrayList<>();
+            for (int i = 0; i < 2 * RevocableVersions.OWNER_IDLE_MAX; i++) {
+                inner.add(begin(table));
+                inner.get(i).next();
+            }
+            assertEquals(ROWS - 1, countRest(outer));
+            assertTaken(inner.get(RevocableVersions.OWNER_IDLE_MAX), "too many streams");
+        }
+    }
+
+    @Test
     void shouldGiveMapViewsSpliteratorsThatSplitAndReadOneState() {
         try (Cairn cairn = Cairn.open(context())) {
             final TypedTable<Long, String> table = fill(plain(cairn), ROWS, "a");
