@@ -44,7 +44,7 @@ public final class RevocableVersion implements Version {
     public enum Reason {
         CLOSED(ReplyStatus.CLOSED, "the stream or its store is closed"),
         TOO_MANY(ReplyStatus.UNAVAILABLE, TAKEN + "too many streams were unfinished; close those that you abandon, or use iterate or page"),
-        NO_ROOM(ReplyStatus.UNAVAILABLE, TAKEN + "writers needed the room of its old rows; read it faster, or use iterate or page"),
+        NO_ROOM(ReplyStatus.UNAVAILABLE, TAKEN + "writers needed the room of its old rows; use page, which keeps no old rows"),
         REPLACED(ReplyStatus.UNAVAILABLE, TAKEN + "the node has loaded a snapshot; begin again, or use iterate or page");
 
         public final String text;
