@@ -3,7 +3,6 @@ package io.cairn.fsm.kv;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.codec.BatchDecoder;
 import io.cairn.fsm.codec.CompareAndSetDecoder;
-import io.cairn.fsm.codec.ConditionType;
 import io.cairn.fsm.codec.DeleteDecoder;
 import io.cairn.fsm.codec.DeleteRangeDecoder;
 import io.cairn.fsm.codec.DropTableDecoder;
@@ -26,8 +25,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
  * condition, and is retried. Owned by the Applier thread.
  */
 final class IndexGuard {
-    private static final int ABSENT = ConditionType.ABSENT.value();
-
     private final IndexedTables tables;
     /** Counts the passes over the conditions of batches. */
     private long pass;
@@ -91,8 +88,8 @@ final class IndexGuard {
                 if (owner != null) {
                     owner.recordPass = pass;
                 }
-            } else if (batch.kind() == ABSENT && tables.find(batch.tableId()) != null) {
-                tables.find(batch.tableId()).absentRowPass = pass;
+            } else if (isOnKey && tables.find(batch.tableId()) != null) {
+                tables.find(batch.tableId()).rowPass = pass;
             }
         }
     }
@@ -116,11 +113,11 @@ final class IndexGuard {
         return owner.recordPass == pass && (key.length() > IndexKeys.RECORD_BYTES || keepsRecord(owner, batch));
     }
 
-    /** No client deletes a record. After a range delete of rows, it deletes their entries with only the absence of those rows as a condition. */
+    /** No client deletes a record. In a rebuild and after a range delete, it deletes outdated entries with their rows as conditions instead. */
     private boolean admitsDelete(final IndexedTable owner, final BatchReader batch) {
         final Bytes key = batch.key();
         final boolean isEntry = key.length() > IndexKeys.MARKER_BYTES && key.buffer().getInt(key.offset() + IndexKeys.RECORD_BYTES) != 0;
-        final boolean followsRows = isEntry && owner.absentRowPass == pass && batch.writesOneTable();
+        final boolean followsRows = isEntry && owner.rowPass == pass && batch.writesOneTable();
         return key.length() > IndexKeys.RECORD_BYTES && (owner.recordPass == pass || followsRows);
     }
 

@@ -15,9 +15,9 @@ final class IndexedTable {
     /** The numbers of the last passes over a batch's conditions that have found the marker and the exact marker. */
     long markerPass;
     long exactMarkerPass;
-    /** The numbers of the last passes of {@link IndexGuard} that have found a condition on the record, and one that a row is absent. */
+    /** The numbers of the last passes of {@link IndexGuard} that have found a condition on the record, and one on a row of this table. */
     long recordPass;
-    long absentRowPass;
+    long rowPass;
 
     IndexedTable(final int id) {
         this.id = id;

@@ -4,6 +4,8 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.client.BulkLoader;
 import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.DuplicateKeyException;
+import io.cairn.engine.client.Index;
+import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -120,6 +122,7 @@ final class IndexTableGuardTest {
             () -> indexes.deleteRange(key, RangeBounds.successor(key)),
             () -> store.write(new WriteBatch().put(OTHER, OTHER).delete(indexes.id(), key)),
             () -> store.write(new WriteBatch().ifEqual(indexes.id(), key, value).delete(indexes.id(), key)),
+            () -> store.write(new WriteBatch().ifAbsent(store.table("users").id(), OTHER).put(OTHER, OTHER).delete(indexes.id(), key)),
             () -> store.write(new WriteBatch().ifEqual(indexes.id(), key, value).put(indexes.id(), key, OTHER)),
             () -> store.write(new WriteBatch().ifEqual(indexes.id(), key, value).increment(indexes.id(), key, 1)),
             () -> store.write(new WriteBatch().ifEqual(indexes.id(), key, value).putUntil(indexes.id(), key, value, 1)), () -> {
@@ -128,6 +131,21 @@ final class IndexTableGuardTest {
                     loader.finish();
                 }
             }).forEach(IndexTableGuardTest::assertRefused);
+    }
+
+    /** No row is absent, and the rebuild does not read the record. A long value is checked by its digest. */
+    @Test
+    void shouldLetARebuildDeleteTheEntriesOfOverwrittenRows() {
+        try (Cairn cairn = Cairn.temporary()) {
+            final Index<String, Integer> length = Index.of("length", KeyCodec.INT, String::length);
+            final TypedTable<Long, String> words = cairn.table("words", LONG, Codec.STRING, List.of(length));
+            words.put(1L, "a");
+            for (final String word : List.of("bb", "c".repeat(1_000))) {
+                words.raw().put(LONG.encode(1L), Codec.STRING.encode(word));
+                words.by(length).rebuild();
+                assertTrue(words.by(length).check().isConsistent());
+            }
+        }
     }
 
     @Test
