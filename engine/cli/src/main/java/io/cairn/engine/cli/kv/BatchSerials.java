@@ -63,7 +63,8 @@ final class BatchSerials {
      */
     boolean refuse(final BatchLine line) {
         if (first > firstUnused && !isResumed) {
-            line.error(ReplyStatus.name(ApplyStatus.SESSION_EXPIRED), ReplyStatus.explain(ApplyStatus.SESSION_EXPIRED));
+            line.error(ReplyStatus.name(ApplyStatus.SESSION_EXPIRED), "not executed, because the session's name is new, or was forgotten after " +
+                "session.name.retention; check whether the writes took effect earlier before you send them from serial 1");
         } else if (first > firstUnused) {
             line.error(ReplyStatus.name(ApplyStatus.SESSION_GAP), "not executed, because --serial is too high; " + advice());
         } else if (line.sequenceNumber() >= firstUnused && (hasMismatch || lastConfirmed < firstUnused - 1)) {

@@ -218,8 +218,8 @@ public final class KvGroup extends Subcommand {
             "Otherwise ERR CODE text, or UNKNOWN serial=N. Empty lines get no answer. Every put, del, cas and incr takes the",
             "next serial (sequence number) of the session, whatever its result. After a crash, resend from the first line without an",
             "answer, with --serial of its first write command. Commands already applied return their original result.",
-            "The end of input closes the session if every write has its result. A name never uses a serial twice, so a later run",
-            "continues after the last one, and a retry then gets an error."
+            "The end of input closes the session if every write has its result. A later run continues after the last serial, and a",
+            "retry then gets an error. After session.name.retention (7 days by default) the name starts at 1 again."
         })
     void batch(
         @Option(names = "--window", paramLabel = "N", defaultValue = "1",

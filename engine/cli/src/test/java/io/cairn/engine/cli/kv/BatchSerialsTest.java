@@ -79,6 +79,7 @@ final class BatchSerialsTest {
             }
         }
         assertEquals("ERR SESSION_EXPIRED, ERR SESSION_EXPIRED", answers(2, INCREMENT + INCREMENT));
+        assertTrue(batch(2, INCREMENT).out.contains("session.name.retention"));
         assertEquals("VAL 30", answers(1, INCREMENT));
     }
 
