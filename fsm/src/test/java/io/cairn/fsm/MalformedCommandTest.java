@@ -1,5 +1,6 @@
 package io.cairn.fsm;
 
+import io.cairn.fsm.rules.FeatureLevel;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -70,7 +71,10 @@ class MalformedCommandTest {
         if (isShortKeyed) {
             final int status = fixture.apply(command, PADDING, length, reply);
             assertEquals(status, other.apply(command, PADDING, length, reply));
-            assertEquals(refusal < 0 && refusal != ApplyStatus.VALUE_TOO_LONG, status == ApplyStatus.BAD_COMMAND);
+            // The fixtures are at the first level. There a batch that counts many keys is valid, but a leader would not log it.
+            final boolean isTooNew = refusal >= 0 && other.machine().featureLevel(command, PADDING, length) == FeatureLevel.GUARDED_STATE;
+            final boolean isMalformed = refusal < 0 && refusal != ApplyStatus.VALUE_TOO_LONG;
+            assertEquals(isMalformed || isTooNew, status == ApplyStatus.BAD_COMMAND);
             fixture.machine().query(command, PADDING, length, fixture.timestampMs(), reply.reset());
             assertTrue(reply.length() <= reply.capacity());
         }
