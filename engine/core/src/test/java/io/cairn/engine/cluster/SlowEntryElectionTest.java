@@ -117,17 +117,35 @@ final class SlowEntryElectionTest {
         applySlowly(Limits.CLUSTER_BATCH_DIGESTED_BYTES_MAX / 4_096, client -> client.write(largest));
     }
 
+    /** A count may have any size, so only the number of conditions is limited. */
+    @Test
+    void shouldKeepTheLeaderThroughTheLargestCheckOfCounts() {
+        launch(false);
+        loadLastingKeys();
+        final WriteBatch largest = new WriteBatch();
+        while (largest.conditions() < Limits.CLUSTER_BATCH_ROWS_MAX - 1) {
+            largest.ifCount(key(ROWS + 1), key(ROWS + ROWS / 2 - 1), ROWS / 2 - 2);
+        }
+        largest.delete(key(-1));
+
+        applySlowly(8L * largest.conditions(), client -> client.write(largest));
+    }
+
+    @Test
+    void shouldKeepTheLeaderThroughACountOfExpiredKeys() {
+        launch(false);
+        loadLastingKeys();
+        loadExpiredKeys();
+        final WriteBatch count = new WriteBatch().ifCount(OPEN, OPEN, ROWS / 2).ifCount(OPEN, OPEN, ROWS / 2).delete(key(-1));
+
+        applySlowly(3 * ROWS / 2, client -> client.write(count));
+    }
+
     /** Such a delete reads the due rows of the expiry index, and with a limit also every key, to count those that have not expired. */
     @Test
     void shouldKeepTheLeaderThroughARangeDeleteOfExpiredKeys() {
         launch(false);
-        send(2, part -> {
-            final WriteBatch load = new WriteBatch();
-            IntStream.range(0, ROWS / 2).forEach(i -> load.put(0, key(part * ROWS / 2 + i), OPEN, Duration.ofMinutes(1)));
-            return client -> client.write(load);
-        });
-        cluster.awaitEqualStates();
-        cluster.advance(Duration.ofMinutes(2).toMillis());
+        loadExpiredKeys();
 
         applySlowly(2 * ROWS, client -> client.deleteRange(0, new Bytes(), new Bytes(), 1));
     }
@@ -166,6 +184,23 @@ final class SlowEntryElectionTest {
         assertSameTerm();
     }
 
+    /** Puts half as many as {@link #loadExpiredKeys}, after those. */
+    private void loadLastingKeys() {
+        final WriteBatch load = new WriteBatch();
+        IntStream.range(0, ROWS / 2).forEach(i -> load.put(key(ROWS + i), OPEN));
+        send(1, i -> client -> client.write(load));
+    }
+
+    private void loadExpiredKeys() {
+        send(2, part -> {
+            final WriteBatch load = new WriteBatch();
+            IntStream.range(0, ROWS / 2).forEach(i -> load.put(0, key(part * ROWS / 2 + i), OPEN, Duration.ofMinutes(1)));
+            return client -> client.write(load);
+        });
+        cluster.awaitEqualStates();
+        cluster.advance(Duration.ofMinutes(2).toMillis());
+    }
+
     /** The leader takes {@link #LONG_MS} for this many rows or pages, but only if it reads its clock between them. */
     private void applySlowly(final long steps, final ToLongFunction<AsyncKeyValue> request) {
         final long readsPerMs = Math.max(1, steps / ROWS_PER_CLOCK_READ / LONG_MS);
@@ -178,10 +213,12 @@ final class SlowEntryElectionTest {
         });
         try (AsyncKeyValue client = cluster.member(0).newClient()) {
             assertTrue(request.applyAsLong(client) >= 0);
-            for (int cycle = 0; client.poll((id, status, index, body, offset, length) -> assertEquals(ReplyStatus.OK, status), 1) == 0; cycle++) {
+            for (int cycle = 0; client.inFlight() > 0; cycle++) {
                 assertTrue(cycle < 100_000, "no reply");
                 reads[0] = 0;
                 cluster.cycle();
+                // A poll may run the member's agents too.
+                client.poll((id, status, index, body, offset, length) -> assertEquals(ReplyStatus.OK, status), 1);
                 cycleReadsMax[0] = Math.max(cycleReadsMax[0], reads[0]);
             }
         } finally {
