@@ -9,6 +9,7 @@ import io.cairn.engine.fixture.VolumeRig;
 import io.cairn.engine.pipeline.stall.StallCause;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
+import io.cairn.fsm.Limits;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.lease.LeaseCommands;
 import io.cairn.fsm.lease.LeaseRules;
@@ -201,6 +202,32 @@ final class PutAfterDeleteTest {
         final ToLongFunction<AsyncKeyValue> get = client -> client.get(DEFAULT_TABLE, new UnsafeBuffer(key(1)), 0, Integer.BYTES);
         assertEquals(List.of(OK, refusal, refusal, OK), send(List.of(delete(0), put(), put(), get)));
         assertEquals(30, (waitedMs() - waitedMs) / 1_000.0, 0.5);
+    }
+
+    /** For ten seconds some key is due in every cycle, and now and then more than one entry can evict. */
+    @Test
+    void shouldRefuseALargeBatchSoonWhileKeysKeepExpiring() {
+        limit = Limit.MEMORY;
+        refusal = ApplyStatus.STATE_FULL;
+        rig = new VolumeRig(1, AMPLE_BYTES).set("state.memory.max", "4m").set("wal.record.max", "512k").set("wal.segment.size", "2m")
+            .set("ingress.ring.size", "8m").set("reply.ring.size", "8m").launch();
+        final long firstMs = rig.timeMs() + TTL_MS;
+        for (int step = 0; step < 1_000; step++) {
+            final WriteBatch batch = new WriteBatch();
+            for (int i = 0; i < (step % 50 == 0 ? 3 * Limits.EXPIRIES_PER_ENTRY_MAX : 1); i++) {
+                batch.putUntil(DEFAULT_TABLE, key(FIRST_DELETED + 1_000 * step + i), new byte[0], firstMs + 10 * step);
+            }
+            call(client -> client.write(batch));
+        }
+        fill();
+        final WriteBatch large = new WriteBatch();
+        IntStream.range(0, 400).forEach(i -> large.put(key(PUT_KEY + i), value()));
+        rig.nowNs += (firstMs - rig.timeMs()) * 1_000_000;
+        rig.check = () -> rig.nowNs += 10_000_000;
+
+        final long startMs = rig.timeMs();
+        assertEquals(List.of(refusal), send(List.of(client -> client.write(large))), rig::describe);
+        assertTrue(rig.timeMs() - startMs < 3_000, rig.timeMs() - startMs + " ms");
     }
 
     private void assertRefusedQuickly() {

@@ -15,20 +15,40 @@ final class TimeLimit {
     private boolean isGrowth;
     private long beganNs;
     private long seenNs;
+    /** For how long the command has been in the other of the two waits that alternate. */
+    private long suspendedNs;
 
     TimeLimit(final NanoClock clock) {
         this.clock = clock;
     }
 
-    /** Records that a command waits now. A wait begins anew if it is of another kind, or if no command has waited for as long as its limit. */
-    void onWaiting(final Verdict next, final boolean addsData) {
+    /**
+     * Records that a command waits now. A wait begins anew if it is of another kind, or if no command has waited for as long as its limit. But while
+     * keys keep expiring, a command alternates between two waits for pages. Each of those resumes, or neither would ever end.
+     *
+     * @param hasWaited true if this command was waiting already.
+     */
+    void onWaiting(final Verdict next, final boolean addsData, final boolean hasWaited) {
         final long nowNs = clock.nanoTime();
-        if (next != verdict || nowNs - seenNs >= next.waitMaxNs) {
+        final boolean alternates = hasWaited && next != verdict && isForRemovals(next) && isForRemovals(verdict);
+        if (alternates) {
+            final long waitedNs = nowNs - beganNs;
+            verdict = next;
+            beganNs = nowNs - suspendedNs;
+            suspendedNs = waitedNs;
+        } else if (next != verdict || nowNs - seenNs >= next.waitMaxNs) {
             verdict = next;
             isGrowth = addsData;
             beganNs = nowNs;
+            suspendedNs = 0;
+        } else if (!hasWaited) {
+            suspendedNs = 0;
         }
         seenNs = nowNs;
+    }
+
+    private static boolean isForRemovals(final Verdict wait) {
+        return wait == Verdict.AWAIT_EARLIER_ENTRIES || wait == Verdict.AWAIT_FREE_PAGES;
     }
 
     /** Returns true if the wait had reached its limit at the last {@link #onWaiting}. */

@@ -70,13 +70,14 @@ final class Waiting {
 
     /** Records that an offered entry must wait. Returns false if that wait has reached its time limit. */
     boolean await(final CommandNeeds needs, final Verdict next) {
+        final boolean hasWaited = isFor(needs.id);
         record(needs.id, next);
         // The entry of a session is not blocked, but must not restart the time limit of the command that blocks.
         final boolean isBehindAnother = blocksOthers && !isFor(needs.id);
         if (next.waitMaxNs == 0 || isBehindAnother) {
             return true;
         }
-        timeLimit.onWaiting(next, needs.isGrowth());
+        timeLimit.onWaiting(next, needs.isGrowth(), hasWaited);
         return !timeLimit.isReached();
     }
 

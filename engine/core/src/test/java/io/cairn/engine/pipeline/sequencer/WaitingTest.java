@@ -53,6 +53,22 @@ final class WaitingTest {
     }
 
     @Test
+    void shouldAddUpEachOfTwoWaitsForPagesThatAlternate() {
+        for (int round = 0; round < 10; round++) {
+            assertTrue(waiting.await(needs, Verdict.AWAIT_EARLIER_ENTRIES));
+            pollAfter(2_000);
+            assertTrue(waiting.await(needs, Verdict.AWAIT_FREE_PAGES));
+            pollAfter(100);
+        }
+        assertTrue(waiting.await(needs, Verdict.AWAIT_EARLIER_ENTRIES));
+        assertFalse(waiting.await(needs, Verdict.AWAIT_FREE_PAGES));
+
+        waiting.end(needs.id);
+        assertTrue(waiting.await(needs, Verdict.AWAIT_EARLIER_ENTRIES));
+        assertTrue(waiting.await(needs, Verdict.AWAIT_FREE_PAGES), "a command after a delete gets its whole time");
+    }
+
+    @Test
     void shouldGiveTheBlockedCommandsAMomentToBeLogged() {
         assertFalse(waiting.hasBlockedLately());
         waiting.await(needs, Verdict.AWAIT_SPACE);
