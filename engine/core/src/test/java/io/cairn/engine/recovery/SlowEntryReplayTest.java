@@ -29,11 +29,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -45,6 +47,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class SlowEntryReplayTest {
     private static final long SLOW_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final int SLOW_ENTRIES_MAX = 50;
+    private static final int APPLIER = 1;
     private static final byte[] KEY = {1};
     private static final byte[] OPEN = {};
 
@@ -179,6 +182,24 @@ final class SlowEntryReplayTest {
         isSlow = false;
         rig.overwrite(300, 10);
         assertTrue(EngineInternals.positions(node).backlogMax.get() >= 100, "quick commands raise the limit again");
+    }
+
+    @Test
+    void shouldLogOneCommandOfEachClientBeyondTheLimitOfTheBacklog() {
+        launch(1, Kind.CUSTOM_COMMAND);
+        final StorageEngine node = rig.members[0];
+        final UnsafeBuffer command = new UnsafeBuffer(new byte[8]);
+        rig.isAgentBlocked = agent -> agent == APPLIER;
+        EngineInternals.positions(node).backlogMax.set(2);
+        try (AsyncKeyValue first = node.newClient(); AsyncKeyValue second = node.newClient()) {
+            for (final AsyncKeyValue client : List.of(first, second)) {
+                IntStream.range(0, 5).forEach(i -> assertTrue(client.command(command, 0, command.capacity()) >= 0));
+                rig.driveFor(20);
+                assertEquals(client == first ? 2 : 3, node.appendedIndex() - node.appliedIndex());
+            }
+        } finally {
+            rig.isAgentBlocked = agent -> false;
+        }
     }
 
     /** The work is less than what starts a snapshot while the store is open. */

@@ -181,6 +181,9 @@ final class PutAfterDeleteTest {
             assertEquals(List.of(refusal), send(List.of(put())), rig::describe);
             assertTrue(rig.timeMs() - startMs < QUICK_MS, rig.timeMs() - startMs + " ms with " + view);
         }
+        // The put arrives before the Snapshotter has seen the close.
+        final long closedMs = rig.timeMs();
+        rig.isSnapshotterBlocked = () -> rig.timeMs() - closedMs < QUICK_MS;
         call(put());
     }
 

@@ -27,8 +27,12 @@ final class BacklogLimit {
     private long startExcessNs;
 
     BacklogLimit(final NodeSettings settings, final Position entriesMax) {
+        this(settings.hooks().scaled(settings.configuration().durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY)), entriesMax);
+    }
+
+    /** @param replayNs the limit on the replay, or 0 for none. */
+    BacklogLimit(final long replayNs, final Position entriesMax) {
         this.entriesMax = entriesMax;
-        final long replayNs = settings.hooks().scaled(settings.configuration().durationNs(ConfigKeys.SNAPSHOT_TRIGGER_REPLAY));
         budgetNs = replayNs == 0 ? Long.MAX_VALUE : Math.max(BUDGET_MIN_NS, replayNs / REPLAY_LIMIT_PER_BUDGET);
     }
 
