@@ -74,4 +74,17 @@ final class StreamRoomTest {
         assertEquals(ReplyStatus.OK, rig.write(2_600, () -> next[0]++, false), rig::describe);
         streams.forEach(stream -> assertEquals(RevocableVersion.Reason.NO_ROOM, stream.endReason()));
     }
+
+    /** A timer is due at every look, as in a cache whose keys expire faster than a tick commits. */
+    @Test
+    void shouldTakeThePagesOfAStreamWhileKeysKeepExpiring() {
+        rig = new VolumeRig(1, 1L << 40).set("state.memory.max", "4m");
+        rig.launch().load(2_600);
+        final RevocableVersion stream = openStream(0, true);
+        rig.check = () -> EngineInternals.positions(rig.members[0]).nextTimerMs.set(0);
+        final int[] next = {0};
+
+        assertEquals(ReplyStatus.OK, rig.write(2_600, () -> next[0]++, false), rig::describe);
+        assertEquals(RevocableVersion.Reason.NO_ROOM, stream.endReason());
+    }
 }

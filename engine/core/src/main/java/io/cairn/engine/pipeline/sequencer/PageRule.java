@@ -36,12 +36,13 @@ record PageRule(
         if (mayShrink && needs.isCommand()) {
             return Verdict.AWAIT_EARLIER_ENTRIES;
         }
-        if (isFreeing || mayShrink || earlier.isExpiryComing(needs)) {
+        if (isFreeing || mayShrink) {
             return Verdict.AWAIT_FREE_PAGES;
         }
+        // Streams are asked before the wait for expiry, because some key may always be due.
         final boolean awaitsStreams = state.mayFitWithoutOldVersions(needs.pages, growth) && positions.streams.requestPages(positions.applied.get());
         // The Applier may have freed the pages of the last stream since the first check.
-        return awaitsStreams || !state.isFull(needs.pages, growth) ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;
+        return awaitsStreams || earlier.isExpiryComing(needs) || !state.isFull(needs.pages, growth) ? Verdict.AWAIT_FREE_PAGES : Verdict.REFUSE;
     }
 
     @Override
