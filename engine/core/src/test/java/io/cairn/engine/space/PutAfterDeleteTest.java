@@ -177,6 +177,9 @@ final class PutAfterDeleteTest {
         try (ReadView view = EngineAccess.readersView(rig.members[0])) {
             call(deleteFrom(rig.versions.size() / 4));
             fill();
+            if (limit == Limit.VOLUME) {
+                takeLastHeadroom();
+            }
             final long startMs = rig.timeMs();
             assertEquals(List.of(refusal), send(List.of(put())), rig::describe);
             assertTrue(rig.timeMs() - startMs < QUICK_MS, rig.timeMs() - startMs + " ms with " + view);
@@ -190,10 +193,7 @@ final class PutAfterDeleteTest {
     @Test
     void shouldNeedTheSnapshotterOnlyAfterADeleteAndThenForAtMostThirtySeconds() {
         launchAndFill(Limit.VOLUME);
-        // Another program takes the headroom that is too small for a put.
-        rig.disks[0].capacityBytes(VOLUME_BYTES - VOLUME_BYTES / 50);
-        rig.driveFor(2 * SETTLE_MS);
-        assertTrue(rig.isFull(0), rig::describe);
+        takeLastHeadroom();
         rig.isSnapshotterBlocked = () -> true;
         final long waitedMs = waitedMs();
         assertEquals(List.of(refusal), send(List.of(put())));
@@ -231,6 +231,13 @@ final class PutAfterDeleteTest {
         final long startMs = rig.timeMs();
         assertEquals(List.of(refusal), send(List.of(client -> client.write(large))), rig::describe);
         assertTrue(rig.timeMs() - startMs < 3_000, rig.timeMs() - startMs + " ms");
+    }
+
+    /** Another program takes the headroom that is too small for a put. */
+    private void takeLastHeadroom() {
+        rig.disks[0].capacityBytes(VOLUME_BYTES - VOLUME_BYTES / 50);
+        rig.driveFor(2 * SETTLE_MS);
+        assertTrue(rig.isFull(0), rig::describe);
     }
 
     private void assertRefusedQuickly() {
