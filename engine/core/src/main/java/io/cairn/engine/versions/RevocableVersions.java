@@ -72,7 +72,8 @@ public final class RevocableVersions implements AutoCloseable {
     /**
      * Takes a sixteenth of the streams. The newer half may not have had the time to be read, and is spared. So is the oldest eighth, because an
      * outer loop has opened its stream before those that its body abandons, and may have read fewer rows than each of them. Of the rest it takes
-     * those that were read least, and among equals the newest.
+     * those with the commonest number of reads, because code that abandons many streams tends to stop each at the same row. Then it prefers those
+     * that were read least, and among equals the newest.
      */
     private void thinOut(final Set<RevocableVersion> streams) {
         record Candidate(RevocableVersion version, long readCount) {
@@ -81,7 +82,9 @@ public final class RevocableVersions implements AutoCloseable {
         final int count = streams.size();
         streams.stream().limit(count / 2).skip(count / 8).forEach(version -> older.add(new Candidate(version, version.read.count())));
         Collections.reverse(older);
-        older.sort(Comparator.comparingLong(Candidate::readCount));
+        final Map<Long, Integer> frequencies = new HashMap<>();
+        older.forEach(candidate -> frequencies.merge(candidate.readCount(), 1, Integer::sum));
+        older.sort(Comparator.<Candidate>comparingInt(candidate -> -frequencies.get(candidate.readCount())).thenComparingLong(Candidate::readCount));
         older.subList(0, Math.max(1, count / 16)).forEach(candidate -> take(candidate.version(), Reason.TOO_MANY));
     }
 

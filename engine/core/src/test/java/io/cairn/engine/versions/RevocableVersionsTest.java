@@ -68,6 +68,34 @@ final class RevocableVersionsTest {
         assertTrue(1_103 - closeCount <= 33);
     }
 
+    private void abandonAfterFiveRows(final int count) {
+        for (int i = 0; i < count; i++) {
+            final StreamRead read = new StreamRead("careless", false);
+            add(1, read);
+            IntStream.range(0, 5).forEach(row -> read.onRead());
+        }
+    }
+
+    @Test
+    void shouldSpareAnOuterLoopThatBeginsAfterOtherStreamsWereAbandoned() {
+        abandonAfterFiveRows(100);
+        final RevocableVersion outer = add(1, new StreamRead("careless", false));
+        abandonAfterFiveRows(1_000);
+
+        assertNull(outer.endReason());
+    }
+
+    @Test
+    void shouldSpareTheOldestStreamAmongOthersThatWereReadFurther() {
+        final RevocableVersion outer = add(1, new StreamRead("careless", false));
+        for (int rows = 1; rows < 100; rows++) {
+            final StreamRead read = new StreamRead("careless", false);
+            add(1, read);
+            IntStream.range(0, rows).forEach(row -> read.onRead());
+        }
+        assertNull(outer.endReason());
+    }
+
     @Test
     void shouldTakeNoVersionThatHoldsNothingOldAndAttendedOnesOnlyOnRequest() {
         final RevocableVersion current = add(5, new StreamRead("reader", false));
