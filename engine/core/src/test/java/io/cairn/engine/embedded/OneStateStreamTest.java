@@ -256,6 +256,16 @@ final class OneStateStreamTest {
         }
     }
 
+    /** The old rows take more than half of the free room, which would end a stream that is read through its iterator. */
+    @Tag("full")
+    @Test
+    void shouldKeepAStreamOfPrimitivesThatRewritesItsRowsWhileTheyFit() {
+        try (Cairn cairn = Cairn.open(context().set("state.memory.max", "8m"))) {
+            final TypedTable<Long, String> table = fill(plain(cairn), 5_500, "a".repeat(500));
+            assertEquals(5_500, table.streamKeys(ALL).mapToLong(key -> Long.signum(table.put(key, "b".repeat(500)))).sum());
+        }
+    }
+
     @Test
     void shouldReleaseAbandonedStreamsWithTheirStore() {
         final Iterator<?> ofEngine;
@@ -341,7 +351,8 @@ final class OneStateStreamTest {
                 assertEquals(ROWS - 1, countRest(slow));
                 assertTaken(abandoned.get(300), "too many streams");
 
-                EngineInternals.positions(members.engine(0)).streams.versions.takeIdle(Long.MAX_VALUE, RevocableVersion.Reason.NO_ROOM);
+                final RevocableVersions held = EngineInternals.positions(members.engine(0)).streams.versions;
+                assertEquals(ROWS + 1, table.streamKeys(ALL).peek(key -> held.takeIdle(Long.MAX_VALUE, RevocableVersion.Reason.NO_ROOM)).count());
                 assertTaken(abandoned.get(699), "writers needed");
             }
         }
