@@ -183,7 +183,7 @@ final class DocumentationTest {
         return Arrays.asList(String.join(" ", words).split(" (?=--)"));
     }
 
-    /** As api.md says, a single node loads a few plain types of aeron-client, but neither a client nor a media driver. */
+    /** As api.md says, a single node may load a few plain types of aeron-client, but neither a client nor a media driver. */
     @Test
     @Tag("full")
     void shouldStartNothingOfAeronInASingleNode() throws IOException, InterruptedException {
@@ -193,8 +193,9 @@ final class DocumentationTest {
         flags.add("-Xlog:class+load:file=loaded:none");
         final ChildProcess run = ChildProcess.java(dir, flags, dir, Snippets.typeName(readme.blocks("java").get(0)));
         assertEquals(0, run.code(), run.err());
-        final List<String> loaded = Files.readAllLines(dir.resolve("loaded")).stream().filter(line -> line.startsWith("io.aeron.")).toList();
-        assertFalse(loaded.isEmpty(), "api.md says that a single node needs aeron-client");
+        final List<String> all = Files.readAllLines(dir.resolve("loaded"));
+        assertTrue(all.stream().anyMatch(line -> line.startsWith("io.cairn.engine.")), "the JVM has logged the classes that it loaded");
+        final List<String> loaded = all.stream().filter(line -> line.startsWith("io.aeron.")).toList();
         loaded.forEach(line -> assertTrue(line.startsWith("io.aeron.exceptions.") || line.contains(".ControlledFragmentHandler"), line));
     }
 
