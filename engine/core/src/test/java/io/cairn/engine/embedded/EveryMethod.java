@@ -16,6 +16,7 @@ import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.StreamPosition;
 import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.client.WriteBatch;
+import io.cairn.engine.client.typed.StreamRead;
 import io.cairn.engine.config.ConfigKey;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.Durability;
@@ -287,6 +288,9 @@ final class EveryMethod {
         }
         if (WriteBatch.class == type) {
             return new WriteBatch().put(new byte[] {'k'}, new byte[1]);
+        }
+        if (StreamRead.class == type) {
+            return new StreamRead(Thread.currentThread(), number != 0);
         }
         if (Checkpoint.class == type) {
             return new Checkpoint(Path.of("name"));

@@ -139,7 +139,7 @@ public final class DriverLock implements AutoCloseable {
                 return false;
             }
             try (LockFile lock = new LockFile(
-            InterruptedChannels.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS))) {
+                InterruptedChannels.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS))) {
                 final boolean isFree = lock.tryLock(file, null);
                 if (isFree) {
                     FileTrees.delete(candidate);

@@ -48,7 +48,8 @@ final class DriverLockTest {
 
     private Holder holder() throws IOException {
         final Process process = new ProcessBuilder(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx32m", "-cp", System.getProperty("java.class.path"),
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xmx32m",
+            "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
             DriverLockTest.class.getName(), memory.toString()).redirectError(ProcessBuilder.Redirect.INHERIT).start();
         return new Holder(
             process, Path.of(new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8)).readLine()));
