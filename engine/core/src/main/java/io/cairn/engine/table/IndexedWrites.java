@@ -2,6 +2,7 @@ package io.cairn.engine.table;
 
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.typed.BatchSize;
 import io.cairn.engine.client.typed.RowWrites;
@@ -40,6 +41,8 @@ record IndexedWrites<V>(IndexCatalog<V> catalog) implements RowWrites {
 
     @Override
     public boolean compareAndSet(final byte[] key, final byte[] expected, final byte[] value, final Duration timeToLive) {
+        // An invalid time to live throws even if the value does not match, as in a table without indexes.
+        TimeToLive.ms(timeToLive);
         return run(rows -> {
             final boolean isExpected = Arrays.equals(rows.get(key), expected);
             if (isExpected) {

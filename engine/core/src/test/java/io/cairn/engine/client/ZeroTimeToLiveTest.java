@@ -78,6 +78,7 @@ final class ZeroTimeToLiveTest {
                 "putAll", ttl -> table.putAll(List.of(Map.entry("k", "v")), ttl),
                 "putIfAbsent", ttl -> table.putIfAbsent("k", "v", ttl),
                 "transaction", ttl -> cairn.runTransaction(tx -> table.in(tx).put("k", "v", ttl))));
+            assertThrows(IllegalArgumentException.class, () -> table.compareAndSet("k", "other", "v", Duration.ZERO));
         }
     }
 
