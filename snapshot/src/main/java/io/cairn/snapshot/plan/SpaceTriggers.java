@@ -40,7 +40,9 @@ final class SpaceTriggers {
     }
 
     boolean wantsSnapshot(final boolean wasFull) {
-        final boolean isAwaited = terms.isAwaited || (use.isEffectAwaited && terms.needsMeasuring);
+        // A command that only waits for its grant fits already. A snapshot for it would use up headroom.
+        final boolean lacksCapacity = wasFull || terms.neverFits;
+        final boolean isAwaited = terms.isAwaited || (use.isEffectAwaited && lacksCapacity && terms.needsMeasuring);
         final boolean isUrgent = isAwaited || (wasFull && input.ageNs >= FULL_INTERVAL_NS);
         final long dueBytes = isUrgent ? 0 : (terms.writableHeadroom + (wasFull ? terms.tighterMargin : 0)) / 2;
         final boolean isWorthIt = terms.snapshotContentBytes >= Math.max(terms.tighterMargin / 8, dueBytes);
