@@ -104,6 +104,8 @@ final class DistantClientTest {
         final TestCa ca = new TestCa("cluster");
         final TlsSettings tls = ca.member().save(dir, "member", ca);
         final TlsSettings own = ca.issue("CN=reader,OU=read").save(dir, "reader", ca);
+        member.members.engine(engine -> engine.set("clients.max", "" + clientsMax).set("snapshot.rate", "0").set("cluster.bind", "127.0.0.1")
+            .set("tls.mode", "require"));
         member.members.cluster(cluster -> cluster.member(0, member.endpoint()).tls(tls.caFile(), tls.certificateFile(), tls.keyFile())).restart(0);
         member.members.leader();
         fill(60);
