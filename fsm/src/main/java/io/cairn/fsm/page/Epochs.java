@@ -121,10 +121,8 @@ final class Epochs {
     }
 
     void unpin(final Epoch epoch, final boolean isNarrowed) {
-        final int count = isNarrowed ? NARROWED_PIN : 1;
-        if ((int)EPOCH_PINS.getAndAdd(epoch, -count) == count && epoch.isWatched) {
-            report(epoch);
-        }
+        EPOCH_PINS.getAndAdd(epoch, isNarrowed ? -NARROWED_PIN : -1);
+        reportIfReleased(epoch);
         PINS.getAndAdd(this, -1);
     }
 
@@ -134,13 +132,15 @@ final class Epochs {
      */
     void watch(final Epoch epoch) {
         epoch.isWatched = true;
-        if (!epoch.isPinned()) {
-            report(epoch);
-        }
+        reportIfReleased(epoch);
     }
 
-    private void report(final Epoch epoch) {
-        if (IS_REPORTED.compareAndSet(epoch, false, true)) {
+    /**
+     * The count must be read after the flag. A count of zero from before means nothing, because (1) a reader releases the only pin, (2) another
+     * pins the root, (3) the writer watches it, and only then (4) the first reader sees the flag.
+     */
+    void reportIfReleased(final Epoch epoch) {
+        if (epoch.isWatched && !epoch.isPinned() && IS_REPORTED.compareAndSet(epoch, false, true)) {
             do {
                 epoch.nextReleased = released;
             } while (!RELEASED.compareAndSet(this, epoch.nextReleased, epoch));
