@@ -10,13 +10,17 @@ import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.ReadBarrier;
 import io.cairn.engine.pipeline.outcome.Outcomes;
+import io.cairn.engine.storage.NodeState;
+import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.versions.RevocableVersions;
+import io.cairn.engine.versions.StreamVersions;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.fsm.ReadView;
 
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /** Pins the state of an embedded engine, and tells its positions. Thread-safe. */
 final class EngineVersions implements Version.Source {
@@ -27,10 +31,13 @@ final class EngineVersions implements Version.Source {
     private static final long SIGNALLED_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final Pipeline pipeline;
+    private final NodeStorage storage;
     private final boolean isMember;
     private final boolean isInvoker;
+    private volatile boolean isClosing;
 
-    EngineVersions(final Pipeline pipeline, final boolean isMember) {
+    EngineVersions(final Pipeline pipeline, final NodeStorage storage, final boolean isMember) {
+        this.storage = storage;
         this.pipeline = pipeline;
         this.isMember = isMember;
         isInvoker = pipeline.threadingMode() == ThreadingMode.INVOKER;
@@ -55,7 +62,21 @@ final class EngineVersions implements Version.Source {
 
     @Override
     public Version.Source forStream(final StreamRead read) {
-        return leastIndex -> streams().add(open(leastIndex), read);
+        return leastIndex -> streams().add(pinForStream(() -> open(leastIndex)), read);
+    }
+
+    /** A view does not hold the rows of a machine with storage of its own. It only shows that the state is whole and recent enough. */
+    private Version pinForStream(final Supplier<Version> views) {
+        final NodeState state = storage.state();
+        if (!(state.machine() instanceof StreamVersions machine)) {
+            return views.get();
+        }
+        try (Version view = views.get()) {
+            if (state != storage.state()) {
+                throw new EngineException("this node has just loaded a snapshot: try again");
+            }
+            return machine.pinForStream(view.index());
+        }
     }
 
     @Override
@@ -101,13 +122,22 @@ final class EngineVersions implements Version.Source {
         }
     }
 
-    /** Refused in invoker mode, where opening a view drives the engine, which only the application's thread may do. */
-    Version openForRemoteClient() {
-        if (isInvoker) {
+    /** In invoker mode only a stream gets a version, because it cannot begin again like the other reads, and gives way to writers. */
+    Version openForRemoteClient(final boolean isStream) {
+        if (isInvoker && !isStream) {
             throw new EngineException("this member is driven by its application, and holds no state for clients of other processes");
         }
-        final ReadView view = pipeline.readView();
+        return isStream ? pinForStream(this::openWithoutDriving) : openWithoutDriving();
+    }
+
+    private Version openWithoutDriving() {
+        final ReadView view = pipeline.readViewWithoutDriving(() -> !isInvoker || !isClosing);
         return new ViewVersion(view).at(positionOf(view.index()));
+    }
+
+    /** Ends the waits for a duty cycle, which the application runs no more once it closes the engine. */
+    void onClosing() {
+        isClosing = true;
     }
 
     private void awaitApplied(final long index) {

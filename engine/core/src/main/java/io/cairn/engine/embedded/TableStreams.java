@@ -25,9 +25,9 @@ import java.util.function.Supplier;
 /**
  * Gives the streams of a running store their state.
  *
- * <p>A state machine with storage of its own has no versions, and a member in invoker mode holds none for a remote client. There a stream reads
- * pages of the live state, and throws if an entry has come between two of them. It reads ahead, so that the program's own writes do not end a short
- * one.
+ * <p>An application's state machine with storage of its own has no versions. Nor does a member of release 0.7.0 hold one on RocksDB or in invoker
+ * mode. There a stream reads pages of the live state, and throws if an entry has come between two of them. It reads ahead, so that the program's own
+ * writes do not end a short one.
  */
 final class TableStreams {
     private static final int AHEAD_BYTES_MAX = 4 << 20;

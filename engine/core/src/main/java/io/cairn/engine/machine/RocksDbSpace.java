@@ -3,6 +3,8 @@ package io.cairn.engine.machine;
 import io.cairn.engine.storage.MachineDirectory;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
@@ -35,15 +37,19 @@ final class RocksDbSpace implements MachineDirectory {
 
     private final StorageIo io = new MappedStorageIo();
     private final Path dir;
+    private final RocksDbVersions versions;
     private final AtomicLong deletedBytes = new AtomicLong();
     private volatile boolean isCompactionWanted;
+    /** True if rows were replaced beside a stream. The old ones may have reached the last level, which a compaction normally skips. */
+    private volatile boolean hasKeptRows;
     /** The rest is guarded by this object's monitor. The database is null unless it is open. */
     private RocksDB database;
     private Usage usage = Usage.NONE;
     private long staleNs;
     private boolean isAutoCompacting;
 
-    RocksDbSpace(final Path dir) {
+    RocksDbSpace(final Path dir, final RocksDbVersions versions) {
+        this.versions = versions;
         this.dir = dir;
     }
 
@@ -64,6 +70,16 @@ final class RocksDbSpace implements MachineDirectory {
 
     void onDeleted(final long rowBytes) {
         deletedBytes.addAndGet(rowBytes);
+        if (!versions.isEmpty()) {
+            hasKeptRows = true;
+        }
+    }
+
+    /** A stream keeps the row that a put replaces, which is assumed to be of the same size. It counts as deleted, so that writes wait for it. */
+    void onPut(final long rowBytes) {
+        if (!versions.isEmpty()) {
+            onDeleted(rowBytes);
+        }
     }
 
     @Override
@@ -134,6 +150,9 @@ final class RocksDbSpace implements MachineDirectory {
         if (!isCompactionWanted || freedBytes == 0) {
             return false;
         }
+        final boolean rewritesLastLevel = hasKeptRows;
+        hasKeptRows = false;
+        versions.takeBefore(open.getLatestSequenceNumber());
         final boolean fitsWhole = property(open, TABLE_BYTES) - freedBytes <= roomBytes();
         final List<byte[]> ends = new ArrayList<>();
         open.getLiveFilesMetaData().stream().map(LiveFileMetaData::largestKey).sorted(Arrays::compareUnsigned).forEach(ends::add);
@@ -141,9 +160,17 @@ final class RocksDbSpace implements MachineDirectory {
         byte[] start = null;
         for (final byte[] end : ends) {
             if (isCancelled.getAsBoolean() || (!fitsWhole && roomBytes() < COMPACTION_BYTES_MAX)) {
+                if (rewritesLastLevel) {
+                    hasKeptRows = true;
+                }
                 return start != null;
             }
-            open.compactRange(start, end);
+            try (CompactRangeOptions options = new CompactRangeOptions()) {
+                if (rewritesLastLevel) {
+                    options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+                }
+                open.compactRange(open.getDefaultColumnFamily(), start, end, options);
+            }
             start = end;
         }
         deletedBytes.addAndGet(-freedBytes);

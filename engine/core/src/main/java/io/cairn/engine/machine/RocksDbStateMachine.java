@@ -1,9 +1,10 @@
 package io.cairn.engine.machine;
 
 import io.cairn.engine.storage.MachineDirectory;
+import io.cairn.engine.versions.StreamVersions;
+import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
-import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.Limits;
 import io.cairn.fsm.LogEntry;
 import io.cairn.fsm.MachineSnapshot;
@@ -19,14 +20,9 @@ import io.cairn.fsm.codec.ScanDecoder;
 import io.cairn.fsm.command.CommandReader;
 import io.cairn.fsm.command.StoredValue;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 
 import java.nio.file.Path;
-
-import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 /**
  * A key-value state machine that stores its state in an embedded RocksDB. It supports put, delete, get and scan on the default table, with the
@@ -42,10 +38,10 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  *
  * <p>The disk budget reserves room for RocksDB's compactions. On a full volume puts get {@code NO_SPACE}, and deletes free space.
  *
- * <p>The Applier owns this object, except that the admitting thread calls {@link #validate}. A database failure throws {@link RocksDbException},
- * which stops the node.
+ * <p>The Applier owns this object, except that the admitting thread calls {@link #validate}, and streams read RocksDB's snapshots on other threads.
+ * A database failure throws {@link RocksDbException}, which stops the node.
  */
-public final class RocksDbStateMachine implements StateMachine, MachineDirectory.Owner {
+public final class RocksDbStateMachine implements StateMachine, MachineDirectory.Owner, StreamVersions {
     /** The name to pass to {@code EngineContext.stateMachine}. */
     public static final String NAME = "rocksdb";
     /** The status of an unsupported command, or of a put with a time to live. Such a command is rejected before it is logged. */
@@ -54,7 +50,6 @@ public final class RocksDbStateMachine implements StateMachine, MachineDirectory
     private final RocksDbStore store;
     private final CommandReader reader = new CommandReader(Limits.KEY_BYTES_MAX);
     private final CommandReader admissionReader = new CommandReader(Limits.KEY_BYTES_MAX);
-    private final UnsafeBuffer key = new UnsafeBuffer(0, 0);
     private byte[] keyBytes = new byte[Limits.BASE_KEY_BYTES_MAX];
     private byte[] valueBytes = new byte[4096];
     private StateMachineContext context;
@@ -177,50 +172,17 @@ public final class RocksDbStateMachine implements StateMachine, MachineDirectory
     }
 
     private void scan(final ScanRange range, final Reply reply) {
-        final int bytesMax = range.bytesMax() == 0 ? reply.capacity() : Math.min(range.bytesMax(), reply.capacity());
-        final long rowsMax = range.rowsMax() == 0 ? Long.MAX_VALUE : range.rowsMax();
-        long length = KeyValueReplies.ROWS_HEADER;
-        int rows = 0;
-        boolean hasMore = false;
-        try (RocksIterator iterator = store.iterator()) {
-            RocksDbRange.seek(iterator, range);
-            while (iterator.isValid() && !hasMore) {
-                final byte[] found = iterator.key();
-                key.wrap(found);
-                if (RocksDbRange.isPastEnd(key, range)) {
-                    break;
-                }
-                if (RocksDbRange.contains(key, range)) {
-                    final byte[] value = iterator.value();
-                    final long rowEnd = length + KeyValueReplies.ROW_HEADER + found.length + value.length;
-                    hasMore = rows == rowsMax || rowEnd > bytesMax;
-                    if (!hasMore) {
-                        appendRow(reply.buffer(), (int)(reply.offset() + length), found, value);
-                        length = rowEnd;
-                        rows++;
-                    }
-                }
-                RocksDbRange.step(iterator, range);
-            }
-            iterator.status();
+        try {
+            RocksDbRange.scan(store.iterator(), range, true, reply);
         } catch (final RocksDBException ex) {
             throw new RocksDbException("keys cannot be read", store.dir(), ex);
         }
-        if (rows == 0 && hasMore || length > reply.capacity()) {
-            reply.only(ApplyStatus.REPLY_TOO_LONG);
-            return;
-        }
-        reply.buffer().putInt(reply.offset(), rows, LITTLE_ENDIAN);
-        reply.buffer().putByte(reply.offset() + Integer.BYTES, (byte)(hasMore ? 1 : 0));
-        reply.length((int)length);
     }
 
-    private static void appendRow(final MutableDirectBuffer buffer, final int offset, final byte[] rowKey, final byte[] value) {
-        buffer.putInt(offset, rowKey.length, LITTLE_ENDIAN);
-        buffer.putInt(offset + Integer.BYTES, value.length, LITTLE_ENDIAN);
-        buffer.putLong(offset + Integer.BYTES + Integer.BYTES, Long.MAX_VALUE, LITTLE_ENDIAN);
-        buffer.putBytes(offset + KeyValueReplies.ROW_HEADER, rowKey);
-        buffer.putBytes(offset + KeyValueReplies.ROW_HEADER + rowKey.length, value);
+    /** @hidden */
+    @Override
+    public Version pinForStream(final long index) {
+        return store.versions().pin(index);
     }
 
     @Override

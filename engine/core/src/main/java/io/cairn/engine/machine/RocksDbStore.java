@@ -55,6 +55,7 @@ final class RocksDbStore implements AutoCloseable {
     }
 
     private final Path dir;
+    private final RocksDbVersions versions;
     private final RocksDbSpace space;
     private final Options options = new Options().setCreateIfMissing(true).setWriteBufferSize(WRITE_BUFFER_BYTES).setMaxWriteBufferNumber(4)
         .setDisableAutoCompactions(true);
@@ -65,7 +66,12 @@ final class RocksDbStore implements AutoCloseable {
 
     RocksDbStore(final Path dir) {
         this.dir = dir;
-        space = new RocksDbSpace(dir);
+        versions = new RocksDbVersions(dir);
+        space = new RocksDbSpace(dir, versions);
+    }
+
+    RocksDbVersions versions() {
+        return versions;
     }
 
     RocksDbSpace space() {
@@ -129,6 +135,7 @@ final class RocksDbStore implements AutoCloseable {
             }
             database = RocksDB.open(options, live.toString());
             space.onOpened(database);
+            versions.onOpened(database);
             return source.names().isEmpty() ? 0 : Long.parseLong(Files.readString(Path.of(source.path(INDEX_FILE))).strip());
         } catch (final IOException | RocksDBException | NumberFormatException ex) {
             throw new RocksDbException("the state cannot be restored", dir, ex);
@@ -167,6 +174,7 @@ final class RocksDbStore implements AutoCloseable {
 
     void put(final byte[] key, final int keyLength, final byte[] value, final int valueLength) throws RocksDBException {
         database.put(writeOptions, key, 0, keyLength, value, 0, valueLength);
+        space.onPut((long)keyLength + valueLength);
     }
 
     void delete(final byte[] key, final int keyLength, final int valueLength) throws RocksDBException {
@@ -199,6 +207,7 @@ final class RocksDbStore implements AutoCloseable {
     }
 
     private void closeDatabase() {
+        versions.onClosing();
         space.onClosing();
         CloseHelper.close(database);
         database = null;

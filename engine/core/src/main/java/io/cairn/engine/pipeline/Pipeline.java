@@ -399,6 +399,11 @@ public final class Pipeline implements AutoCloseable {
         return views.open();
     }
 
+    /** Like {@link #readView}, for any thread: in invoker mode it may wait for the application's next duty cycle, while {@code mayWait} holds. */
+    public ReadView readViewWithoutDriving(final BooleanSupplier mayWait) {
+        return views.open(false, mayWait);
+    }
+
     /**
      * Stops this member from campaigning. A leader also transfers its leadership, and waits up to two election timeouts for that. Call it before
      * {@link #close}; in invoker mode, on the thread that runs the engine.

@@ -14,6 +14,7 @@ import io.cairn.threads.Threads;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
  * Pins the current state on its caller's thread. Thread-safe.
@@ -49,11 +50,16 @@ final class ViewOpener {
     ReadView open() {
         // In invoker mode, log time advances only while the application runs the engine.
         pipeline.doWork();
+        return open(true, () -> true);
+    }
+
+    /** See {@link Pipeline#readViewWithoutDriving}. */
+    ReadView open(final boolean mayDrive, final BooleanSupplier mayWait) {
         StackProbe.require(1, ThreadLocalRandom.current().nextInt());
-        while (pipeline.isOpen()) {
+        while (pipeline.isOpen() && mayWait.getAsBoolean()) {
             final NodeState state = storage.state();
             try (ReadViews.Request request = state.views().request()) {
-                final ReadView view = await(state, request);
+                final ReadView view = await(state, request, mayDrive, mayWait);
                 if (view != null) {
                     return view;
                 }
@@ -63,17 +69,17 @@ final class ViewOpener {
         throw new EngineException("the engine is closed: no state can be viewed any more");
     }
 
-    private ReadView await(final NodeState state, final ReadViews.Request request) {
+    private ReadView await(final NodeState state, final ReadViews.Request request, final boolean mayDrive, final BooleanSupplier mayWait) {
         ReadView view = poll(state, request);
-        for (int spins = 0; view == null && pipeline.isOpen() && state == storage.state(); ) {
+        for (int spins = 0; view == null && pipeline.isOpen() && mayWait.getAsBoolean() && state == storage.state(); ) {
             if (isMember && pipeline.positions().rebuiltIndex.get() >= 0) {
                 throw new EngineException("this member is rebuilding its state after a damaged page: try again, or ask another member");
             }
             if (spins++ < SPINS) {
-                spin(request, spins == 1);
+                spin(request, spins == 1, mayDrive);
                 view = poll(state, request);
             } else {
-                view = park(state, request);
+                view = park(state, request, mayDrive);
             }
         }
         return view;
@@ -84,17 +90,17 @@ final class ViewOpener {
         return state.tables().arena().memory().isDamaged() ? null : request.poll();
     }
 
-    private void spin(final ReadViews.Request request, final boolean isFirst) {
-        if (request.needsApplier() && !tryServe() && isFirst) {
+    private void spin(final ReadViews.Request request, final boolean isFirst, final boolean mayDrive) {
+        if (request.needsApplier() && !tryServe(mayDrive) && isFirst) {
             requests.wakeup().signal();
         }
         Thread.onSpinWait();
     }
 
-    private ReadView park(final NodeState state, final ReadViews.Request request) {
+    private ReadView park(final NodeState state, final ReadViews.Request request, final boolean mayDrive) {
         requests.views().add();
         try {
-            if (!tryServe()) {
+            if (!tryServe(mayDrive)) {
                 requests.wakeup().signal();
             }
             final ReadView view = poll(state, request);
@@ -115,9 +121,9 @@ final class ViewOpener {
     }
 
     /** Does the Applier's part on this thread, if the threading mode allows that and nobody else is doing the engine's work. */
-    private boolean tryServe() {
+    private boolean tryServe(final boolean mayDrive) {
         if (!pipeline.runsOnCallers()) {
-            return pipeline.doWork() > 0;
+            return mayDrive && pipeline.doWork() > 0;
         }
         final WriterLock lock = cycle.writes().lock;
         if (lock.isHeld() || !CycleArbiter.mayRunEngine() || !lock.tryLock()) {

@@ -11,10 +11,11 @@ import java.util.function.Supplier;
 
 /** A {@link Version} backed by a read view in this process. */
 public final class ViewVersion implements Version {
+    /** The largest reply buffer, which fits one row with the longest key and value. */
+    public static final int LENGTH_MAX = Limits.VALUE_BYTES_CAP + Limits.KEY_BYTES_MAX + (16 << 10);
+
     private static final int LENGTH_FIRST = 2 << 10;
     private static final int LENGTH_USUAL = 256 << 10;
-    /** The largest reply buffer, which fits one row with the longest key and value. */
-    private static final int LENGTH_MAX = Limits.VALUE_BYTES_CAP + Limits.KEY_BYTES_MAX + (16 << 10);
 
     private final ReadView view;
     /** Both are null before the first query. */

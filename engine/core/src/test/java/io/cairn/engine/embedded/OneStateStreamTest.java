@@ -44,6 +44,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.Spliterator;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -296,34 +297,83 @@ final class OneStateStreamTest {
     @Tag("full")
     @Test
     void shouldReadOneStateOrFailOnAMachineWithoutVersions() {
-        try (Cairn cairn = Cairn.open(context().stateMachine(RocksDbStateMachine.NAME, () -> new RocksDbStateMachine(dir.resolve("rocks"))))) {
+        try (Cairn cairn = Cairn.open(context().stateMachine("own", () -> wrap(new RocksDbStateMachine(dir.resolve("rocks")))))) {
             checkWithoutVersions(cairn);
+        }
+    }
+
+    private static StateMachine wrap(final StateMachine inner) {
+        return (StateMachine)Proxy.newProxyInstance(
+            StateMachine.class.getClassLoader(), new Class<?>[] {StateMachine.class}, (proxy, method, given) -> method.invoke(inner, given));
+    }
+
+    private EngineContext onRocksDb(final EngineContext context) {
+        return context.stateMachine(RocksDbStateMachine.NAME, () -> new RocksDbStateMachine(dir.resolve("rocks")));
+    }
+
+    /** Reads 6 MB, which is more than a stream without a version reads ahead. Returns an unfinished stream. */
+    private static Iterator<?> checkLargeStreams(final KeyValueStore store) {
+        final TypedTable<Long, String> table = new TypedTable<>(store, KeyCodec.LONG, Codec.STRING);
+        LongStream.range(0, ROWS).forEach(key -> table.put(key, key < ROWS - 1 ? "a".repeat(10_000) : "a"));
+        checkOneState(table, () -> table.stream(ALL));
+        checkOneState(table, () -> table.streamKeys(ALL));
+
+        final Iterator<?> slow = begin(table);
+        final AtomicBoolean isDone = new AtomicBoolean();
+        final CompletableFuture<Void> writes = CompletableFuture.runAsync(() -> {
+            while (!isDone.get()) {
+                table.put(0L, "b");
+            }
+        }, task -> new Thread(task).start());
+        try {
+            assertEquals(ROWS, table.asMap().size());
+            assertFalse(table.asMap().containsValue("c"));
+        } finally {
+            isDone.set(true);
+        }
+        writes.join();
+        table.delete(1L);
+        assertEquals(ROWS - 1, countRest(slow));
+        return begin(table);
+    }
+
+    @Tag("full")
+    @Test
+    void shouldReadOneStateOfRocksDbBesideAWriter() {
+        final Iterator<?> unfinished;
+        try (Cairn cairn = Cairn.open(onRocksDb(context()))) {
+            unfinished = checkLargeStreams(cairn);
+        }
+        assertEquals(ReplyStatus.CLOSED, assertThrows(KeyValueException.class, () -> countRest(unfinished)).status());
+    }
+
+    @Tag("full")
+    @Test
+    void shouldReadOneStateOfAMemberOnRocksDbBesideAWriter() {
+        try (Members members = new Members().engine(this::onRocksDb)) {
+            members.launch(dir, false, 1);
+            try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
+                checkLargeStreams(store);
+            }
         }
     }
 
     @Test
     void shouldReadOneStateOfAMachineThatWrapsTheKeyValueMachine() {
-        final Supplier<StateMachine> wrapping = () -> {
-            final StateMachine inner = new KeyValueStateMachine();
-            return (StateMachine)Proxy.newProxyInstance(
-                StateMachine.class.getClassLoader(), new Class<?>[] {StateMachine.class}, (proxy, method, given) -> method.invoke(inner, given));
-        };
-        try (Cairn cairn = Cairn.open(context().stateMachine("wrapping", wrapping))) {
+        try (Cairn cairn = Cairn.open(context().stateMachine("wrapping", () -> wrap(new KeyValueStateMachine())))) {
             checkEveryStream(cairn);
         }
     }
 
     @Tag("full")
     @Test
-    void shouldReadOneStateOrFailOnAMemberInInvokerMode() {
+    void shouldReadOneStateOfAMemberInInvokerMode() {
         try (Members members = new Members().engine(context -> context.set("threading.mode", "invoker"))) {
             members.launch(dir, false, 1);
             final CompletableFuture<Void> reads = CompletableFuture.runAsync(() -> {
                 try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
-                    final TypedTable<Long, String> table = fill(indexed(store), ROWS, "a");
-                    checkOneState(table, () -> table.by(LETTER).stream(ALL));
-                    checkOneState(table, () -> table.by(LETTER).distinctKeys(ALL));
-                    checkWithoutVersions(store);
+                    checkEveryStream(store);
+                    checkLargeStreams(store);
                 }
             }, task -> new Thread(task).start());
             final IdleStrategy idle = new BackoffIdleStrategy();

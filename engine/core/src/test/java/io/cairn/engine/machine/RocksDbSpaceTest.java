@@ -5,11 +5,14 @@ import io.cairn.engine.CairnClient;
 import io.cairn.engine.CairnClientContext;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.KeyCodec;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.ReadFrom;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.TypedTable;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.snapshot.SnapshotManifest;
@@ -25,7 +28,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -35,6 +40,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** The disk space of the RocksDB machine: what its snapshots share with the database, and how it gets out of a full volume. */
@@ -109,6 +115,23 @@ final class RocksDbSpaceTest {
         assertFalse(tables.isEmpty());
         for (final Path table : tables) {
             assertEquals(expected, Files.isSameFile(table, dir.resolve("data-rocks/live-0").resolve(table.getFileName())), table.toString());
+        }
+    }
+
+    @Test
+    void shouldTakeTheVersionsOfAbandonedStreamsInsteadOfRefusingWrites() {
+        try (StorageEngine engine = StorageEngine.launch(context("data").set("disk.max", "" + LIMIT_BYTES).set("snapshot.fallback", "false"))) {
+            final KeyValueStore store = engine.keyValueStore();
+            final TypedTable<Integer, byte[]> table = new TypedTable<>(store, KeyCodec.INT, Codec.BYTES);
+            final List<Iterator<?>> abandoned = new ArrayList<>();
+            for (long written = 0; written < LIMIT_BYTES; written += 200 * VALUE_BYTES) {
+                put(store, 0, 200);
+                abandoned.add(table.stream(KeyRange.all()).iterator());
+                abandoned.get(abandoned.size() - 1).next();
+            }
+            final KeyValueException taken = assertThrows(KeyValueException.class, () -> abandoned.get(0).forEachRemaining(row -> { }));
+            assertEquals(ReplyStatus.UNAVAILABLE, taken.status());
+            assertTrue(taken.getMessage().contains("writers needed"), taken::getMessage);
         }
     }
 

@@ -57,7 +57,7 @@ public final class VersionService implements AutoCloseable {
     private static final int REPLY_BYTES = 256 << 10;
     private static final long CLOSING_S = 30;
 
-    private final Supplier<Version> views;
+    private final Views views;
     private final Version.Source snapshots;
     private final LongSupplier appliedIndex;
     private final RevocableVersions revocable;
@@ -72,14 +72,18 @@ public final class VersionService implements AutoCloseable {
     private UnsafeBuffer replyBuffer;
     private boolean isSweepScheduled;
 
+    /** Pins the latest state. */
+    @FunctionalInterface
+    public interface Views {
+        Version open(boolean isStream);
+    }
+
     /**
-     * @param views opens a view of the latest state.
      * @param snapshots opens a backup session; if it throws, the client is sent to another member.
      * @param appliedIndex supplies the applied index, which any new view includes.
      * @param revocable holds the versions of streams.
      */
-    public VersionService(
-        final Supplier<Version> views, final Version.Source snapshots, final LongSupplier appliedIndex, final RevocableVersions revocable) {
+    public VersionService(final Views views, final Version.Source snapshots, final LongSupplier appliedIndex, final RevocableVersions revocable) {
         this.revocable = revocable;
         this.views = views;
         this.snapshots = snapshots;
@@ -165,7 +169,7 @@ public final class VersionService implements AutoCloseable {
         if (noRoom != null && !isScan) {
             return refusal(noRoom);
         }
-        final Version version = request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.indexMin()) : views.get();
+        final Version version = request.kind() == VersionRequest.SNAPSHOTS ? snapshots.open(request.indexMin()) : views.open(isStream);
         boolean isKept = false;
         try {
             final Version.Answer answer = query(version, request.query());

@@ -29,7 +29,7 @@ final class VersionServiceTest {
     @Test
     void shouldServeAnyNumberOfShortIteratorsButNoneWhoseEntryIsMissing(@TempDir final Path dir) {
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small"));
-            VersionService service = new VersionService(() -> new ViewVersion(engine.readView()), null, () -> 1, new RevocableVersions(1))) {
+            VersionService service = new VersionService(any -> new ViewVersion(engine.readView()), null, () -> 1, new RevocableVersions(1))) {
             assertEquals(VersionReply.ELSEWHERE, open(service, 2).join().code());
             for (int i = 0; i < 1_200; i++) {
                 assertEquals(VersionReply.OK, open(service, 1).join().code());
