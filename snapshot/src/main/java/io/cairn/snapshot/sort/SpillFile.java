@@ -6,15 +6,13 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
-import io.cairn.wal.io.disk.FileRefusal;
 import io.cairn.wal.io.system.MemoryChecksum;
 import io.cairn.wal.io.system.NativeMemory;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.UUID;
 
 /**
  * A temporary file of compressed blocks. A block is its stored length, a CRC32C of its position and stored bytes, and an LZ4 block. Not thread-safe.
@@ -47,18 +45,9 @@ final class SpillFile implements AutoCloseable {
         final StorageIo io = new MappedStorageIo();
         final Path directory = space.directory();
         io.createDirectories(directory);
-        final Path path;
-        try {
-            // Only its owner can read a temporary file.
-            path = Files.createTempFile(directory, PREFIX, "");
-        } catch (final IOException ex) {
-            throw FileRefusal.of(directory.resolve(PREFIX), "no spill file can be created", ex);
-        }
-        try {
-            file = io.open(path, OpenMode.READ_WRITE);
-        } finally {
-            io.delete(path);
-        }
+        final Path path = directory.resolve(PREFIX + UUID.randomUUID());
+        file = io.open(path, OpenMode.CREATE_NEW);
+        io.delete(path);
     }
 
     static void removeLeftovers(final StorageIo io, final Path directory) {

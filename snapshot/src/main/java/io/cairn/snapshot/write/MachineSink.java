@@ -12,6 +12,7 @@ import io.cairn.snapshot.format.StoredFile;
 import io.cairn.snapshot.parity.RepairingFile;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.DirectoryOwner;
 import org.agrona.DirectBuffer;
 
 import java.nio.file.Path;
@@ -77,8 +78,9 @@ public final class MachineSink implements SnapshotSink, AutoCloseable {
     @Override
     public void adopt(final String scratchPath, final String name) {
         final Path path = offered(scratchPath, name);
+        final boolean isMoved = linkAdopted && canMove(path);
         adoptions.add(new Adoption(
-            name, linkAdopted, linkAdopted ? () -> writer.beginInPlace(path, name) : () -> writer.beginCopy(io.open(path, OpenMode.READ), name)));
+            name, isMoved, isMoved ? () -> writer.beginInPlace(path, name) : () -> writer.beginCopy(io.open(path, OpenMode.READ), name)));
     }
 
     /** A fallback must share no file with the newest snapshot. With links there would never be one, and the log would grow for ever. */
@@ -86,11 +88,16 @@ public final class MachineSink implements SnapshotSink, AutoCloseable {
     public void adoptImmutable(final String scratchPath, final String name) {
         final Path path = offered(scratchPath, name);
         final boolean isShared = io.hasOtherLinks(path);
-        if (isShared && renewsFallback) {
+        if (isShared && renewsFallback || !canMove(path)) {
             adopt(scratchPath, name);
         } else {
             adoptions.add(new Adoption(name, isShared, () -> writer.beginInPlace(path, name)));
         }
+    }
+
+    /** A file that the machine wrote as root is copied, so that the store's owner can read the snapshot. */
+    private boolean canMove(final Path path) {
+        return !io.isSystem() || !DirectoryOwner.hasWrongOwner(path);
     }
 
     private Path offered(final String scratchPath, final String name) {

@@ -2,6 +2,7 @@ package io.cairn.engine.machine;
 
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.SnapshotSink;
+import io.cairn.wal.io.disk.DirectoryOwner;
 import io.cairn.wal.io.disk.FileTrees;
 import io.cairn.wal.platform.PrivateFiles;
 import org.rocksdb.Checkpoint;
@@ -39,7 +40,7 @@ final class RocksDbSnapshot implements MachineSnapshot {
         this.dir = dir;
         this.index = index;
         sequenceNumber = database.getLatestSequenceNumber();
-        Files.createDirectory(dir, PrivateFiles.directoryAttributes(dir));
+        DirectoryOwner.createDirectory(dir, PrivateFiles.directoryAttributes(dir));
         captured = takeCheckpoint("captured");
     }
 

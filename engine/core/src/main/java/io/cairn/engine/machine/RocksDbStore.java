@@ -2,6 +2,7 @@ package io.cairn.engine.machine;
 
 import io.cairn.fsm.MachineSnapshot;
 import io.cairn.fsm.SnapshotSource;
+import io.cairn.wal.io.disk.DirectoryOwner;
 import io.cairn.wal.io.disk.FileTrees;
 import io.cairn.wal.io.disk.InterruptedChannels;
 import io.cairn.wal.io.system.UnpackedLibraries;
@@ -144,7 +145,7 @@ final class RocksDbStore implements AutoCloseable {
 
     /** Deletes the directories left by an earlier process or a closed machine, and creates one for the new database. */
     private Path newLive() throws IOException {
-        Files.createDirectories(dir, PrivateFiles.directoryAttributes(dir));
+        DirectoryOwner.createDirectories(dir, PrivateFiles.directoryAttributes(dir));
         // Checkpoints sort first and are deleted first. A crash therefore leaves either a database, which identifies the directory as ours, or
         // nothing.
         for (final Path child : children()) {
@@ -156,7 +157,7 @@ final class RocksDbStore implements AutoCloseable {
         while (!IN_USE.add(dir.resolve(LIVE + number).toAbsolutePath())) {
             number++;
         }
-        return Files.createDirectories(dir.resolve(LIVE + number), PrivateFiles.directoryAttributes(dir));
+        return DirectoryOwner.createDirectories(dir.resolve(LIVE + number), PrivateFiles.directoryAttributes(dir));
     }
 
     static boolean isImmutable(final Path file) {

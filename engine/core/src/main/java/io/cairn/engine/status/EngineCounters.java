@@ -2,6 +2,7 @@ package io.cairn.engine.status;
 
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.disk.DirectoryOwner;
 import io.cairn.wal.io.disk.FileRefusal;
 import io.cairn.wal.io.disk.InterruptedChannels;
 import org.agrona.IoUtil;
@@ -16,11 +17,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The counters and distinct error log of a running node. They live either in memory or in a mapped file ({@link CountersDescriptor}) that another
@@ -89,8 +90,8 @@ public final class EngineCounters implements AutoCloseable {
     public static EngineCounters create(final Path file, final int errorLogLength, final int nodeId, final EpochClock clock) {
         final MappedByteBuffer mapping;
         try {
-            Files.createDirectories(file.toAbsolutePath().getParent());
-            Files.deleteIfExists(file);
+            DirectoryOwner.createDirectories(file.toAbsolutePath().getParent());
+            DirectoryOwner.deleteIfExists(file);
             mapping = newMapping(file, fileLength(errorLogLength));
         } catch (final IOException ex) {
             final StorageException refusal = FileRefusal.of(file, "it cannot be made", ex);
@@ -107,8 +108,8 @@ public final class EngineCounters implements AutoCloseable {
      */
     private static MappedByteBuffer newMapping(final Path file, final int length) throws IOException {
         boolean isWritten = false;
-        try (FileChannel channel =
-            InterruptedChannels.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+        try (FileChannel channel = InterruptedChannels.makeUninterruptible(
+            DirectoryOwner.open(file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)))) {
             new MappedStorageIo().overwriteInPlace(file);
             final ByteBuffer zeros = ByteBuffer.allocate(length);
             while (zeros.hasRemaining()) {
@@ -118,7 +119,7 @@ public final class EngineCounters implements AutoCloseable {
             return channel.map(FileChannel.MapMode.READ_WRITE, 0, length);
         } finally {
             if (!isWritten) {
-                Files.deleteIfExists(file);
+                DirectoryOwner.deleteIfExists(file);
             }
         }
     }

@@ -236,7 +236,7 @@ final class ChannelStorageFile implements StorageFile {
 
     @Override
     public void allocate(final long lengthBytes) {
-        if (PosixMemory.allocate(path, lengthBytes)) {
+        if (tryAllocate(lengthBytes)) {
             return;
         }
         final long usable = FileRefusal.usableBytes(path);
@@ -263,6 +263,14 @@ final class ChannelStorageFile implements StorageFile {
         if (PosixMemory.isAvailable()) {
             Fallbacks.report(
                 "fallocate", "fallocate was refused for " + path + ", so space is reserved by writing zeros, which is slower; prefer ext4 or XFS");
+        }
+    }
+
+    private boolean tryAllocate(final long lengthBytes) {
+        try (DirectoryOwner.Pinned file = DirectoryOwner.pinFile(path)) {
+            return PosixMemory.allocate(file.path(), lengthBytes);
+        } catch (final IOException refused) {
+            return false;
         }
     }
 

@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Set;
 
 /**
  * Reads and writes a file with {@code O_DIRECT} through a second descriptor. An fsync of the first descriptor covers these writes. Not thread-safe.
@@ -50,8 +51,9 @@ final class DirectAccess {
         }
         try {
             if (channel == null) {
-                final OpenOption mode = isWritable ? StandardOpenOption.WRITE : StandardOpenOption.READ;
-                channel = InterruptedChannels.makeUninterruptible(FileChannel.open(path, StandardOpenOption.READ, mode, directOption()));
+                channel = InterruptedChannels.makeUninterruptible(isWritable ?
+                    DirectoryOwner.open(path, Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, directOption())) :
+                    FileChannel.open(path, StandardOpenOption.READ, directOption()));
             }
             return (isWrite ? channel.write(buffer, position) : channel.read(buffer, position)) == length;
         } catch (final IOException | ReflectiveOperationException | UnsupportedOperationException refused) {

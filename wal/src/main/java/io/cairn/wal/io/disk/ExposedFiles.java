@@ -47,18 +47,24 @@ public final class ExposedFiles {
             if (attributes == null || !attributes.isRegularFile() || isPrivate(attributes.permissions())) {
                 return;
             }
-            try {
-                view.setPermissions(privateMode(attributes.permissions()));
-            } catch (final IOException notOwner) {
-                // If this process may not write the file either, the open must fail and say so.
-                if (Files.isWritable(file)) {
-                    replaceWithCopy(file, attributes);
-                }
+            try (DirectoryOwner.Pinned pinned = DirectoryOwner.pinFile(file)) {
+                restrict(pinned.path(), file, attributes);
             }
         } catch (final IOException failure) {
             // A store must open on a full disk, and with a bad sector. The next open tries again.
             Fallbacks.report("exposed-files", "other users may be able to read what is written to " + file + ", which cannot be made private (" +
                 FileRefusal.reason(file, failure) + "); run 'chmod o= " + file.getParent() + "' as its owner");
+        }
+    }
+
+    private static void restrict(final Path pinned, final Path file, final PosixFileAttributes attributes) throws IOException {
+        try {
+            Files.setPosixFilePermissions(pinned, privateMode(attributes.permissions()));
+        } catch (final IOException notOwner) {
+            // If this process may not write the file either, the open must fail and say so.
+            if (Files.isWritable(file)) {
+                replaceWithCopy(file, attributes);
+            }
         }
     }
 
@@ -78,9 +84,10 @@ public final class ExposedFiles {
     /** Does nothing on a file system without modes, where a copy would be no more private. */
     static void replaceWithCopy(final Path file, final PosixFileAttributes attributes) throws IOException {
         final Path copy = file.resolveSibling(COPY_NAME);
-        Files.deleteIfExists(copy);
-        Files.createFile(copy, PrivateFiles.fileAttributes(copy));
-        try (FileChannel channel = InterruptedChannels.open(copy, StandardOpenOption.WRITE); OutputStream out = Channels.newOutputStream(channel)) {
+        DirectoryOwner.deleteIfExists(copy);
+        try (FileChannel channel = InterruptedChannels.makeUninterruptible(
+            DirectoryOwner.open(copy, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), PrivateFiles.fileAttributes(copy)));
+            OutputStream out = Channels.newOutputStream(channel)) {
             final PosixFileAttributeView view = Files.getFileAttributeView(copy, PosixFileAttributeView.class);
             if (!isPrivate(view.readAttributes().permissions())) {
                 return;
@@ -93,7 +100,7 @@ public final class ExposedFiles {
             channel.force(true);
             Files.move(copy, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
-            Files.deleteIfExists(copy);
+            DirectoryOwner.deleteIfExists(copy);
         }
     }
 }

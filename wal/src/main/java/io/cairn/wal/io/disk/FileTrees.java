@@ -25,7 +25,7 @@ public final class FileTrees {
         Files.walkFileTree(root, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(final Path file, final BasicFileAttributes attributes) throws IOException {
-                Files.deleteIfExists(file);
+                DirectoryOwner.deleteIfExists(file);
                 return FileVisitResult.CONTINUE;
             }
 
@@ -34,7 +34,7 @@ public final class FileTrees {
                 if (failure != null) {
                     throw failure;
                 }
-                Files.deleteIfExists(directory);
+                DirectoryOwner.deleteIfExists(directory);
                 return FileVisitResult.CONTINUE;
             }
         });

@@ -26,7 +26,7 @@ public final class InterruptedChannels {
     }
 
     /** Makes a newly opened channel uninterruptible and returns it. */
-    static FileChannel makeUninterruptible(final FileChannel channel) {
+    public static FileChannel makeUninterruptible(final FileChannel channel) {
         final long offset = JdkFields.offset(channel.getClass(), "uninterruptible", boolean.class);
         if (offset == JdkFields.MISSING) {
             Fallbacks.report(

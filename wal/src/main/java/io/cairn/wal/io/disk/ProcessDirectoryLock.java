@@ -138,7 +138,7 @@ public final class ProcessDirectoryLock implements DirectoryLock {
             }
         }
         final FileChannel channel = isWritable ?
-            FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE) :
+            DirectoryOwner.open(path, Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) :
             FileChannel.open(path, StandardOpenOption.READ);
         return new ProcessDirectoryLock(path, key(path), isWritable, new LockFile(InterruptedChannels.makeUninterruptible(channel)));
     }

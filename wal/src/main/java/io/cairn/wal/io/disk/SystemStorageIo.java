@@ -32,13 +32,14 @@ import java.util.stream.Stream;
 /**
  * The operating system calls that underlie {@link io.cairn.wal.io.MappedStorageIo}. Files and mappings use {@link FileChannel}. {@code fallocate} and
  * {@code madvise} use {@link io.cairn.wal.io.system.PosixMemory}, and are skipped without native code. New files and directories are
- * {@linkplain PrivateFiles private}.
+ * {@linkplain PrivateFiles private}, and root gives them to the {@link DirectoryOwner}.
  *
  * <p>Thread-safe. The only state is the process's directory locks.
  */
 public final class SystemStorageIo implements StorageIo {
     private static final String UNKNOWN_BOOT = "unknown-" + System.currentTimeMillis() + "-" + Long.toHexString(System.nanoTime());
     private static final int ATTRIBUTE_SECONDS = 5;
+    private static final Set<StandardOpenOption> UPDATE = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE);
     private static final Set<StandardOpenOption> CREATION = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
 
     @Override
@@ -60,7 +61,7 @@ public final class SystemStorageIo implements StorageIo {
         while (!missing.isEmpty()) {
             final Path next = missing.pop();
             try {
-                Files.createDirectory(next, PrivateFiles.directoryAttributes(next));
+                DirectoryOwner.createDirectory(next, PrivateFiles.directoryAttributes(next));
             } catch (final FileAlreadyExistsException raced) {
                 if (!Files.isDirectory(next)) {
                     throw FileRefusal.of(next, "a file is in the place of the directory", raced);
@@ -94,7 +95,7 @@ public final class SystemStorageIo implements StorageIo {
                 final List<String> command = new ArrayList<>(List.of("chattr", change));
                 for (final Path path : paths) {
                     // The command refuses a symbolic link.
-                    command.add(path.toRealPath().toString());
+                    command.add(DirectoryOwner.realPath(path).toString());
                 }
                 final Process process = new ProcessBuilder(command)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD).redirectError(ProcessBuilder.Redirect.DISCARD).start();
@@ -152,8 +153,8 @@ public final class SystemStorageIo implements StorageIo {
         try {
             final FileChannel channel = switch (mode) {
                 case READ -> FileChannel.open(path, StandardOpenOption.READ);
-                case READ_WRITE -> FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
-                case CREATE_NEW -> FileChannel.open(path, CREATION, PrivateFiles.fileAttributes(path));
+                case READ_WRITE -> DirectoryOwner.open(path, UPDATE);
+                case CREATE_NEW -> DirectoryOwner.open(path, CREATION, PrivateFiles.fileAttributes(path));
             };
             return new ChannelStorageFile(path, channel, mode != OpenMode.READ);
         } catch (final IOException failure) {
@@ -163,8 +164,8 @@ public final class SystemStorageIo implements StorageIo {
 
     @Override
     public void rename(final Path from, final Path to) {
-        try {
-            SharingRetry.run(() -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
+        try (DirectoryOwner.Pinned source = DirectoryOwner.pinName(from); DirectoryOwner.Pinned target = DirectoryOwner.pinName(to)) {
+            SharingRetry.run(() -> Files.move(source.path(), target.path(), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
         } catch (final IOException failure) {
             throw FileRefusal.of(from, "the file cannot be renamed to " + to.getFileName(), failure);
         }
@@ -172,8 +173,8 @@ public final class SystemStorageIo implements StorageIo {
 
     @Override
     public void delete(final Path path) {
-        try {
-            SharingRetry.run(() -> Files.delete(path));
+        try (DirectoryOwner.Pinned name = DirectoryOwner.pinName(path)) {
+            SharingRetry.run(() -> Files.delete(name.path()));
         } catch (final IOException failure) {
             throw FileRefusal.of(path, "the file cannot be deleted", failure);
         }
@@ -182,7 +183,7 @@ public final class SystemStorageIo implements StorageIo {
     @Override
     public void link(final Path existing, final Path link) {
         try {
-            Files.createLink(link, existing);
+            DirectoryOwner.createLink(link, existing);
         } catch (final UnsupportedOperationException failure) {
             throw new StorageException(
                 StorageException.Kind.UNSUPPORTED, link, "this file system has no hard links", failure);

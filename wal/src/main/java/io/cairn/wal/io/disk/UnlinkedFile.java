@@ -40,8 +40,12 @@ public final class UnlinkedFile implements AutoCloseable {
 
     /** Opens a file that is about to be unlinked. Returns null if it cannot be opened. */
     public static UnlinkedFile openBeforeUnlink(final Path path, final long lengthBytes) {
-        final int descriptor = LIBC == null ? -1 : LIBC.open(path, O_WRONLY_NONBLOCK_CLOEXEC);
-        return descriptor < 0 ? null : new UnlinkedFile(descriptor, lengthBytes);
+        try (DirectoryOwner.Pinned file = DirectoryOwner.pinFile(path)) {
+            final int descriptor = LIBC == null ? -1 : LIBC.open(file.path(), O_WRONLY_NONBLOCK_CLOEXEC);
+            return descriptor < 0 ? null : new UnlinkedFile(descriptor, lengthBytes);
+        } catch (final IOException refused) {
+            return null;
+        }
     }
 
     /** Checks whether the file is open elsewhere. A result of {@code NOBODY} is cached, because an unlinked file cannot be opened again. */

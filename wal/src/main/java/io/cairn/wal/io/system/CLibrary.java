@@ -112,6 +112,26 @@ public final class CLibrary {
         return (int)invoker.invokeN3(fcntl.context, fcntl.address, fd, command, argument) == 0 ? 0 : LastError.getInstance().get();
     }
 
+    /** Makes the calling thread, and no other, use files as this user and group. Returns false if the kernel refuses. */
+    boolean setFileIdentity(final int uid, final int gid) {
+        final int getDumpable = 3;
+        final int setDumpable = 4;
+        final Function prctl = function("prctl", Type.SINT, Type.SINT, Type.UINT64);
+        synchronized (this) {
+            // A change of identity turns off core dumps and some of /proc for the whole process.
+            final int dumpable = (int)invoker.invokeN2(prctl.context, prctl.address, getDumpable, 0);
+            final boolean isSet = setId(function("setfsgid", Type.SINT, Type.SINT), gid) && setId(function("setfsuid", Type.SINT, Type.SINT), uid);
+            invoker.invokeN2(prctl.context, prctl.address, setDumpable, dumpable);
+            return isSet;
+        }
+    }
+
+    /** These functions report no error. They return the previous id, so a second call shows whether the first took effect. */
+    private boolean setId(final Function set, final int id) {
+        invoker.invokeN1(set.context, set.address, id);
+        return (int)invoker.invokeN1(set.context, set.address, id) == id;
+    }
+
     String strerror(final int error) {
         return new String(memory.getZeroTerminatedByteArray(invoker.invokeN1(strerror.context, strerror.address, error)), charset);
     }
