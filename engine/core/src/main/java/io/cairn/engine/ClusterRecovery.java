@@ -5,17 +5,21 @@ import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.storage.History;
+import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.StoredMachine;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.wal.LogCursor;
+import io.cairn.wal.LogFormat;
 import io.cairn.wal.LogIncarnation;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
+
+import java.nio.file.Path;
 
 /**
  * Recovers from the permanent loss of a majority, by making one stopped member the only voter of a new cluster. Writes that other members
@@ -64,7 +68,18 @@ public final class ClusterRecovery {
     public static ClusterRecovery examine(final EngineContext context, final int memberId) {
         JvmFlags.check();
         final ClusterContext cluster = new ClusterContext().memberId(Math.max(0, memberId)).member(Math.max(0, memberId), "127.0.0.1:1");
-        return new ClusterRecovery(withStoredMachine(context.cluster(cluster).conclude()), memberId);
+        final NodeSettings settings = context.cluster(cluster).conclude();
+        checkStoreExists(settings);
+        return new ClusterRecovery(withStoredMachine(settings), memberId);
+    }
+
+    /** Opening the storage would create one. If a used directory has lost its log, the open explains that. */
+    private static void checkStoreExists(final NodeSettings settings) {
+        final Path dir = settings.dataDirectory();
+        final Path wal = NodeStorage.walDirectory(settings);
+        if (!settings.storageIo().exists(dir.resolve(MachineIdentity.FILE_NAME)) && LogFormat.isBlank(settings.storageIo(), wal)) {
+            throw new EngineException(dir + ": there is no store to recover; name the data directory of a stopped member");
+        }
     }
 
     /** Substitutes a placeholder for a custom state machine. Recovery applies no entries, so it needs only the name stored in the directory. */
