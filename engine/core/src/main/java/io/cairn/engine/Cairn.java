@@ -33,6 +33,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -251,8 +252,18 @@ public final class Cairn implements KeyValueStore {
     }
 
     @Override
+    public ExportSummary exportTablesTo(final OutputStream out, final Collection<String> tables) throws IOException {
+        return store.exportTablesTo(out, tables);
+    }
+
+    @Override
     public ExportSummary importFrom(final InputStream in, final boolean merge) throws IOException {
         return store.importFrom(in, merge);
+    }
+
+    @Override
+    public ExportSummary importTablesFrom(final InputStream in, final Collection<String> tables, final boolean merge) throws IOException {
+        return store.importTablesFrom(in, tables, merge);
     }
 
     /** {@inheritDoc} Closing the view leaves the engine open. */

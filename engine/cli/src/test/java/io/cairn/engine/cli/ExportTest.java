@@ -103,6 +103,46 @@ final class ExportTest {
     }
 
     @Test
+    void shouldBringOneDroppedTableBackFromABackup() {
+        final List<Row> orders;
+        final long index;
+        try (Cairn cairn = open("a")) {
+            fill(cairn, 100);
+            orders = cairn.table("orders").scan(KeyRange.all());
+            index = cairn.sync();
+            cairn.dropTable("orders");
+        }
+        CliRun.success("backup", path("a"), "--to", path("backup"));
+        assertTrue(CliRun.refusal(1, "export", "--data-dir", path("backup"), "--table", "orders", path("dump"))
+            .endsWith("the store has no table 'orders'; choose from 'default', 'empty'"));
+        assertFalse(Files.exists(dir.resolve("dump")));
+
+        assertTrue(CliRun.success("export", "--data-dir", path("backup"), "--until", "" + index, "--table", "orders", path("dump")).out
+            .startsWith("OK tables=1 rows=20 "));
+        CliRun.success("import", "--data-dir", path("a"), "--profile", "small", path("dump"));
+        assertEquals(orders, content("a").get("orders"));
+    }
+
+    @Test
+    void shouldCheckAndImportOnlyTheSelectedTables() {
+        try (Cairn source = open("a"); Cairn target = open("b")) {
+            fill(source, 100);
+            source.put(new byte[1], new byte[30_000]);
+            target.put(new byte[1], new byte[1]);
+        }
+        CliRun.success("export", "--data-dir", path("a"), path("dump"));
+        assertTrue(CliRun.refusal(1, "import", "--data-dir", path("c"), "--table", "orders", "--table", "order", path("dump"))
+            .endsWith("the export has no table 'order'; choose from 'default', 'empty', 'orders'"));
+        assertTrue(CliRun.refusal(1, "import", "--data-dir", path("c"), "--table", "cairn.codecs", path("dump")).contains("Cairn's own"));
+        assertFalse(Files.exists(dir.resolve("c")));
+
+        assertTrue(CliRun.success("import", "--data-dir", path("b"), "--profile", "small", "--set", "wal.record.max=8k", "--table", "orders",
+            "--table", "empty", path("dump")).out.startsWith("OK tables=2 rows=20 "));
+        assertEquals(Map.of("default", List.of(new Row(new byte[1], new byte[1])), "empty", List.of(), "orders", content("a").get("orders")),
+            content("b"));
+    }
+
+    @Test
     void shouldUsePipesBesideAnotherReader() {
         try (Cairn cairn = open("a")) {
             fill(cairn, 30_000);

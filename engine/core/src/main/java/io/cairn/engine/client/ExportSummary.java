@@ -1,7 +1,7 @@
 package io.cairn.engine.client;
 
 /**
- * What an export or import has copied.
+ * What an export or import has copied. The counts include Cairn's own tables, such as that of the codecs.
  *
  * @param index for an export, the last log entry that it includes; for an import, the entry up to which its rows are durable.
  * @param position that of the exported state, from which a change stream of its store delivers exactly the later changes. Null for an import, and

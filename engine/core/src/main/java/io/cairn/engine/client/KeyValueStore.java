@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -270,6 +271,14 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
     ExportSummary exportTo(OutputStream out) throws IOException;
 
     /**
+     * Like {@link #exportTo}, for the named tables and their codecs.
+     *
+     * @throws KeyValueException with {@code UNKNOWN_TABLE}, before anything is written, if one of them does not exist.
+     * @throws IllegalArgumentException if there is no name, or that of one of Cairn's own tables.
+     */
+    ExportSummary exportTablesTo(OutputStream out, Collection<String> tables) throws IOException;
+
+    /**
      * Writes the rows of an export, which may be compressed with gzip, and waits until they are durable. Each row is verified before it is written.
      * The import is not atomic: if it fails, the earlier rows stay, and it can be repeated as a merge. The stream is read to its end but not closed.
      *
@@ -279,6 +288,14 @@ public interface KeyValueStore extends KeyValueTable, AutoCloseable {
      * @throws IllegalArgumentException if a table has other codecs than in the export.
      */
     ExportSummary importFrom(InputStream in, boolean merge) throws IOException;
+
+    /**
+     * Like {@link #importFrom}, for the named tables and their codecs. The store's other tables stay as they are, and may have keys.
+     *
+     * @throws KeyValueException with {@code UNKNOWN_TABLE} if the export lacks one of them. The others have then been written.
+     * @throws IllegalArgumentException also if there is no name, or that of one of Cairn's own tables.
+     */
+    ExportSummary importTablesFrom(InputStream in, Collection<String> tables, boolean merge) throws IOException;
 
     /**
      * Returns a view of this store whose requests fail with {@link ReplyStatus#UNKNOWN} after a timeout, also those of its tables, futures and

@@ -47,7 +47,7 @@ public final class Importer implements ExportReader.Visitor {
 
     /**
      * @param onNonEmptyTable called with the name of a table that has keys, before anything is written to it; throws unless they are to be merged.
-     * @param onRow called for each row; may throw to abort.
+     * @param onRow called for each row, selected or not; may throw to abort.
      */
     public Importer(final KeyValueStore store, final Consumer<String> onNonEmptyTable, final Runnable onRow) {
         this.store = store;
@@ -55,8 +55,9 @@ public final class Importer implements ExportReader.Visitor {
         this.onRow = onRow;
     }
 
-    /** Implements {@link KeyValueStore#importFrom}. */
-    public static ExportSummary run(final KeyValueStore store, final InputStream in, final boolean merge) throws IOException {
+    /** Implements {@link KeyValueStore#importFrom} and {@link KeyValueStore#importTablesFrom}. */
+    public static ExportSummary run(final KeyValueStore store, final InputStream in, final TableSelection selection, final boolean merge)
+        throws IOException {
         final ExportReader reader = ExportReader.open("the export", in);
         if (reader.salvageWarning() != null) {
             ApiEvents.onBackupProblem(reader.salvageWarning());
@@ -65,16 +66,19 @@ public final class Importer implements ExportReader.Visitor {
             if (!merge) {
                 throw new IllegalStateException("table '" + name + "' has keys already, and the import stopped before it; pass merge to accept that");
             }
-        }, () -> { }).run(reader);
+        }, () -> { }).run(reader, selection);
     }
 
-    /** Writes all rows and syncs the store. If the export is damaged or a table is refused, it writes the rows before that point. */
-    public ExportSummary run(final ExportReader reader) throws IOException {
+    /**
+     * Writes the selected rows and syncs the store. If the export is damaged or a table is refused, it writes the rows before that point. A missing
+     * table is noticed at the end.
+     */
+    public ExportSummary run(final ExportReader reader, final TableSelection selection) throws IOException {
+        final SelectedRecords records = new SelectedRecords(selection, this, onRow);
         try (BulkLoader opened = store.bulkLoader(OPTIONS)) {
             loader = opened;
-            final long count;
             try {
-                count = reader.read(this);
+                records.readAll(reader);
             } catch (final IOException | RuntimeException ex) {
                 if (!isOutage(ex)) {
                     CloseHelper.quietClose(opened::finish);
@@ -84,7 +88,7 @@ public final class Importer implements ExportReader.Visitor {
             final long index = opened.finish();
             // Again, because a program may have built an index meanwhile, from a part of the rows.
             importedTables.forEach(StoredTables::onImport);
-            return new ExportSummary(tables, count, index);
+            return new ExportSummary(tables, records.rows(), index);
         }
     }
 
@@ -120,7 +124,6 @@ public final class Importer implements ExportReader.Visitor {
 
     @Override
     public void onRow(final Row row) {
-        onRow.run();
         if (table == null) {
             return;
         }

@@ -58,7 +58,7 @@ final class LostMemberTest {
     private static final Pattern HOLDS_VERSION = Pattern.compile("RowIterator\\..*|pinned\\..*");
     /** These pin a version and read it, so they wait only if the loss comes between. */
     private static final Pattern PINS_VERSION = Pattern.compile(
-        "KeyValueStore\\.(iterate|exportTo)|TypedTable\\.(iterate|forEach.*|stream.*)|TableIndex\\.(stream|distinctKeys)|Backup\\.take");
+        "KeyValueStore\\.(iterate|export.*)|TypedTable\\.(iterate|forEach.*|stream.*)|TableIndex\\.(stream|distinctKeys)|Backup\\.take");
     /** These end with {@link #GIVEN_WAIT}, fail if a busy machine breaks their connection, or are refused by the key-value machine. */
     private static final Pattern MAY_FAIL = Pattern.compile("Lease\\.tryLock|CairnClient\\.admin.*|EventStream\\.poll");
     /** These may hold a version for a moment, so they are repeated until the loss. */

@@ -52,7 +52,7 @@ final class RemoteCalls implements AutoCloseable {
             deleteRange deleteRangeAsync write writeAsync get getAsync getRow getRowAsync multiGet multiGetAsync scan scanAsync page pageAsync
             pageKeys scanKeys iterate count countAsync estimateSize table tableAsync createTable createTableAsync dropTable dropTableAsync tableNames
             tableNamesAsync transaction speculativeTransaction runTransaction pin sync exportTo importFrom call getInto deleteKey
-            containsKey""",
+            containsKey exportTablesTo importTablesFrom""",
             "name id store await begin bulkLoader withTimeout"),
         new Api(MachineClient.class, "command commandAsync query queryAsync", "await"),
         new Api(TypedTable.class, """
@@ -240,6 +240,7 @@ final class RemoteCalls implements AutoCloseable {
             case "KeyRange" -> KeyRange.all();
             case "WriteBatch" -> "fence".equals(name) ? new WriteBatch() : new WriteBatch().put(KEY, KEY);
             case "List" -> "table".equals(name) ? List.of(INDEX) : List.of(isTyped ? "k" : KEY);
+            case "Collection" -> List.of(KeyValueStore.DEFAULT_TABLE);
             case "Map" -> isTyped ? Map.of("k", "k") : Map.of(KEY, KEY);
             case "Iterable" -> List.of(isTyped ? Map.entry("k", "k") : new KeyValueTable.Row(KEY, KEY));
             case "KeyCodec", "Codec" -> KeyCodec.STRING;

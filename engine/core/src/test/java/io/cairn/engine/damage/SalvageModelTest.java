@@ -5,6 +5,7 @@ import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.damage.ChainDamage.Target;
 import io.cairn.engine.export.ExportReader;
 import io.cairn.engine.export.Exporter;
+import io.cairn.engine.export.TableSelection;
 import io.cairn.engine.readonly.ReadOnlyNode;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.salvage.KeySpan;
@@ -121,7 +122,7 @@ final class SalvageModelTest {
         try (ReadOnlyNode node = ReadOnlyNode.open(dir, configuration, new MappedStorageIo(), SystemEpochClock.INSTANCE, true);
             Version version = node.open(0)) {
             final ByteArrayOutputStream out = new ByteArrayOutputStream();
-            final long index = Exporter.write(version, out, () -> { }).index();
+            final long index = Exporter.write(version, TableSelection.ALL, out, () -> { }).index();
             final Map<String, NavigableMap<byte[], byte[]>> tables = new TreeMap<>();
             ExportReader.open("the export", new ByteArrayInputStream(out.toByteArray())).read(new ExportReader.Visitor() {
                 private NavigableMap<byte[], byte[]> rows;

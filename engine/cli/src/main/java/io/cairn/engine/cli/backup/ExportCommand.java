@@ -26,16 +26,19 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 
 /**
- * Implements {@code cairn export}, which writes all tables of one consistent state to a file or a pipe. A file gets its final name only after it is
+ * Implements {@code cairn export}, which writes the tables of one consistent state to a file or a pipe. A file gets its final name only after it is
  * complete and fsynced, so a crash leaves either a full export or a partial file that {@code cairn import} rejects.
  */
 @Command(
     name = "export",
-    description = "Writes all tables, keys, values and expiry times of one consistent state to a file, for 'cairn import'.",
+    description = "Writes the tables, keys, values and expiry times of one consistent state to a file, for 'cairn import'.",
     footer = {"", "A cluster serves on meanwhile, and so does a program that has the data directory open."})
 public final class ExportCommand extends Subcommand implements Runnable {
     @Mixin
     private StoreOptions store;
+
+    @Mixin
+    private TableOptions tableOptions;
 
     @Parameters(paramLabel = "FILE", description = "The file to create, a pipe, or - for standard output.")
     private Path file;
@@ -115,7 +118,7 @@ public final class ExportCommand extends Subcommand implements Runnable {
                 throw new CliFailure("standard output: " + console.outputError() + "; the export is incomplete");
             }
         };
-        final ExportSummary summary = Exporter.write(version, console.bytes(), checkOutput);
+        final ExportSummary summary = Exporter.write(version, tableOptions.selection(), console.bytes(), checkOutput);
         checkOutput.run();
         return summary;
     }
@@ -146,6 +149,6 @@ public final class ExportCommand extends Subcommand implements Runnable {
     }
 
     private ExportSummary write(final Version version, final OutputStream out) throws IOException {
-        return Exporter.write(version, out, new RowProgress(root.console(), "exported", 0)::onRow);
+        return Exporter.write(version, tableOptions.selection(), out, new RowProgress(root.console(), "exported", 0)::onRow);
     }
 }

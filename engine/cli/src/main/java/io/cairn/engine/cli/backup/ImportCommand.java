@@ -12,6 +12,8 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.export.ExportReader;
 import io.cairn.engine.export.Importer;
 import io.cairn.engine.export.InvalidExportException;
+import io.cairn.engine.export.SelectedRecords;
+import io.cairn.engine.export.TableSelection;
 import io.cairn.fsm.ApplyStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,21 +41,22 @@ public final class ImportCommand extends Subcommand implements Runnable {
     @Mixin
     private StoreOptions store;
 
+    @Mixin
+    private TableOptions tableOptions;
+
     @Option(names = "--merge", description = "Accept tables that have keys already. The file's values replace those of the same keys.")
     private boolean isMerging;
 
     @Parameters(paramLabel = "FILE", description = "The export: a file, a pipe, or - for standard input.")
     private Path file;
 
-    /** Collects the table names and the largest value size during the verification pass. */
+    /** Collects the names of the selected tables and their largest value size during the verification pass. */
     private static final class Validation implements ExportReader.Visitor {
         private final List<String> tables = new ArrayList<>();
-        private final RowProgress progress;
         private int valueBytesMax;
-
-        private Validation(final RowProgress progress) {
-            this.progress = progress;
-        }
+        /** The selected rows of a file, and all its rows. Both are -1 for a pipe. */
+        private long selectedRows = -1;
+        private long rows = -1;
 
         @Override
         public void onTable(final String name) {
@@ -63,7 +66,6 @@ public final class ImportCommand extends Subcommand implements Runnable {
         @Override
         public void onRow(final Row row) {
             valueBytesMax = Math.max(valueBytesMax, row.value().length);
-            progress.onRow();
         }
     }
 
@@ -75,17 +77,18 @@ public final class ImportCommand extends Subcommand implements Runnable {
                 file + ": " + (Files.exists(file) ? "is a directory" : "no such file") + "; name a file that 'cairn export' has written");
         }
         final String name = isStandardInput ? "standard input" : file.toString();
-        final Validation survey = new Validation(new RowProgress(root.console(), "verified", 0));
+        final Validation survey = new Validation();
+        final TableSelection selection = tableOptions.selection();
         try {
-            final boolean isFile = !isStandardInput && Files.isRegularFile(file);
-            long rows = 0;
-            if (isFile) {
+            if (!isStandardInput && Files.isRegularFile(file)) {
+                final SelectedRecords records = new SelectedRecords(selection, survey, new RowProgress(root.console(), "verified", 0)::onRow);
                 try (InputStream in = new FileInputStream(file.toFile())) {
-                    rows = ExportReader.open(name, in).read(survey);
+                    survey.rows = records.readAll(ExportReader.open(name, in));
                 }
+                survey.selectedRows = records.rows();
             }
             try (InputStream in = isStandardInput ? root.console().in() : new FileInputStream(file.toFile())) {
-                write(ExportReader.open(name, in), name, survey, isFile ? rows : -1);
+                write(ExportReader.open(name, in), name, survey, selection);
             }
         } catch (final InvalidExportException ex) {
             throw new CliFailure(ex.getMessage());
@@ -94,8 +97,8 @@ public final class ImportCommand extends Subcommand implements Runnable {
         }
     }
 
-    /** @param rows the number of rows in a file; -1 for a pipe. */
-    private void write(final ExportReader reader, final String name, final Validation survey, final long rows) {
+    private void write(final ExportReader reader, final String name, final Validation survey, final TableSelection selection) {
+        final long rows = survey.selectedRows;
         try (KvTarget target = store.open(command(), root.console(), KvNode.Purpose.WRITE, false);
             KeyValueStore tables = target.keyValueStore()) {
             check(survey, target, tables);
@@ -105,10 +108,10 @@ public final class ImportCommand extends Subcommand implements Runnable {
             }
             // The writer of a pipe can block a read for any time, so a signal must end the process at once.
             root.console().interruption().deferExit(rows >= 0);
-            final RowProgress progress = new RowProgress(root.console(), "imported", Math.max(0, rows));
+            final RowProgress progress = new RowProgress(root.console(), "read", Math.max(0, survey.rows));
             final Importer importer = new Importer(tables, this::onNonEmptyTable, progress::onRow);
             try {
-                root.console().printLine(ExportCommand.describe(importer.run(reader), isSalvaged, root.isJson()));
+                root.console().printLine(ExportCommand.describe(importer.run(reader, selection), isSalvaged, root.isJson()));
             } catch (final IOException | KeyValueException | IllegalArgumentException | CliFailure ex) {
                 final boolean isRepeatable = !(ex instanceof KeyValueException refusal && refusal.status() == ApplyStatus.UNIQUE_INDEX);
                 throw new CliFailure(name + ": the import stopped after " + importer.writtenRows() + (rows < 0 ? "" : " of " + rows) +

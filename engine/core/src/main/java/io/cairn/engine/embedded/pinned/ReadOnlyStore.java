@@ -12,6 +12,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.typed.OwnTables;
+import io.cairn.engine.export.TableSelection;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.VersionScan;
 import io.cairn.fsm.ApplyStatus;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -124,11 +126,22 @@ public final class ReadOnlyStore extends ReadOnlyTable implements KeyValueStore 
 
     @Override
     public ExportSummary exportTo(final OutputStream out) throws IOException {
-        return PinnedReads.export(PinnedReads.of(versions.open(0)), out);
+        return PinnedReads.export(PinnedReads.of(versions.open(0)), TableSelection.ALL, out);
+    }
+
+    @Override
+    public ExportSummary exportTablesTo(final OutputStream out, final Collection<String> tables) throws IOException {
+        final TableSelection selection = TableSelection.of(tables);
+        return PinnedReads.export(PinnedReads.of(versions.open(0)), selection, out);
     }
 
     @Override
     public ExportSummary importFrom(final InputStream in, final boolean merge) {
+        throw readOnlyError();
+    }
+
+    @Override
+    public ExportSummary importTablesFrom(final InputStream in, final Collection<String> tables, final boolean merge) {
         throw readOnlyError();
     }
 
