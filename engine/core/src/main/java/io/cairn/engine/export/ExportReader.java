@@ -54,7 +54,7 @@ public final class ExportReader {
             final boolean isCompressed = (source.read() | source.read() << Byte.SIZE) == GZIPInputStream.GZIP_MAGIC;
             source.reset();
             final ExportReader reader =
-                new ExportReader(name, isCompressed ? new BufferedInputStream(new GZIPInputStream(source, BUFFER_BYTES), BUFFER_BYTES) : source);
+                new ExportReader(name, isCompressed ? new BufferedInputStream(new GzipInput(source), BUFFER_BYTES) : source);
             reader.readHeader();
             return reader;
         } catch (final EOFException | ZipException ex) {

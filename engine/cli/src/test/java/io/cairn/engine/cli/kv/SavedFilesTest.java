@@ -169,6 +169,7 @@ final class SavedFilesTest {
         assertRefused("leave out --line-ends=cr", "a\t1\r\nb\t2\r\n", null, "--line-ends=cr");
         final byte[] whole = zipped(TEXT.getBytes(UTF_8));
         assertRefused("the compressed data is damaged or truncated", Arrays.copyOf(whole, whole.length - 12), null);
+        assertRefused("or other bytes follow it", joined(whole, "a\t1\n".getBytes(UTF_8)), null);
     }
 
     @Test
