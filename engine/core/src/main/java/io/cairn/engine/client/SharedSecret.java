@@ -1,9 +1,6 @@
 package io.cairn.engine.client;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -12,16 +9,16 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Authenticates both sides with a shared secret, using HMAC-SHA256 over a nonce from each side. The secret is never sent or printed. Thread-safe.
  *
- * <p>Editors may save the same secret in different encodings: with a byte-order mark, or as UTF-16. Each side signs with its own bytes, and accepts a
- * MAC made with the same text in any of these encodings.
+ * <p>Systems save the same text differently: with a byte-order mark, as UTF-16, or with other line ends. Each side signs with its own bytes, and
+ * accepts a MAC made with the same text in any of these forms.
  *
  * <p>To rotate a secret, use {@link #accepting}.
  */
@@ -36,12 +33,9 @@ public final class SharedSecret implements Authenticator {
     private static final byte MEMBER = 2;
     private static final byte[] PURPOSE = "cairn client connection 1".getBytes(StandardCharsets.US_ASCII);
 
-    private static final char BYTE_ORDER_MARK = '\uFEFF';
-    private static final List<Charset> ENCODINGS = List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE);
-
     private final SecretKeySpec key;
-    /** The key from which other keys are derived. It is the same for all encodings of one text. */
-    private final SecretKeySpec rootKey;
+    /** The keys from which other keys are derived: the own one, and then those of other forms of its text, if they differ. */
+    private final List<SecretKeySpec> rootKeys;
     private final List<SecretKeySpec> acceptedKeys;
     private final List<SharedSecret> acceptedSecrets;
     private final SecureRandom random = new SecureRandom();
@@ -52,23 +46,27 @@ public final class SharedSecret implements Authenticator {
      * @throws EngineException if the secret is shorter than {@link #SECRET_BYTES_MIN}.
      */
     public SharedSecret(final byte[] secret) {
+        this(secret, secret);
+    }
+
+    private SharedSecret(final byte[] secret, final byte[] file) {
         if (secret.length < SECRET_BYTES_MIN) {
             throw new EngineException("the secret has " + secret.length + " bytes: use at least " + SECRET_BYTES_MIN);
         }
         key = new SecretKeySpec(secret, ALGORITHM);
-        acceptedKeys = new ArrayList<>(List.of(key));
+        final List<byte[]> forms = new ArrayList<>(List.of(secret));
+        forms.addAll(SecretFile.secretsOfSameText(file));
+        // The file is not text if a line end in another encoding was appended to it, but its secret is.
+        forms.addAll(SecretFile.secretsOfSameText(secret));
+        rootKeys = distinctKeys(forms.stream().map(SecretFile::root));
+        forms.add(SecretFile.root(secret));
+        acceptedKeys = distinctKeys(forms.stream());
         acceptedSecrets = List.of();
-        final String text = decodeText(secret);
-        rootKey = text == null ? key : new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), ALGORITHM);
-        if (text != null) {
-            acceptedKeys.add(new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), ALGORITHM));
-            ENCODINGS.forEach(form -> acceptedKeys.add(new SecretKeySpec(trimmed((BYTE_ORDER_MARK + text).getBytes(form)), ALGORITHM)));
-        }
     }
 
     private SharedSecret(final SharedSecret own, final List<SharedSecret> acceptedSecrets) {
         key = own.key;
-        rootKey = own.rootKey;
+        rootKeys = own.rootKeys;
         acceptedKeys = own.acceptedKeys;
         this.acceptedSecrets = acceptedSecrets;
     }
@@ -84,43 +82,27 @@ public final class SharedSecret implements Authenticator {
     }
 
     /**
-     * Derives keys for a purpose other than the client handshake. A derived key reveals nothing about the secret, and does not depend on its
-     * encoding.
+     * Derives keys for a purpose other than the client handshake. A derived key reveals nothing about the secret.
      *
      * @param purpose a label that is unique to this use.
-     * @return a 32-byte key for this secret, followed by one for each accepted secret.
+     * @return a 32-byte key for this secret, followed by one for each accepted secret, and then those that another system derives from the same
+     *     texts, if they differ. Sign with the first, and accept all.
      */
     public List<byte[]> keysFor(final String purpose) {
+        final List<SharedSecret> secrets = withAccepted().toList();
         final List<byte[]> keys = new ArrayList<>();
-        keys.add(mac(rootKey, purpose.getBytes(StandardCharsets.UTF_8)));
-        acceptedSecrets.forEach(other -> keys.addAll(other.keysFor(purpose)));
+        final byte[] label = purpose.getBytes(StandardCharsets.UTF_8);
+        secrets.forEach(secret -> keys.add(mac(secret.rootKeys.get(0), label)));
+        secrets.forEach(secret -> secret.rootKeys.stream().skip(1).forEach(root -> keys.add(mac(root, label))));
         return keys;
     }
 
-    /**
-     * Decodes the secret as text, or returns null if it is not valid text. Lenient decoding would be unsafe, because replacement characters would map
-     * many binary secrets to the same guessable key.
-     */
-    private static String decodeText(final byte[] secret) {
-        try {
-            for (final Charset form : ENCODINGS) {
-                final byte[] mark = String.valueOf(BYTE_ORDER_MARK).getBytes(form);
-                if (secret.length > mark.length && Arrays.equals(mark, Arrays.copyOf(secret, mark.length))) {
-                    // Restore the high zero byte of the last UTF-16LE character, which was trimmed as white space.
-                    final int missing = form == StandardCharsets.UTF_16LE ? secret.length & 1 : 0;
-                    final byte[] rest = Arrays.copyOfRange(secret, mark.length, secret.length + missing);
-                    return form.newDecoder().decode(ByteBuffer.wrap(rest)).toString();
-                }
-            }
-            return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(secret)).toString();
-        } catch (final CharacterCodingException ex) {
-            return null;
-        }
+    private Stream<SharedSecret> withAccepted() {
+        return Stream.concat(Stream.of(this), acceptedSecrets.stream().flatMap(SharedSecret::withAccepted));
     }
 
-    private static byte[] trimmed(final byte[] bytes) {
-        // ISO 8859-1 maps bytes to characters one to one, so binary secrets survive.
-        return new String(bytes, StandardCharsets.ISO_8859_1).trim().getBytes(StandardCharsets.ISO_8859_1);
+    private static List<SecretKeySpec> distinctKeys(final Stream<byte[]> secrets) {
+        return secrets.map(secret -> new SecretKeySpec(secret, ALGORITHM)).distinct().toList();
     }
 
     /**
@@ -133,11 +115,12 @@ public final class SharedSecret implements Authenticator {
             if (Files.size(file) > SECRET_BYTES_MAX) {
                 throw new EngineException(file + ": longer than a secret of " + SECRET_BYTES_MAX + " bytes; name a file that holds the secret alone");
             }
-            final byte[] secret = trimmed(Files.readAllBytes(file));
+            final byte[] saved = Files.readAllBytes(file);
+            final byte[] secret = SecretFile.secret(saved);
             if (secret.length < SECRET_BYTES_MIN) {
                 throw new EngineException(file + ": the secret has " + secret.length + " bytes: use at least " + SECRET_BYTES_MIN);
             }
-            return new SharedSecret(secret);
+            return new SharedSecret(secret, saved);
         } catch (final NoSuchFileException ex) {
             throw new EngineException(file + ": no such file; name a file that holds the secret", ex);
         } catch (final IOException ex) {

@@ -2,6 +2,8 @@ package io.cairn.engine.client;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -9,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import javax.crypto.Mac;
@@ -16,6 +19,7 @@ import javax.crypto.spec.SecretKeySpec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -114,6 +118,50 @@ final class SharedSecretTest {
         final List<byte[]> both = other.accepting(List.of(member)).keysFor("purpose");
         assertArrayEquals(key, both.get(1));
         assertArrayEquals(other.keysFor("purpose").get(0), both.get(0));
+    }
+
+    /** Tools wrap Base64 into lines, an editor may leave an empty first line, and a phrase may end with any letter. */
+    @ParameterizedTest
+    @ValueSource(strings = {"the first line of it\nand the second\n", "\n a secret of sufficient length\n", "a secret that ends with \u044F\n",
+        "a secret that ends in upper case\u0416"})
+    void shouldAgreeWhicheverSystemSavedEachSide(final String text, @TempDir final Path dir) throws IOException {
+        final List<SharedSecret> sides = new ArrayList<>();
+        for (final String lineEnd : List.of("\n", "\r\n", "\r")) {
+            final String lines = text.replace("\n", lineEnd);
+            sides.add(SharedSecret.ofFile(Files.writeString(dir.resolve("secret"), lines)));
+            for (final Charset charset : List.of(UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+                sides.add(SharedSecret.ofFile(Files.writeString(dir.resolve("secret"), "\uFEFF" + lines, charset)));
+            }
+        }
+        final byte[] nonce = member.hello();
+        for (final SharedSecret sender : sides) {
+            final byte[] signing = sender.keysFor("purpose").get(0);
+            for (final SharedSecret receiver : sides) {
+                assertTrue(receiver.isAnswerGood(nonce, nonce, sender.answer(nonce, nonce)));
+                assertTrue(receiver.isProofGood(nonce, nonce, sender.proof(nonce, nonce)));
+                assertTrue(other.accepting(List.of(receiver)).keysFor("purpose").stream().anyMatch(key -> Arrays.equals(signing, key)));
+            }
+            assertFalse(sender.isAnswerGood(nonce, nonce, other.answer(nonce, nonce)));
+        }
+    }
+
+    /** A member of 0.7.0 with the same file accepts nothing else. */
+    @Test
+    void shouldSignWithTheLineEndsOfItsOwnFile(@TempDir final Path dir) throws IOException, GeneralSecurityException {
+        final String text = "the first line of it\r\nand the second";
+        final SharedSecret saved = SharedSecret.ofFile(Files.writeString(dir.resolve("secret"), text + "\r\n"));
+        assertArrayEquals(mac(text.getBytes(UTF_8)), saved.answer(new byte[32], new byte[32]));
+        final Mac derived = Mac.getInstance("HmacSHA256");
+        derived.init(new SecretKeySpec(text.getBytes(UTF_8), "HmacSHA256"));
+        assertArrayEquals(derived.doFinal("purpose".getBytes(UTF_8)), saved.keysFor("purpose").get(0));
+    }
+
+    /** In UTF-16, trimming would leave only the mark of these letters. */
+    @Test
+    void shouldAcceptNoFormThatHasLostItsText() {
+        final SharedSecret letters = new SharedSecret("\u0410\u0411\u0412\u0413".repeat(4).getBytes(UTF_8));
+        assertFalse(letters.isAnswerGood(new byte[32], new byte[32], mac("\uFEFF".getBytes(StandardCharsets.UTF_16LE))));
+        assertEquals(1, letters.keysFor("purpose").size());
     }
 
     /** What stands for bytes that are no text is the same for many secrets, and proves nothing. */
