@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.typed.CodecNames;
+import io.cairn.engine.client.typed.CodecRow;
 import io.cairn.fsm.ApplyStatus;
 
 import java.util.Set;
@@ -15,7 +16,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** Compares the codecs that a table is opened with to those recorded for it, and records them if there are none (docs/formats/codecs.md). */
 final class CodecRecord {
-    private static final String VERSION = "1";
     /** Each further attempt means that another client changed the record meanwhile. */
     private static final int ATTEMPTS_MAX = 8;
     /** The refusals of a store that still serves reads. An existing table must stay readable there. */
@@ -50,7 +50,7 @@ final class CodecRecord {
         final KeyValueTable existing = find(store, name);
         final KeyValueTable table = existing == null ? store.createTable(name) : existing;
         final byte[] key = name.getBytes(UTF_8);
-        final byte[] wanted = String.join(" ", VERSION, Integer.toString(table.id()), keyCodecName, valueCodecName).getBytes(UTF_8);
+        final byte[] wanted = new CodecRow(table.id(), keyCodecName, valueCodecName).toBytes();
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             final KeyValueTable records = find(store, KeyValueStore.CODECS_TABLE);
             final byte[] stored = records == null ? null : records.get(key);
@@ -101,16 +101,16 @@ final class CodecRecord {
 
     /** Returns false for the record of a dropped table of the same name. Throws if the table has other codecs. */
     private boolean isRecordOf(final KeyValueTable table, final byte[] stored) {
-        final String[] fields = new String(stored, UTF_8).split(" ");
+        final CodecRow row = CodecRow.parse(stored);
         final String remedy = "delete the key '" + name + "' in the table " + KeyValueStore.CODECS_TABLE;
-        if (fields.length != 4 || !VERSION.equals(fields[0])) {
+        if (row == null) {
             throw new IllegalStateException("table '" + name + "': its codecs are recorded in an unknown format; use a newer program, or " + remedy);
         }
-        if (!fields[1].equals(Integer.toString(table.id()))) {
+        if (row.tableId() != table.id()) {
             return false;
         }
-        if (!fields[2].equals(keyCodecName) || !fields[3].equals(valueCodecName)) {
-            throw new IllegalArgumentException("table '" + name + "' has keys of " + fields[2] + " and values of " + fields[3] + ", not " +
+        if (!row.keys().equals(keyCodecName) || !row.values().equals(valueCodecName)) {
+            throw new IllegalArgumentException("table '" + name + "' has keys of " + row.keys() + " and values of " + row.values() + ", not " +
                 keyCodecName + " and " + valueCodecName + "; use its codecs or, if these can read its rows, " + remedy);
         }
         return true;
