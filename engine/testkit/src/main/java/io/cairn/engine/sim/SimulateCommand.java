@@ -183,8 +183,6 @@ public final class SimulateCommand implements Callable<Integer> {
             document.put(event.name().toLowerCase(Locale.ROOT), coverage.count(event));
         }
         document.endObject().endObject();
-        try (PrintWriter file = new PrintWriter(Files.newBufferedWriter(json))) {
-            document.drainTo(file);
-        }
+        Files.writeString(json, document.toString());
     }
 }

@@ -7,10 +7,10 @@ import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import com.fasterxml.jackson.core.util.Separators;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.util.regex.Pattern;
+import java.io.Writer;
+import java.util.HexFormat;
 
 /** Builds a single-line JSON document. It wraps Jackson's generator with chained calls and unchecked exceptions. Not thread-safe. */
 public final class Json {
@@ -18,18 +18,55 @@ public final class Json {
     private static final Separators SPACED = Separators.createDefaultInstance().withObjectFieldValueSpacing(Separators.Spacing.AFTER)
         .withObjectEntrySpacing(Separators.Spacing.AFTER).withArrayValueSpacing(Separators.Spacing.AFTER)
         .withObjectEmptySeparator("").withArrayEmptySeparator("");
-    /** Characters that Jackson leaves unescaped but this class escapes, mainly because a lone surrogate cannot be encoded in UTF-8. */
-    private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f\\x{d800}-\\x{dfff}\\x{10000}-\\x{10ffff}]");
 
-    private final StringWriter text = new StringWriter();
+    private final Writer target;
     private JsonGenerator generator;
 
     private interface Step {
         void run() throws IOException;
     }
 
+    /** Escapes what Jackson leaves unescaped, mainly because a lone surrogate cannot be encoded in UTF-8. */
+    private static final class Escaping extends Writer {
+        private final Writer target;
+
+        Escaping(final Writer target) {
+            this.target = target;
+        }
+
+        @Override
+        public void write(final char[] chars, final int offset, final int length) throws IOException {
+            int start = offset;
+            for (int i = offset; i < offset + length; i++) {
+                if (chars[i] == 0x7F || Character.isSurrogate(chars[i])) {
+                    target.write(chars, start, i - start);
+                    target.write("\\u" + HexFormat.of().toHexDigits(chars[i]));
+                    start = i + 1;
+                }
+            }
+            target.write(chars, start, offset + length - start);
+        }
+
+        @Override
+        public void flush() throws IOException {
+            target.flush();
+        }
+
+        @Override
+        public void close() throws IOException {
+            flush();
+        }
+    }
+
+    /** Begins a short document, which {@link #toString} returns. */
     public Json() {
-        write(() -> generator = FACTORY.createGenerator(text)
+        this(new StringWriter());
+    }
+
+    /** Begins a document that may grow with the data. It goes to the target as it is written, and must end with {@link #endLine}. */
+    public Json(final Writer target) {
+        this.target = target;
+        write(() -> generator = FACTORY.createGenerator(new Escaping(target))
             .setPrettyPrinter(new DefaultPrettyPrinter(SPACED).withObjectIndenter(null).withArrayIndenter(null)));
     }
 
@@ -67,10 +104,9 @@ public final class Json {
         return write(() -> generator.writeObject(value instanceof Double number && !Double.isFinite(number) ? null : value));
     }
 
-    /** Prints and discards the text written so far, so that a long document need not be held in memory. */
-    public void drainTo(final PrintWriter out) {
-        out.append(toString());
-        text.getBuffer().setLength(0);
+    /** Ends the line of the document, and flushes the target. */
+    public void endLine() {
+        write(() -> generator.writeRaw(System.lineSeparator())).write(generator::flush);
     }
 
     private Json write(final Step step) {
@@ -85,7 +121,6 @@ public final class Json {
     @Override
     public String toString() {
         write(generator::flush);
-        return UNPRINTABLE.matcher(text.getBuffer())
-            .replaceAll(found -> found.group().chars().mapToObj(c -> String.format("\\\\u%04x", c)).reduce("", String::concat));
+        return target.toString();
     }
 }

@@ -31,7 +31,7 @@ final class WalDump {
     private final Selection selection;
     private final CairnCommand root;
     private final PrintWriter out;
-    private final Json isJson = new Json();
+    private final Json json;
     private long printedCount;
 
     WalDump(final WalInspector inspector, final Selection selection, final CairnCommand root) {
@@ -52,6 +52,7 @@ final class WalDump {
         this.selection = selection;
         this.root = root;
         out = root.console().out();
+        json = new Json(out);
     }
 
     /** The options of {@code wal dump} that select which records to print. */
@@ -83,7 +84,7 @@ final class WalDump {
 
     void run(final Path dir) {
         if (root.isJson()) {
-            isJson.object().put("directory", dir.toString()).array("segments");
+            json.object().put("directory", dir.toString()).array("segments");
         }
         for (final SegmentSummary segment : segments) {
             show(segment);
@@ -92,9 +93,7 @@ final class WalDump {
             }
         }
         if (root.isJson()) {
-            isJson.endArray().endObject();
-            isJson.drainTo(out);
-            out.println();
+            json.endArray().endObject().endLine();
         }
         out.flush();
     }
@@ -102,7 +101,7 @@ final class WalDump {
     private void show(final SegmentSummary segment) {
         final String created = Instant.ofEpochMilli(segment.createdMs()).toString();
         if (root.isJson()) {
-            isJson.object().put("file", segment.file().getFileName().toString()).put("state", segment.state().name())
+            json.object().put("file", segment.file().getFileName().toString()).put("state", segment.state().name())
                 .put("segmentId", segment.segmentId()).put("baseIndex", segment.baseIndex()).put("lastIndex", segment.lastIndex())
                 .put("entries", segment.entryCount()).put("bytes", segment.segmentBytes()).put("usedBytes", segment.usedBytes())
                 .put("generation", segment.generation()).put("createdMs", segment.createdMs()).put("problem", segment.problem()).array("records");
@@ -117,8 +116,7 @@ final class WalDump {
             records.accept(segment.file(), this::show);
         }
         if (root.isJson()) {
-            isJson.endArray().endObject();
-            isJson.drainTo(out);
+            json.endArray().endObject();
         }
     }
 
@@ -147,15 +145,14 @@ final class WalDump {
     }
 
     private void showJson(final RecordSummary record) {
-        isJson.object().put("offset", record.offset()).put("index", record.index()).put("term", record.term()).put("type", type(record))
+        json.object().put("offset", record.offset()).put("index", record.index()).put("term", record.term()).put("type", type(record))
             .put("flags", record.flags()).put("timestampMs", record.timestampMs()).put("length", record.payloadLength())
             .put("crc", HexFormat.of().toHexDigits(record.payloadCrc())).put("chain", HexFormat.of().toHexDigits(record.chain()))
             .put("floorLag", record.floorLag()).put("problem", record.problem());
         if (selection.payload) {
-            isJson.put("payload", hex(record.payload(), record.payloadLength()));
+            json.put("payload", hex(record.payload(), record.payloadLength()));
         }
-        isJson.endObject();
-        isJson.drainTo(out);
+        json.endObject();
     }
 
     private static String type(final RecordSummary record) {

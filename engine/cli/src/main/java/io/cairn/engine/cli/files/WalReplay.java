@@ -18,7 +18,6 @@ import picocli.CommandLine.ParameterException;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableMap;
@@ -31,8 +30,12 @@ final class WalReplay {
     private final StorageIo io;
     private final Options options;
     private final CairnCommand root;
-    private final List<DigestAt> digests = new ArrayList<>();
     private final NavigableMap<Long, Long> expectedDigests = new TreeMap<>();
+    /** Null for text. It begins with the digests, which are printed as they are computed. */
+    private Json json;
+    private DigestAt lastDigest;
+    /** The last digest that was compared before the first difference. */
+    private DigestAt lastEqual;
     private DigestAt firstDifference;
     private int comparedCount;
 
@@ -175,13 +178,15 @@ final class WalReplay {
         if (!isWanted) {
             return;
         }
-        final boolean isRecorded = !digests.isEmpty() && digests.get(digests.size() - 1).index() == index;
+        final boolean isRecorded = lastDigest != null && lastDigest.index() == index;
         if (isRecorded) {
             return;
         }
         final DigestAt recorded = new DigestAt(index, replay.term(), replay.digest());
-        digests.add(recorded);
-        if (!root.isJson()) {
+        lastDigest = recorded;
+        if (root.isJson()) {
+            json.object().put("index", index).put("term", recorded.term()).put("digest", recorded.hex()).endObject();
+        } else {
             root.console().out().println("index=" + index + " term=" + recorded.term() + " digest=" + recorded.hex());
         }
         final Long other = expectedDigests.get(index);
@@ -190,11 +195,13 @@ final class WalReplay {
             if (firstDifference == null && other != recorded.digest()) {
                 firstDifference = recorded;
             }
+            lastEqual = firstDifference == null ? recorded : lastEqual;
         }
     }
 
     private void showStart(final LogReplay replay) {
         if (root.isJson()) {
+            json = new Json(root.console().out()).object().array("digests");
             return;
         }
         replay.findings().forEach(finding -> root.console().out().println("passed over  " + finding));
@@ -237,16 +244,13 @@ final class WalReplay {
     }
 
     private void showJson(final LogReplay replay, final long startIndex, final double seconds) {
-        final Json json = new Json().object().put("machine", replay.machineName()).put("replayedBy", options.machine)
+        json.endArray().put("machine", replay.machineName()).put("replayedBy", options.machine)
             .put("firstIndex", replay.firstIndex()).put("floor", replay.floor()).put("closedInOrder", replay.isClosedInOrder())
             .put("member", replay.isMember()).put("snapshot", replay.start() == null ? null : replay.start().name())
             .put("startIndex", startIndex).put("index", replay.index()).put("term", replay.term())
             .put("committedIndex", Math.min(replay.committedIndex(), replay.index()))
             .put("end", replay.end()).put("entries", replay.index() - startIndex)
-            .put("commands", replay.commandCount()).put("seconds", seconds).array("digests");
-        digests.forEach(
-            recorded -> json.object().put("index", recorded.index()).put("term", recorded.term()).put("digest", recorded.hex()).endObject());
-        json.endArray().array("findings");
+            .put("commands", replay.commandCount()).put("seconds", seconds).array("findings");
         replay.findings().forEach(finding -> json.add(finding.toString()));
         json.endArray();
         if (options.compare == null) {
@@ -261,17 +265,14 @@ final class WalReplay {
             }
             json.endObject();
         }
-        root.console().printLine(json.endObject().toString());
+        json.endObject().endLine();
     }
 
     private void failOnDifference(final LogReplay replay) {
         if (firstDifference != null) {
-            final DigestAt before = digests.stream().filter(
-                recorded -> recorded.index() < firstDifference.index() && expectedDigests.containsKey(recorded.index()))
-                .reduce((first, second) -> second).orElse(null);
             throw new CliFailure("the states differ at entry " + firstDifference.index() + ": " + firstDifference.hex() + " here, " +
                 hex(expectedDigests.get(firstDifference.index())) + " in " + options.compare +
-                (before == null ? "; no digest before it was compared" : "; they were equal at entry " + before.index()));
+                (lastEqual == null ? "; no digest before it was compared" : "; they were equal at entry " + lastEqual.index()));
         }
         if (options.compare != null && comparedCount == 0) {
             throw new CliFailure(

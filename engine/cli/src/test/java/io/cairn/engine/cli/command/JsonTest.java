@@ -2,7 +2,10 @@ package io.cairn.engine.cli.command;
 
 import org.junit.jupiter.api.Test;
 
+import java.io.StringWriter;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 class JsonTest {
     @Test
@@ -17,6 +20,15 @@ class JsonTest {
         assertEquals(
             "[\"\\\"\\\\\\n\\r\\t\\u0000\\u001f\\u007f\\ud83dä\"]",
             new Json().array().add("\"\\\n\r\t\0\u001f\u007f\ud83dä").endArray().toString());
+    }
+
+    @Test
+    void shouldPassOnALongDocumentBeforeItEnds() {
+        final StringWriter out = new StringWriter();
+        final Json json = new Json(out).array().add("\uD83D\uDE00".repeat(50_000));
+        assertTrue(out.getBuffer().length() > 500_000);
+        json.endArray().endLine();
+        assertEquals("[\"" + "\\ud83d\\ude00".repeat(50_000) + "\"]" + System.lineSeparator(), out.toString());
     }
 
     @Test
