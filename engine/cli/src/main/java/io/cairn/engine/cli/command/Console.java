@@ -1,9 +1,11 @@
 package io.cairn.engine.cli.command;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Pipe;
 import java.nio.charset.StandardCharsets;
@@ -98,6 +100,17 @@ public final class Console {
     public void printLine(final String line) {
         out.println(line);
         out.flush();
+    }
+
+    /** Prints and flushes the bytes of a buffer, and empties it. */
+    public void printBytes(final ByteArrayOutputStream buffer) {
+        try {
+            buffer.writeTo(bytes());
+        } catch (final IOException ex) {
+            throw new UncheckedIOException(ex);
+        }
+        bytes.flush();
+        buffer.reset();
     }
 
     /** Returns true if a write to standard output has failed, for example on a closed pipe or a full disk. Further output is discarded. */

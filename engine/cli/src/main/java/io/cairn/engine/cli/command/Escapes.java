@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -20,17 +21,13 @@ public final class Escapes {
     private Escapes() {
     }
 
-    /**
-     * Splits a line, given without its terminator, at its tabs and unescapes each field. The result has at least one field.
-     *
-     * @throws IllegalArgumentException if an escape sequence is invalid.
-     */
+    /** Splits a line, given without its terminator, at its tabs. The result has at least one field, and its fields are still escaped. */
     public static List<byte[]> fields(final byte[] line) {
         final List<byte[]> fields = new ArrayList<>(4);
         int start = 0;
         for (int i = 0; i <= line.length; i++) {
             if (i == line.length || line[i] == '\t') {
-                fields.add(unescape(line, start, i - start));
+                fields.add(Arrays.copyOfRange(line, start, i));
                 start = i + 1;
             }
         }
@@ -67,7 +64,7 @@ public final class Escapes {
             }
             i += 2;
         }
-        return count == length ? field : java.util.Arrays.copyOf(field, count);
+        return count == length ? field : Arrays.copyOf(field, count);
     }
 
     private static byte hex(final byte[] source, final int start, final int end) {
@@ -91,6 +88,15 @@ public final class Escapes {
 
     /** Escapes one field and appends it to the target. */
     public static void write(final byte[] source, final int offset, final int length, final ByteArrayOutputStream target) {
+        write(source, offset, length, false, target);
+    }
+
+    /** Like {@link #write}, for a part of a tuple. It also escapes commas, which separate the parts, and a first quote, which would begin a cell. */
+    public static void writePart(final byte[] source, final ByteArrayOutputStream target) {
+        write(source, 0, source.length, true, target);
+    }
+
+    private static void write(final byte[] source, final int offset, final int length, final boolean isPart, final ByteArrayOutputStream target) {
         final boolean isText = isUtf8(source, offset, length);
         // Escape a leading UTF-8 byte-order mark, which would be stripped if it were read from the start of a file.
         final int markEnd = length >= 3 && source[offset] == (byte)0xEF && source[offset + 1] == (byte)0xBB && source[offset + 2] == (byte)0xBF ?
@@ -105,7 +111,7 @@ public final class Escapes {
                 escape('n', target);
             } else if (value == '\\') {
                 escape('\\', target);
-            } else if (isControl || isBinary) {
+            } else if (isControl || isBinary || isPart && (value == ',' || value == '"' && i == offset)) {
                 escape('x', target);
                 target.write(HEX[value >> 4 & 0xF]);
                 target.write(HEX[value & 0xF]);
@@ -134,7 +140,7 @@ public final class Escapes {
         for (int i = 0; i < 3 && end < offset + length && (source[end] & 0xC0) == 0x80; i++) {
             end--;
         }
-        return toEscapedString(java.util.Arrays.copyOfRange(source, offset, end)) + (length > SHOWN_BYTES_MAX ? "..." : "");
+        return toEscapedString(Arrays.copyOfRange(source, offset, end)) + (length > SHOWN_BYTES_MAX ? "..." : "");
     }
 
     public static boolean isUtf8(final byte[] source) {

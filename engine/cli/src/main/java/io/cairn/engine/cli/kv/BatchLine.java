@@ -1,9 +1,10 @@
 package io.cairn.engine.cli.kv;
 
+import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Escapes;
 import io.cairn.engine.cli.store.KvTarget;
-import io.cairn.engine.client.KeyValueException;
-import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.cli.text.TableText;
+import io.cairn.engine.cli.text.TextForm.Use;
 import io.cairn.engine.client.KeyValueTable.Page;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
@@ -54,6 +55,7 @@ final class BatchLine {
     private static final KeyValueReplies REPLIES = new KeyValueReplies();
 
     private final Verb verb;
+    private final TableText text;
     private final ExpandableArrayBuffer request = new ExpandableArrayBuffer(128);
     private final ByteArrayOutputStream output = new ByteArrayOutputStream(64);
     private int requestLength;
@@ -69,18 +71,19 @@ final class BatchLine {
     private long sequenceNumber;
     private long sentNs;
 
-    private BatchLine(final Verb verb) {
+    private BatchLine(final Verb verb, final TableText text) {
         this.verb = verb;
+        this.text = text;
     }
 
     /** Parses a line, given without its line terminator. An invalid line is returned already answered with an error. */
-    static BatchLine parse(final byte[] line, final int valueBytesMax) {
+    static BatchLine parse(final byte[] line, final TableText text, final int valueBytesMax) {
         int verbEnd = 0;
         while (verbEnd < line.length && line[verbEnd] != '\t') {
             verbEnd++;
         }
         final String word = new String(line, 0, verbEnd, StandardCharsets.UTF_8);
-        final BatchLine parsed = new BatchLine(VERBS.getOrDefault(word, Verb.NONE));
+        final BatchLine parsed = new BatchLine(VERBS.getOrDefault(word, Verb.NONE), text);
         if (parsed.verb == Verb.NONE) {
             final String shown = Escapes.abbreviate(line, 0, verbEnd);
             parsed.error("BAD_REQUEST", "unknown command '" + shown + "': the first tab-separated field must be put, get, del, cas, incr or scan");
@@ -88,7 +91,7 @@ final class BatchLine {
         }
         try {
             parsed.encode(Escapes.fields(line), valueBytesMax);
-        } catch (final IllegalArgumentException ex) {
+        } catch (final IllegalArgumentException | CliFailure ex) {
             parsed.error("BAD_REQUEST", ex.getMessage());
         }
         return parsed;
@@ -101,14 +104,18 @@ final class BatchLine {
                 "wrong number of fields: " + arguments + " after " + new String(fields.get(0), StandardCharsets.UTF_8) + ", separated by tabs");
         }
         if (verb == Verb.SCAN) {
-            prefix = fields.get(1);
+            prefix = fields.get(1).length == 0 ? fields.get(1) : text.keys().parseField(fields.get(1), Use.PREFIX);
             encodeScan(arguments < 2 ? Long.MAX_VALUE : parseNumber(fields.get(2)));
             return;
         }
-        final UnsafeBuffer key = new UnsafeBuffer(fields.get(1));
+        final UnsafeBuffer key = new UnsafeBuffer(text.keys().parseField(fields.get(1), Use.WHOLE));
+        if (verb == Verb.INCR) {
+            text.values().requireDecimal();
+        }
         int problem = KvTarget.checkKeyLength(key.capacity());
         if (problem == ApplyStatus.OK && (verb == Verb.PUT || verb == Verb.CAS)) {
             for (int i = 2; i < fields.size(); i++) {
+                fields.set(i, text.values().parseField(fields.get(i), Use.WHOLE));
                 problem = fields.get(i).length > valueBytesMax ? ApplyStatus.VALUE_TOO_LONG : problem;
             }
         }
@@ -131,7 +138,8 @@ final class BatchLine {
         return new Bytes().wrap(buffer, 0, buffer.capacity());
     }
 
-    private static long parseNumber(final byte[] field) {
+    private static long parseNumber(final byte[] escaped) {
+        final byte[] field = Escapes.unescape(escaped, 0, escaped.length);
         try {
             return Long.parseLong(new String(field, StandardCharsets.UTF_8));
         } catch (final NumberFormatException ex) {
@@ -148,9 +156,18 @@ final class BatchLine {
             return;
         }
         rowsMax = (int)Math.min(limit, Integer.MAX_VALUE);
+        requestLength = ENCODER.encodeScan(request, 0, TABLE, range());
+    }
+
+    /** Returns the range of a scan. */
+    ScanRange range() {
         final ScanRange range = new ScanRange().rowsMax(rowsMax);
         range.prefix().wrap(new UnsafeBuffer(prefix), 0, prefix.length);
-        requestLength = ENCODER.encodeScan(request, 0, TABLE, range);
+        return range;
+    }
+
+    int rowsMax() {
+        return rowsMax;
     }
 
     /**
@@ -210,9 +227,7 @@ final class BatchLine {
         if (status == ApplyStatus.NOT_FOUND) {
             output("NIL");
         } else {
-            final byte[] value = REPLIES.value(new Bytes()).toArray();
-            output("VAL\t");
-            Escapes.write(value, 0, value.length, output);
+            output("VAL\t" + text.values().field(REPLIES.value(new Bytes()).toArray(), Use.WHOLE));
         }
     }
 
@@ -221,7 +236,8 @@ final class BatchLine {
         if (isLongScan) {
             state = State.QUEUED;
         } else {
-            outputRows(page.rows());
+            beginRows(page.rows().size());
+            page.rows().forEach(this::addRow);
         }
     }
 
@@ -229,33 +245,22 @@ final class BatchLine {
         return isLongScan;
     }
 
-    /** Answers a long scan through a store, which reads all its rows from one state. It blocks. */
-    void scan(final KvTarget node) {
-        try (KeyValueStore store = node.keyValueStore()) {
-            outputRows(store.scan(prefix, rowsMax));
-        } catch (final KeyValueException ex) {
-            error(ReplyStatus.name(ex.status()), ex.getMessage());
-        }
+    void beginRows(final long count) {
+        output("ROWS\t" + count);
     }
 
-    private void outputRows(final List<Row> rows) {
-        output("ROWS\t" + rows.size());
-        for (final Row row : rows) {
-            output.write('\t');
-            Escapes.write(row.key(), 0, row.key().length, output);
-            output.write('\t');
-            Escapes.write(row.value(), 0, row.value().length, output);
-        }
+    void addRow(final Row row) {
+        output("\t" + text.keys().field(row.key(), Use.WHOLE) + "\t" + text.values().field(row.value(), Use.WHOLE));
     }
 
-    private void output(final String text) {
-        output.writeBytes(text.getBytes(StandardCharsets.UTF_8));
+    private void output(final String part) {
+        output.writeBytes(part.getBytes(StandardCharsets.UTF_8));
         state = State.ANSWERED;
     }
 
-    void error(final String code, final String text) {
+    void error(final String code, final String reason) {
         output.reset();
-        output("ERR\t" + code + "\t" + text.replaceAll("[\\t\\n\\r]+", " "));
+        output("ERR\t" + code + "\t" + reason.replaceAll("[\\t\\n\\r]+", " "));
     }
 
     void onUnknownOutcome() {

@@ -9,6 +9,7 @@ import io.cairn.engine.cli.store.KvNode;
 import io.cairn.engine.cli.store.KvSource;
 import io.cairn.engine.cli.store.KvTarget;
 import io.cairn.engine.cli.store.StoreOptions;
+import io.cairn.engine.cli.text.TableText;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
@@ -27,6 +28,8 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /** Implements the {@code cairn kv} commands, which read and write the keys of a cluster or a local data directory. */
 @Command(
@@ -36,10 +39,13 @@ import java.util.List;
     footer = {
         "",
         "Write commands create the directory. get, scan, count and tables only read it, also while a program has it open.",
-        "Keys and values are bytes; arguments are used exactly as typed. If one begins with a dash, put -- before the arguments."
+        "Keys and values are bytes, exactly as typed. In a table with codecs they are written in their type, such as 42,",
+        "2026-12-01T00:00:00Z, or ada,42 for a pair. If one begins with a dash, put -- before the arguments."
     })
 public final class KvGroup extends Subcommand {
     static final String VALUE_FILE = "--value-file";
+    /** For the commands that neither read nor print a key. */
+    private static final Selected NO_ROWS = new Selected(KeyValueCommands.DEFAULT_TABLE, TableText.BYTES);
 
     @Mixin
     private StoreOptions store;
@@ -49,7 +55,7 @@ public final class KvGroup extends Subcommand {
     private String table;
 
     @Option(names = "--escaped", scope = ScopeType.INHERIT,
-        description = "Keys and values, given and printed, in the notation of batch: \\t, \\n, \\\\ and \\xNN.")
+        description = "Give and print the stored bytes of keys and values, whatever their codecs, with \\t, \\n, \\\\ and \\xNN.")
     private boolean isEscaped;
 
     private KvTarget open(final KvNode.Purpose purpose) {
@@ -60,18 +66,27 @@ public final class KvGroup extends Subcommand {
         return store.open(command(), root.console(), purpose, isNamed);
     }
 
+    /** The table that a command works on. */
+    private record Selected(int id, TableText text) {
+    }
+
     /**
-     * Returns the id of the table named by {@code --table}, or of the default table.
+     * Finds the table named by {@code --table}, or the default table.
      *
      * @param creates true to create the table if it is missing.
      */
-    private int tableId(final KvSource node, final boolean creates) {
-        if (table == null) {
-            return KeyValueCommands.DEFAULT_TABLE;
+    private Selected select(final KvSource node, final boolean creates) {
+        if (table == null && isEscaped) {
+            return new Selected(KeyValueCommands.DEFAULT_TABLE, TableText.ESCAPED);
         }
         try (KeyValueStore tables = node.keyValueStore()) {
-            return table(tables, creates).id();
+            final KeyValueTable found = table(tables, creates);
+            return new Selected(found.id(), text(tables, found));
         }
+    }
+
+    private TableText text(final KeyValueStore tables, final KeyValueTable found) {
+        return isEscaped ? TableText.ESCAPED : TableText.read(tables, found.name(), found.id());
     }
 
     private KeyValueTable table(final KeyValueStore tables, final boolean creates) {
@@ -89,11 +104,11 @@ public final class KvGroup extends Subcommand {
     }
 
     private KvCommands commands(final KvSource node, final boolean createsTable) {
-        return new KvCommands(node, tableId(node, createsTable), root.console(), format());
+        return commands(node, select(node, createsTable));
     }
 
-    private KvCommands.Format format() {
-        return new KvCommands.Format(root.isJson(), isEscaped);
+    private KvCommands commands(final KvSource node, final Selected selected) {
+        return new KvCommands(node, selected.id(), selected.text(), root.console(), root.isJson());
     }
 
     @Command(name = "put", description = "Sets a key.")
@@ -109,9 +124,13 @@ public final class KvGroup extends Subcommand {
         if (value != null && valueFile != null) {
             throw usageError("give a VALUE or " + VALUE_FILE + ", not both");
         }
-        final byte[] bytes = value == null ? readValue(valueFile) : format().bytes(value);
+        final byte[] content = value == null ? readValue(valueFile) : null;
+        if (isEscaped) {
+            // A wrong escape is refused before a store or a table is created.
+            Stream.of(key, value).filter(Objects::nonNull).forEach(argument -> KvCommands.parse(TableText.ESCAPED.keys(), argument));
+        }
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            commands(node, true).put(key, bytes, ttl.ms());
+            commands(node, true).put(key, values -> value == null ? values.parseFile(content) : KvCommands.parse(values, value), ttl.ms());
         }
     }
 
@@ -127,9 +146,14 @@ public final class KvGroup extends Subcommand {
     }
 
     @Command(name = "get", description = "Prints the value of a key and a newline; exit code 1 if the key does not exist.")
-    void get(@Parameters(paramLabel = "KEY") final String key) {
+    void get(
+        @Parameters(paramLabel = "KEY") final String key,
+        @Option(names = "--raw", description = "Print the stored bytes of the value, unescaped and without a newline.") final boolean isRaw) {
+        if (isRaw && root.isJson()) {
+            throw usageError("--raw prints nothing but the value: it takes no --json");
+        }
         try (KvSource node = store.openSource(command(), root.console())) {
-            commands(node, false).get(key, table == null ? KeyValueStore.DEFAULT_TABLE : table);
+            commands(node, false).get(key, isRaw);
         }
     }
 
@@ -142,17 +166,18 @@ public final class KvGroup extends Subcommand {
         if (key != null && keys.isGiven()) {
             throw usageError("give a KEY or a range, not both");
         }
-        final KeyRange range = key == null ? keys.rangeToDelete(command(), format()) : null;
+        keys.checkForDelete(command());
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+            final Selected selected = select(node, false);
             if (key == null) {
-                commands(node, false).deleteRange(range);
+                commands(node, selected).deleteRange(keys.range(command(), selected.text().keys()));
             } else {
-                commands(node, false).delete(key);
+                commands(node, selected).delete(key);
             }
         }
     }
 
-    @Command(name = "scan", description = "Prints keys and values in byte order, one pair per line, separated by a tab. Rows with a line break, or " +
+    @Command(name = "scan", description = "Prints keys and values in key order, one pair per line, separated by a tab. Rows with a line break, or " +
         "a tab in the key, need --escaped or --json.")
     void scan(
         @Mixin final RangeOptions keys,
@@ -160,9 +185,11 @@ public final class KvGroup extends Subcommand {
         @Option(names = "--limit", paramLabel = "N", description = "At most N rows.") final Long limit,
         @Option(names = "--reverse", description = "From the last key to the first.") final boolean reverse) {
         final long rowsMax = rowsMax(limit);
-        final KeyRange range = keys.range(command(), format());
         try (KvSource node = store.openSource(command(), root.console())) {
-            commands(node, false).scan(reverse ? range.reversed() : range, rowsMax, isKeysOnly);
+            final Selected selected = select(node, false);
+            final KeyRange range = keys.range(command(), selected.text().keys());
+            new KvScan(selected.text(), root.console(), root.isJson(), isKeysOnly)
+                .run(node, selected.id(), reverse ? range.reversed() : range, rowsMax);
         }
     }
 
@@ -171,9 +198,9 @@ public final class KvGroup extends Subcommand {
         @Mixin final RangeOptions keys,
         @Option(names = "--limit", paramLabel = "N", description = "Print at most N.") final Long limit) {
         final long countMax = rowsMax(limit);
-        final KeyRange range = keys.range(command(), format());
         try (KvSource node = store.openSource(command(), root.console()); KeyValueStore tables = node.keyValueStore()) {
-            final long count = Math.min(countMax, table(tables, false).count(range));
+            final KeyValueTable found = table(tables, false);
+            final long count = Math.min(countMax, found.count(keys.range(command(), text(tables, found).keys())));
             root.console().printLine(root.isJson() ? new Json().object().put("count", count).endObject().toString() : Long.toString(count));
         }
     }
@@ -245,7 +272,8 @@ public final class KvGroup extends Subcommand {
             throw usageError("batch answers line by line: it takes no --json");
         }
         try (KvTarget node = open(KvNode.Purpose.WRITE, session != null)) {
-            try (KvBatch batch = new KvBatch(node, root.console(), input, window, session, serial == null ? 0 : serial)) {
+            final TableText text = select(node, false).text();
+            try (KvBatch batch = new KvBatch(node, text, root.console(), input, window, session, serial == null ? 0 : serial)) {
                 batch.run();
             }
         }
@@ -279,7 +307,10 @@ public final class KvGroup extends Subcommand {
         final SortedLineWriter.Destination sorted = sort.destination(command(), table);
         final KvLoad.InputFormat format = new KvLoad.InputFormat(input, isEscaped, cells, skip);
         try (InputFile lines = InputFile.open(file, "a file of lines", root.console()); KvTarget node = open(KvNode.Purpose.WRITE)) {
-            new KvLoad(lines, root.console(), root.isJson(), format).run(node, tableId(node, true), ttl.ms(), sorted);
+            final Selected selected = select(node, true);
+            // The reader of the lines has already unescaped them.
+            final TableText text = isEscaped ? TableText.BYTES : selected.text();
+            new KvLoad(lines, root.console(), root.isJson(), format, text).run(node, selected.id(), ttl.ms(), sorted);
         }
     }
 
@@ -287,7 +318,7 @@ public final class KvGroup extends Subcommand {
     void digest(@Option(names = "--all", description = "Include sessions and the cluster configuration.") final boolean all) {
         rejectTableOption("digest covers all tables");
         try (KvTarget node = open(KvNode.Purpose.READ)) {
-            commands(node, false).digest(all);
+            commands(node, NO_ROWS).digest(all);
         }
     }
 
@@ -295,7 +326,7 @@ public final class KvGroup extends Subcommand {
     void leases(@Parameters(paramLabel = "ID", arity = "0..1", converter = KvLeases.Id.class) final Long leaseId) {
         rejectTableOption("leases covers all tables");
         try (KvSource node = store.openSource(command(), root.console())) {
-            KvLeases.print(node, leaseId, root.console(), root.isJson());
+            KvLeases.print(node, leaseId, isEscaped, root.console(), root.isJson());
         }
     }
 
@@ -303,7 +334,7 @@ public final class KvGroup extends Subcommand {
     void revoke(@Parameters(paramLabel = "ID", description = "As 'kv leases' prints it.", converter = KvLeases.Id.class) final long leaseId) {
         rejectTableOption("revoke covers all tables");
         try (KvTarget node = open(KvNode.Purpose.WRITE)) {
-            commands(node, false).revoke(leaseId);
+            commands(node, NO_ROWS).revoke(leaseId);
         }
     }
 

@@ -3,9 +3,12 @@ package io.cairn.engine.cli.kv;
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Console;
 import io.cairn.engine.cli.store.KvTarget;
+import io.cairn.engine.cli.text.TableText;
+import io.cairn.engine.cli.text.TextForm;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -31,6 +34,8 @@ final class KvLoad {
     private final Console console;
     private final boolean isJson;
     private final InputFormat format;
+    private final Conversion keys;
+    private final Conversion values;
     /** The next two are set by {@link #run}. */
     private LineWriter writer;
     private LoadReport report;
@@ -38,11 +43,13 @@ final class KvLoad {
     private long doneLine;
     private List<String> warnings = List.of();
 
-    KvLoad(final InputFile file, final Console console, final boolean isJson, final InputFormat format) {
+    KvLoad(final InputFile file, final Console console, final boolean isJson, final InputFormat format, final TableText text) {
         this.file = file;
         this.console = console;
         this.isJson = isJson;
         this.format = format;
+        keys = new Conversion(text.keys());
+        values = new Conversion(text.values());
     }
 
     /**
@@ -84,12 +91,14 @@ final class KvLoad {
         final Bytes value = new Bytes();
         while (!console.interruption().isRequested() && rows.next(key, value)) {
             if (!key.isEmpty() || !value.isEmpty()) {
-                final int keyStatus = KvTarget.checkKeyLength(key.length());
-                if (keyStatus != ApplyStatus.OK || value.length() > valueBytesMax) {
+                final Bytes storedKey = keys.stored(key);
+                final Bytes storedValue = values.stored(value);
+                final int keyStatus = KvTarget.checkKeyLength(storedKey.length());
+                if (keyStatus != ApplyStatus.OK || storedValue.length() > valueBytesMax) {
                     throw new IOException(ReplyStatus.explain(keyStatus != ApplyStatus.OK ? keyStatus : ApplyStatus.VALUE_TOO_LONG));
                 }
                 report.onRow(key, value);
-                if (!writer.put(lines.lineNumber(), key, value)) {
+                if (!writer.put(lines.lineNumber(), storedKey, storedValue)) {
                     return;
                 }
             }
@@ -113,6 +122,30 @@ final class KvLoad {
         }
         if (console.interruption().isRequested()) {
             throw new CliFailure(file.name() + ": interrupted; the first " + doneLine + " lines are loaded, load it again for the rest");
+        }
+    }
+
+    /** Converts the keys, or the values, of the lines to their stored bytes. */
+    private static final class Conversion {
+        private final TextForm form;
+        private final UnsafeBuffer buffer = new UnsafeBuffer(new byte[0]);
+        private final Bytes stored = new Bytes();
+
+        Conversion(final TextForm form) {
+            this.form = form;
+        }
+
+        /** The result is valid until the next call. */
+        Bytes stored(final Bytes text) throws IOException {
+            if (form == TableText.BYTES.keys()) {
+                return text;
+            }
+            try {
+                buffer.wrap(form.parse(text.toArray(), TextForm.Use.WHOLE));
+            } catch (final CliFailure ex) {
+                throw new IOException(ex.getMessage(), ex);
+            }
+            return stored.wrap(buffer, 0, buffer.capacity());
         }
     }
 

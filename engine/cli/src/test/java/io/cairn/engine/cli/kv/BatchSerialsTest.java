@@ -4,6 +4,7 @@ import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.cli.CliRun;
+import io.cairn.engine.cli.text.TableText;
 import io.cairn.engine.embedded.EmbeddedClient;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,7 +47,7 @@ final class BatchSerialsTest {
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small"));
             EmbeddedClient client = engine.newSessionClient("s")) {
             for (final String text : lines) {
-                final BatchLine line = BatchLine.parse(text.strip().getBytes(UTF_8), 100);
+                final BatchLine line = BatchLine.parse(text.strip().getBytes(UTF_8), TableText.BYTES, 100);
                 if (line.state() == BatchLine.State.ANSWERED) {
                     line.makeSequenceOnly();
                 }

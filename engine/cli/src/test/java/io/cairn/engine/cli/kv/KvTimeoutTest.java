@@ -3,6 +3,7 @@ package io.cairn.engine.cli.kv;
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Console;
 import io.cairn.engine.cli.store.KvTarget;
+import io.cairn.engine.cli.text.TableText;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
@@ -49,7 +50,7 @@ final class KvTimeoutTest {
             default -> null;
         });
         final Console console = new Console(InputStream.nullInputStream(), OutputStream.nullOutputStream(), OutputStream.nullOutputStream(), false);
-        final KvCommands commands = new KvCommands(target, 0, console, new KvCommands.Format(false, false));
+        final KvCommands commands = new KvCommands(target, 0, TableText.BYTES, console, false);
 
         final String message = assertThrows(CliFailure.class, () -> commands.delete("key")).getMessage();
         assertTrue(message.contains("nothing was done"), message);

@@ -2,6 +2,7 @@ package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.cli.command.Escapes;
 import io.cairn.engine.cli.options.MemberList;
+import io.cairn.engine.cli.text.TableText;
 import io.cairn.engine.fuzz.FuzzTarget;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -61,7 +62,7 @@ public final class LinesFuzz implements FuzzTarget {
     }
 
     private static void batch(final byte[] line) {
-        final BatchLine parsed = BatchLine.parse(line, VALUE_BYTES_MAX);
+        final BatchLine parsed = BatchLine.parse(line, TableText.BYTES, VALUE_BYTES_MAX);
         if (parsed.state() == BatchLine.State.ANSWERED) {
             assertTrue(parsed.isFailure());
             assertTrue(Escapes.isUtf8(parsed.output().toByteArray()));
@@ -107,7 +108,7 @@ public final class LinesFuzz implements FuzzTarget {
         assertArrayEquals(bytes, Escapes.unescape(text, 0, text.length));
         final List<byte[]> fields = Escapes.fields(text);
         assertEquals(1, fields.size());
-        assertArrayEquals(bytes, fields.get(0));
+        assertArrayEquals(text, fields.get(0));
     }
 
     private static void members(final String text) {

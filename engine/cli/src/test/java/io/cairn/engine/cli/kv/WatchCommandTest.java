@@ -3,6 +3,8 @@ package io.cairn.engine.cli.kv;
 import io.cairn.engine.CairnClient;
 import io.cairn.engine.cli.CliRun;
 import io.cairn.engine.cli.command.Arguments;
+import io.cairn.engine.client.Codec;
+import io.cairn.engine.client.KeyCodec;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.StreamPosition;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -68,6 +71,30 @@ final class WatchCommandTest {
             {"change": "put", "table": "default", "key": "a\\tb", "value": "grün"}
             {"change": "increment", "table": "default", "key": "n", "delta": 3}
             """, watch("--from=1", "--limit=2", "--json").replaceAll(", \"history\".*}", "}"));
+    }
+
+    @Test
+    void shouldPrintEachTableWithTheCodecsThatItHadThen() {
+        try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
+            final String after = "--after=" + client.position();
+            store.table("orders", KeyCodec.LONG, Codec.STRING).put(900L, "a\tb");
+            store.dropTable("orders");
+            final var orders = store.table("orders", KeyCodec.pair(KeyCodec.INT, KeyCodec.STRING), KeyCodec.BOOLEAN);
+            orders.put(new KeyCodec.Pair<>(70, "x"), false);
+            orders.put(new KeyCodec.Pair<>(7, "x"), true);
+            orders.deleteRange(KeyCodec.INT.startingWith(7));
+            orders.raw().put("4".getBytes(UTF_8), new byte[] {1});
+
+            assertEquals(List.of("put\torders\t900\ta\\tb", "put\torders\t70,x\tfalse", "put\torders\t7,x\ttrue", "delete-range\torders\t7\t8",
+                "put\torders\t\\x34\ttrue"), watch(after, "--limit=11").lines().filter(line -> line.contains("\torders\t"))
+                .filter(line -> !line.contains("cairn.codecs")).toList());
+            assertTrue(watch(after, "--limit=5", "--table=orders", "--prefix=7").endsWith("create-table\torders\nput\torders\t7,x\ttrue\n"));
+            assertTrue(watch(after, "--limit=5", "--table=orders", "--json").contains("\"key\": \"70,x\", \"value\": \"false\""));
+            assertTrue(watch(after, "--limit=6", "--table=orders", "--escaped", "--prefix=\\x34").endsWith("put\torders\t4\t\\x01\n"));
+            assertTrue(CliRun.refusal(2, "watch", "--cluster", members.endpoint(0), "--prefix=7").contains("add --table"));
+            assertEquals("put\tdefault\ta\\tb\tgrün\n", watch("--from=1", "--limit=1", "--prefix=a"));
+            assertEquals("70,x\tfalse\n", CliRun.success("kv", "scan", "--cluster", members.endpoint(0), "--table=orders", "--from=8").out);
+        }
     }
 
     @Test
