@@ -124,8 +124,6 @@ final class KvArgumentsTest {
         "delete --from --to=b          | --from",
         "delete --to --json            | --to",
         "delete --prefix               | --prefix",
-        "delete --from b --to a        | --from=b is after --to=a",
-        "scan --from b --to a          | --from=b is after --to=a",
         "delete                        | give a KEY, or a range",
         "delete k --prefix p           | not both",
         "put k v --value-file -        | not both",

@@ -35,7 +35,9 @@ final class KvTablesTest {
         assertEquals("1\n", CliRun.success(kv("count --table rows --prefix b --from b2")).out);
         assertEquals("{\"count\":2}", CliRun.success(kv("count --table rows --to c --limit 2 --json")).out.replaceAll("\\s", ""));
         assertEquals("cairn: no such table: row; 'cairn kv tables' lists them", CliRun.refusal(1, kv("count --table row")));
-        assertTrue(CliRun.refusal(2, kv("count --from b --to a")).contains("give the lower key as --from"));
+        for (final String command : List.of("count", "scan", "delete")) {
+            assertTrue(CliRun.refusal(2, kv(command + " --from b --to a")).contains("--from=b is after --to=a"));
+        }
     }
 
     @Test
