@@ -12,6 +12,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.List;
 
 /** Implements {@code cairn kv load}. It passes the rows of a {@link RowReader} to a {@link LineWriter}. Not thread-safe. */
@@ -24,9 +25,9 @@ final class KvLoad {
      * @param skip the number of leading lines to skip.
      */
     record InputFormat(LineInput input, boolean isEscaped, Separator cells, long skip) {
-        RowReader rows(final ByteLines lines) throws IOException {
-            return cells == null || cells == Separator.NONE ? new TabRows(lines, isEscaped, cells == null && !isEscaped && input.isText()) :
-                new CellRows(lines, cells);
+        RowReader rows(final InputStream source) throws IOException {
+            return cells != null && cells != Separator.NONE ? new CellRows(input.decode(source), cells, skip) :
+                new TabRows(input.lines(source), isEscaped, cells == null && !isEscaped && input.isText(), skip);
         }
     }
 
@@ -82,11 +83,7 @@ final class KvLoad {
      * @throws IOException if the row after {@link #doneLine} cannot be loaded.
      */
     private void putAll(final int valueBytesMax) throws IOException {
-        final ByteLines lines = format.input().lines(new Source());
-        while (doneLine < format.skip() && lines.skip()) {
-            doneLine++;
-        }
-        final RowReader rows = format.rows(lines);
+        final RowReader rows = format.rows(new Source());
         final Bytes key = new Bytes();
         final Bytes value = new Bytes();
         while (!console.interruption().isRequested() && rows.next(key, value)) {
@@ -98,11 +95,11 @@ final class KvLoad {
                     throw new IOException(ReplyStatus.explain(keyStatus != ApplyStatus.OK ? keyStatus : ApplyStatus.VALUE_TOO_LONG));
                 }
                 report.onRow(key, value);
-                if (!writer.put(lines.lineNumber(), storedKey, storedValue)) {
+                if (!writer.put(rows.lineNumber(), storedKey, storedValue)) {
                     return;
                 }
             }
-            doneLine = lines.lineNumber();
+            doneLine = rows.lineNumber();
         }
         warnings = rows.warnings();
     }

@@ -15,6 +15,7 @@ final class TabRows implements RowReader {
     private final ByteLines lines;
     private final boolean isEscaped;
     private final boolean mayBeCells;
+    private final long skipLines;
     private final UnsafeBuffer keyBuffer = new UnsafeBuffer(new byte[0]);
     private final UnsafeBuffer valueBuffer = new UnsafeBuffer(new byte[0]);
     private boolean hasRows;
@@ -22,14 +23,20 @@ final class TabRows implements RowReader {
     private long firstThirdColumnLine;
 
     /** @param mayBeCells true unless an option says that quotes and further tabs are data. */
-    TabRows(final ByteLines lines, final boolean isEscaped, final boolean mayBeCells) {
+    TabRows(final ByteLines lines, final boolean isEscaped, final boolean mayBeCells, final long skipLines) {
         this.lines = lines;
         this.isEscaped = isEscaped;
         this.mayBeCells = mayBeCells;
+        this.skipLines = skipLines;
     }
 
     @Override
     public boolean next(final Bytes key, final Bytes value) throws IOException {
+        if (lines.lineNumber() < skipLines) {
+            key.clear();
+            value.clear();
+            return lines.skip();
+        }
         if (!lines.next()) {
             return false;
         }
@@ -56,6 +63,11 @@ final class TabRows implements RowReader {
         wrap(key, keyBuffer, start, tab);
         wrap(value, valueBuffer, tab + 1, end);
         return true;
+    }
+
+    @Override
+    public long lineNumber() {
+        return lines.lineNumber();
     }
 
     private static boolean isBlank(final byte[] line, final int start, final int end) {

@@ -53,7 +53,7 @@ final class SavedFilesTest {
     private static RowReader reader(final InputStream source, final Separator cells, final String... options) throws IOException {
         final LineInput input = new LineInput();
         new CommandLine(input).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(options);
-        return new KvLoad.InputFormat(input, false, cells, 0).rows(input.lines(source));
+        return new KvLoad.InputFormat(input, false, cells, 0).rows(source);
     }
 
     private static List<String> rows(final InputStream source, final Separator cells, final String... options) throws IOException {
@@ -115,17 +115,52 @@ final class SavedFilesTest {
 
     @Test
     void shouldReadCellsAsSpreadsheetsSaveThem() throws IOException {
-        assertEquals(List.of("a=1", "b;=say \"hi\"\n\nbye", "c=", "d=5\" disk"),
-            rows("a;1;;\r\n\uFEFF\"b;\";\"say \"\"hi\"\"\n\r\nbye\"\r\n;;\r\nc;\r\nd;5\" disk", Separator.SEMICOLON));
+        assertEquals(List.of("a=1", "b;=say \"hi\"\n\r\nbye", "c=", "d=5\" disk"),
+            rows("a;1;;\r\n\"b;\";\"say \"\"hi\"\"\n\r\nbye\"\r\n;;\r\nc;\r\nd;5\" disk", Separator.SEMICOLON));
         assertEquals(List.of("a=1", "sep=="), rows("sep=,\r\na,1\r\nsep=,\r\n", Separator.COMMA));
         final String longValue = "v\u00F6".repeat(100_000);
         assertEquals(List.of("a=" + longValue, "b=2"), rows("a," + longValue + "\nb,2\n", Separator.COMMA));
     }
 
     @Test
+    void shouldKeepEveryLineBreakOfAQuotedCellWithAnyOption() throws IOException {
+        final String cell = "1\r\n2\r3\n\uFEFF4\r";
+        for (final String end : List.of("\n", "\r\n", "\r")) {
+            final String file = "\"a\",\"" + cell + '"' + end + "b,2" + end;
+            final List<String> expected = List.of("a=" + cell, "b=2");
+            for (final String option : List.of("--line-ends=crlf", "--line-ends=lf", "--line-ends=cr", "--charset=bytes")) {
+                assertEquals(expected, rows(trickle(file.getBytes(UTF_8)), Separator.COMMA, option));
+            }
+            assertEquals(expected, rows(zipped(('\uFEFF' + file).getBytes(UTF_16LE)), Separator.COMMA));
+        }
+    }
+
+    @Test
+    void shouldStoreNoRowForTheLineThatNamesTheSeparator() throws IOException {
+        for (final String line : List.of("sep=;", "\uFEFFsep=;", "SEP=;", "\"sep=;\"", "sep=;;;", "\"sep=;\";")) {
+            assertEquals(List.of("a=1"), rows(line + "\r\n;;\r\na;1\r\n", Separator.SEMICOLON));
+        }
+        assertEquals(List.of("a=1"), rows("\uFEFFsep=;\r\na;1\r\n", Separator.SEMICOLON, "--charset=bytes"));
+        assertRefused("use --cells=semicolon", "sep=;,\na;1,5\n", Separator.COMMA);
+    }
+
+    @Test
+    @Tag("full")
+    void shouldSkipAndCountTheLinesOfWholeRecords() {
+        final byte[] file = "\"the\r\nkey\",\"the\r\nvalue\"\r\na,\"1\r\n2\"\rb,2\r\nc,\0\r\n".getBytes(UTF_8);
+        for (int skip = 1; skip <= 3; skip++) {
+            final CliRun run = kv(file, "load", "-", "--cells=comma", "--skip=" + skip);
+            assertTrue(run.out.endsWith("acked 6\n") && run.err.startsWith("cairn: -: line 7: "), run.out + run.err);
+        }
+        final byte[] named = "sep=,\r\nkey,value\r\nb,3".getBytes(UTF_8);
+        assertTrue(kv(named, "load", "-", "--cells=comma", "--skip=1").err.contains("use --skip=2 if a header follows it"));
+        assertTrue(kv(named, "load", "-", "--cells=comma", "--skip=2").out.endsWith("acked 3\n"));
+        assertEquals("a\t1\\x0d\\n2\nb\t3\n", kv(new byte[0], "scan", "--escaped").out);
+    }
+
+    @Test
     void shouldKeepWhatAnOptionCallsData() throws IOException {
         assertEquals(List.of("a=1\r", "b=2\r3"), rows("a\t1\r\nb\t2\r3\n", null, "--line-ends=lf"));
-        assertEquals(List.of("a=1\r", "b=2\r3"), rows("a,1\r\nb,2\r3\n", Separator.COMMA, "--line-ends=lf"));
         assertEquals(List.of("\uFEFFa=\0\r"), rows("\uFEFFa\t\0\r\n", null, "--charset=bytes"));
         assertEquals(List.of("\"a\"=\"\"\"\""), rows("\"a\"\t\"\"\"\"\n", Separator.NONE));
         assertEquals(List.of(" =", "a=\"\\\"json\\\"\""), rows(" \t\na\t\"\\\"json\\\"\"\n", null));
@@ -165,7 +200,9 @@ final class SavedFilesTest {
         assertRefused("is not text in windows-1252", "a\t\u0081\n", null, "--charset=windows-1252");
         assertRefused("is not text in UTF-16LE", "\u00FF\u00FEa\0\t\0b", null);
         assertRefused("use --line-ends=cr", "a\t1\rb\t2\r", null);
-        assertRefused("use --line-ends=cr", "a,1\rb,2\r", Separator.COMMA);
+        assertRefused("is not text in UTF-8", "\"a\",\"1\"\n".getBytes(UTF_16LE), Separator.COMMA);
+        assertRefused("'J\\xf6rg' is not valid UTF-8", "a,J\u00F6rg\n", Separator.COMMA);
+        assertRefused("joined from several", "a,1\n\uFEFF\"b\",2\n".getBytes(UTF_8), Separator.COMMA);
         assertRefused("leave out --line-ends=cr", "a\t1\r\nb\t2\r\n", null, "--line-ends=cr");
         final byte[] whole = zipped(TEXT.getBytes(UTF_8));
         assertRefused("the compressed data is damaged or truncated", Arrays.copyOf(whole, whole.length - 12), null);

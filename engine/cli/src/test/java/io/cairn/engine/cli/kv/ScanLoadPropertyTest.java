@@ -148,6 +148,6 @@ final class ScanLoadPropertyTest {
     }
 
     private String cell(final String field) {
-        return field.matches("[^\t,;\"\n]*") && random.nextBoolean() ? field : '"' + field.replace("\"", "\"\"") + '"';
+        return field.matches("[^\t,;\"\r\n]*") && random.nextBoolean() ? field : '"' + field.replace("\"", "\"\"") + '"';
     }
 }
