@@ -268,7 +268,7 @@ class ProcessErrorsTest {
     void shouldSayWhenADirectoryCannotBeWrittenTo() throws IOException, InterruptedException {
         assertEquals(0, shell("cairn kv put a b --data-dir data --profile small").code());
         final Run run = mounted("size=32m", "cp -r data mounted/data && mount -o remount,ro mounted && { cairn kv get a --data-dir mounted/data; " +
-            "cairn kv digest --data-dir mounted/data; echo $?; cairn kv put a b --data-dir mounted/new; echo $?; " +
+            "cairn kv delete a --data-dir mounted/data; echo $?; cairn kv put a b --data-dir mounted/new; echo $?; " +
             "cairn wal verify mounted/data; echo $?; }");
         assertEquals(2, run.err().lines().count(), run.err());
         final String reading = "data: cannot be written to, which this command needs; change its permissions, or work on a copy of it";

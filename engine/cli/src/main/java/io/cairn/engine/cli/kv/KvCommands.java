@@ -166,7 +166,7 @@ final class KvCommands implements ReplyHandler {
     }
 
     void digest(final boolean all) {
-        final StorageEngine.Digest digest = node.digest(all);
+        final StorageEngine.Digest digest = source.digest(all);
         final String value = String.format("%016x", digest.value());
         console.printLine(isJson ? new Json().object().put("index", digest.index()).put("digest", value).endObject().toString() :
             "index=" + digest.index() + " digest=" + value);

@@ -38,7 +38,8 @@ import java.util.stream.Stream;
     synopsisSubcommandLabel = "COMMAND",
     footer = {
         "",
-        "Write commands create the directory. get, scan, count and tables only read it, also while a program has it open.",
+        "put, incr, load and batch create the directory. get, scan, count, tables, leases and digest only read it, also while",
+        "a program has it open.",
         "Keys and values are bytes, exactly as typed. In a table with codecs they are written in their type, such as 42,",
         "2026-12-01T00:00:00Z, or ada,42 for a pair. If one begins with a dash, put -- before the arguments."
     })
@@ -57,6 +58,14 @@ public final class KvGroup extends Subcommand {
     @Option(names = "--escaped", scope = ScopeType.INHERIT,
         description = "Give and print the stored bytes of keys and values, whatever their codecs, with \\t, \\n, \\\\ and \\xNN.")
     private boolean isEscaped;
+
+    /** An empty key, as from an unset shell variable, is refused before a store or a table is created for it. */
+    private KvTarget openToAdd(final String key) {
+        if (key.isEmpty()) {
+            throw new KeyValueException(ApplyStatus.KEY_EMPTY);
+        }
+        return open(KvNode.Purpose.WRITE);
+    }
 
     private KvTarget open(final KvNode.Purpose purpose) {
         return open(purpose, false);
@@ -129,7 +138,7 @@ public final class KvGroup extends Subcommand {
             // A wrong escape is refused before a store or a table is created.
             Stream.of(key, value).filter(Objects::nonNull).forEach(argument -> KvCommands.parse(TableText.ESCAPED.keys(), argument));
         }
-        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+        try (KvTarget node = openToAdd(key)) {
             commands(node, true).put(key, values -> value == null ? values.parseFile(content) : KvCommands.parse(values, value), ttl.ms());
         }
     }
@@ -167,7 +176,7 @@ public final class KvGroup extends Subcommand {
             throw usageError("give a KEY or a range, not both");
         }
         keys.checkForDelete(command());
-        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+        try (KvTarget node = open(KvNode.Purpose.CHANGE)) {
             final Selected selected = select(node, false);
             if (key == null) {
                 commands(node, selected).deleteRange(keys.range(command(), selected.text().keys()));
@@ -217,7 +226,7 @@ public final class KvGroup extends Subcommand {
         @Parameters(paramLabel = "KEY") final String key,
         @Parameters(paramLabel = "N", arity = "0..1", defaultValue = "1", description = "What to add (default: ${DEFAULT-VALUE}).")
         final long delta) {
-        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+        try (KvTarget node = openToAdd(key)) {
             commands(node, true).increment(key, delta);
         }
     }
@@ -228,7 +237,7 @@ public final class KvGroup extends Subcommand {
         @Parameters(paramLabel = "OLD") final String expected,
         @Parameters(paramLabel = "NEW") final String value,
         @Mixin final TtlOption ttl) {
-        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+        try (KvTarget node = open(KvNode.Purpose.CHANGE)) {
             commands(node, false).compareAndSet(key, expected, value, ttl.ms());
         }
     }
@@ -317,7 +326,7 @@ public final class KvGroup extends Subcommand {
     @Command(name = "digest", description = "Prints the digest of the content, independent of how it is stored, and its log index.")
     void digest(@Option(names = "--all", description = "Include sessions and the cluster configuration.") final boolean all) {
         rejectTableOption("digest covers all tables");
-        try (KvTarget node = open(KvNode.Purpose.READ)) {
+        try (KvSource node = store.openSource(command(), root.console())) {
             commands(node, NO_ROWS).digest(all);
         }
     }
@@ -333,7 +342,7 @@ public final class KvGroup extends Subcommand {
     @Command(name = "revoke", description = "Ends a lease, which deletes its keys and releases its locks; exit code 1 if it is not alive.")
     void revoke(@Parameters(paramLabel = "ID", description = "As 'kv leases' prints it.", converter = KvLeases.Id.class) final long leaseId) {
         rejectTableOption("revoke covers all tables");
-        try (KvTarget node = open(KvNode.Purpose.WRITE)) {
+        try (KvTarget node = open(KvNode.Purpose.CHANGE)) {
             commands(node, NO_ROWS).revoke(leaseId);
         }
     }

@@ -37,9 +37,14 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
     private static final List<String> CAIRN_FILE_NAMES = List.of(
         NodeStorage.WAL_DIRECTORY, NodeStorage.SNAPSHOT_DIRECTORY, ConfigKeys.COUNTERS_FILE.defaultValue());
 
-    /** Whether the command only reads. Only a writing command may create the data directory. */
+    /** What a command does to the store. */
     public enum Purpose {
-        READ, WRITE
+        /** It changes nothing. */
+        READ,
+        /** It changes or removes what exists, so a missing store is a mistake. */
+        CHANGE,
+        /** It can add a row, and therefore creates a missing store. */
+        WRITE
     }
 
     public KvNode {
@@ -57,7 +62,7 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
 
     /** Opens an existing directory of any state machine, to snapshot or compact it. */
     public static KvNode open(final Path dir, final ConfigurationOptions configuration, final MachineOptions machine, final Console console) {
-        return open(dir, configuration, () -> machine.context(dir, configuration), 0, Purpose.READ, console);
+        return open(dir, configuration, () -> machine.context(dir, configuration), 0, Purpose.CHANGE, console);
     }
 
     private static KvNode open(
@@ -87,7 +92,7 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
     static void checkDirectory(final Path dir, final EffectiveConfiguration configuration, final Purpose purpose) {
         final Path wal = configuration.directory(ConfigKeys.WAL_DIR, dir.resolve(NodeStorage.WAL_DIRECTORY));
         if (!Files.exists(dir)) {
-            if (purpose == Purpose.READ) {
+            if (purpose != Purpose.WRITE) {
                 throw new CliFailure(dir + ": no such directory; name an existing data directory (kv put and kv load make one)");
             }
             checkParent(dir);
@@ -113,7 +118,7 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
         }
         final String[] log = wal.toFile().list();
         final boolean hasLog = log != null && log.length > 0;
-        if (!isUsed && purpose == Purpose.READ && !hasLog) {
+        if (!isUsed && purpose != Purpose.WRITE && !hasLog) {
             throw new CliFailure(dir + ": no log in this directory; name an existing data directory (kv put and kv load make one)");
         }
     }

@@ -1,5 +1,6 @@
 package io.cairn.engine.cli.store;
 
+import io.cairn.engine.StorageEngine;
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Console;
 import io.cairn.engine.cli.command.Interruption;
@@ -12,6 +13,7 @@ import io.cairn.engine.node.backup.restore.ReadPoint;
 import io.cairn.engine.readonly.ReadOnlyNode;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.versions.Version;
+import io.cairn.fsm.StateDigest;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.wal.WalException;
 import io.cairn.wal.io.MappedStorageIo;
@@ -68,6 +70,13 @@ record KvReadOnly(ReadOnlyNode node, Interruption interruption) implements KvSou
     @Override
     public Version version() {
         return node.open(0);
+    }
+
+    @Override
+    public StorageEngine.Digest digest(final boolean all) {
+        try (Version version = version()) {
+            return new StorageEngine.Digest(version.index(), StateDigest.of(version.view(), all));
+        }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.cairn.engine.cli.store;
 
+import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.StreamPosition;
@@ -22,6 +23,9 @@ public interface KvSource extends AutoCloseable {
 
     /** Returns a consistent view that includes every write acknowledged before this call. The caller must close it. */
     Version version();
+
+    /** Returns the digest of a state that includes every write acknowledged before this call. */
+    StorageEngine.Digest digest(boolean all);
 
     /** The state that a scan has read. Its position is null if it is unknown. */
     record Scanned(long index, StreamPosition position) {

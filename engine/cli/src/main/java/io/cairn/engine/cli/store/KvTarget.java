@@ -1,6 +1,5 @@
 package io.cairn.engine.cli.store;
 
-import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.fsm.ApplyStatus;
@@ -28,9 +27,6 @@ public interface KvTarget extends KvSource {
 
     /** Returns a client that opens or resumes the session with this name. */
     EmbeddedClient newSessionClient(String name);
-
-    /** Returns the digest of a state that includes every write acknowledged before this call. */
-    StorageEngine.Digest digest(boolean all);
 
     /** Returns an upper bound on the size of values that the store accepts. */
     int valueBytesMax();

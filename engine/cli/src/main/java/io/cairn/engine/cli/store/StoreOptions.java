@@ -98,11 +98,11 @@ public final class StoreOptions {
     public KvTarget open(final CommandLine command, final Console console, final KvNode.Purpose purpose, final boolean isNamed) {
         if (until != null || asOf != null) {
             throw new ParameterException(
-                command, pointOption() + " is for export, kv get, kv scan, kv count and kv tables with a backup as the --data-dir");
+                command, pointOption() + " is for export and the kv commands that only read, with a backup as the --data-dir");
         }
         if (salvage) {
             throw new ParameterException(
-                command, "--salvage is for export, kv get, kv scan, kv count and kv tables with the --data-dir of a stopped node");
+                command, "--salvage is for export and the kv commands that only read, with the --data-dir of a stopped node");
         }
         if (cluster != null) {
             return openCluster(command, console, purpose, isNamed);
@@ -138,10 +138,10 @@ public final class StoreOptions {
                 throw new ParameterException(command, "--cluster-id=" + clusterId + " is not a number of up to 16 hexadecimal digits");
             }
         }
-        if (purpose == KvNode.Purpose.WRITE && readFrom != null && readFrom != ReadFrom.LEADER) {
+        if (purpose != KvNode.Purpose.READ && readFrom != null && readFrom != ReadFrom.LEADER) {
             throw new ParameterException(command, "--read-from=" + readFrom + " is for get and scan: only the leader takes this command");
         }
         final CairnClientContext context = connection.context(cluster).clusterId(id).readFrom(readFrom == null ? ReadFrom.LEADER : readFrom);
-        return KvCluster.open(context, timeoutNs, largeValues, purpose == KvNode.Purpose.WRITE, isNamed, console);
+        return KvCluster.open(context, timeoutNs, largeValues, purpose != KvNode.Purpose.READ, isNamed, console);
     }
 }
