@@ -187,7 +187,7 @@ public final class KvGroup extends Subcommand {
     }
 
     @Command(name = "scan", description = "Prints keys and values in key order, one pair per line, separated by a tab. Rows with a line break, or " +
-        "a tab in the key, need --escaped or --json.")
+        "a tab in the key, need --escaped or --json. With --escaped, a row that expires has that time as a third column.")
     void scan(
         @Mixin final RangeOptions keys,
         @Option(names = "--keys-only", description = "Print the keys without their values.") final boolean isKeysOnly,
@@ -197,7 +197,7 @@ public final class KvGroup extends Subcommand {
         try (KvSource node = store.openSource(command(), root.console())) {
             final Selected selected = select(node, false);
             final KeyRange range = keys.range(command(), selected.text().keys());
-            new KvScan(selected.text(), root.console(), root.isJson(), isKeysOnly)
+            new KvScan(selected.text(), root.console(), root.isJson(), isEscaped, isKeysOnly)
                 .run(node, selected.id(), reverse ? range.reversed() : range, rowsMax);
         }
     }
@@ -296,7 +296,8 @@ public final class KvGroup extends Subcommand {
             "Prints 'acked N' as it goes: the first N lines are durable at the configured level. A load that was interrupted can be repeated.",
             "At the end it shows its first and last row on standard error, since a header or a wrong separator looks like data.",
             "The file is text in UTF-8, or in what its byte-order mark or --charset says, and may be compressed with gzip.",
-            "For binary values use --escaped, or --charset=bytes, which reads the file unchanged."
+            "For binary values use --escaped, or --charset=bytes, which reads the file unchanged.",
+            "With --escaped, a row keeps the expiry time that scan has printed, unless --ttl replaces it."
         })
     void load(
         @Parameters(paramLabel = "FILE", description = "The file; - for standard input.") final String file,

@@ -8,6 +8,8 @@ import io.cairn.engine.cli.text.TextForm;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Bytes;
+import io.cairn.fsm.KeyValueCommands;
+import io.cairn.fsm.lease.LeaseRules;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.io.FilterInputStream;
@@ -37,11 +39,13 @@ final class KvLoad {
     private final InputFormat format;
     private final Conversion keys;
     private final Conversion values;
+    private final long startMs = System.currentTimeMillis();
     /** The next two are set by {@link #run}. */
     private LineWriter writer;
     private LoadReport report;
     /** The last line that was put or skipped. */
     private long doneLine;
+    private long expiredRows;
     private List<String> warnings = List.of();
 
     KvLoad(final InputFile file, final Console console, final boolean isJson, final InputFormat format, final TableText text) {
@@ -66,7 +70,7 @@ final class KvLoad {
             writer = opened;
             String problem = null;
             try {
-                putAll(node.valueBytesMax());
+                putAll(node.valueBytesMax(), ttlMs == KeyValueCommands.NO_EXPIRY);
             } catch (final IOException ex) {
                 // The lines that were sent must still be awaited and reported.
                 problem = LineInput.describe(ex);
@@ -74,15 +78,19 @@ final class KvLoad {
             finish(problem);
         }
         warnings.forEach(warning -> console.warn(file.name() + ": " + warning));
+        if (expiredRows > 0) {
+            console.warn(file.name() + ": " + expiredRows + " of the rows had expired, so their keys are absent; --ttl gives all rows a new time");
+        }
         report.printSummary(doneLine, format.isEscaped());
     }
 
     /**
      * Puts rows until the input ends, a signal arrives or the store refuses one.
      *
+     * @param keepsExpiry false if the time to live of the load replaces the expiry of a line.
      * @throws IOException if the row after {@link #doneLine} cannot be loaded.
      */
-    private void putAll(final int valueBytesMax) throws IOException {
+    private void putAll(final int valueBytesMax, final boolean keepsExpiry) throws IOException {
         final RowReader rows = format.rows(new Source());
         final Bytes key = new Bytes();
         final Bytes value = new Bytes();
@@ -94,14 +102,25 @@ final class KvLoad {
                 if (keyStatus != ApplyStatus.OK || storedValue.length() > valueBytesMax) {
                     throw new IOException(ReplyStatus.explain(keyStatus != ApplyStatus.OK ? keyStatus : ApplyStatus.VALUE_TOO_LONG));
                 }
+                final long expiryMs = keepsExpiry ? checkExpiry(rows.expiryMs()) : ExpiryColumn.NEVER;
                 report.onRow(key, value);
-                if (!writer.put(rows.lineNumber(), storedKey, storedValue)) {
+                if (!writer.put(rows.lineNumber(), storedKey, storedValue, expiryMs)) {
                     return;
                 }
             }
             doneLine = rows.lineNumber();
         }
         warnings = rows.warnings();
+    }
+
+    private long checkExpiry(final long expiryMs) throws IOException {
+        if (LeaseRules.isId(expiryMs)) {
+            throw new IOException("its key belongs to a lease, which cannot be copied; remove such lines, or give all rows a --ttl");
+        }
+        if (expiryMs <= startMs) {
+            expiredRows++;
+        }
+        return expiryMs;
     }
 
     /**

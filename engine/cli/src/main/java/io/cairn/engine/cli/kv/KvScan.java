@@ -20,26 +20,28 @@ final class KvScan {
 
     private final TableText text;
     private final Console console;
+    private final boolean isEscaped;
     private final boolean isKeysOnly;
     /** Null for lines. */
     private final Json json;
     private final ByteArrayOutputStream lines = new ByteArrayOutputStream(FLUSH_BYTES * 2);
     private long rowCount;
 
-    KvScan(final TableText text, final Console console, final boolean isJson, final boolean isKeysOnly) {
+    KvScan(final TableText text, final Console console, final boolean isJson, final boolean isEscaped, final boolean isKeysOnly) {
         this.text = text;
         this.console = console;
+        this.isEscaped = isEscaped;
         this.isKeysOnly = isKeysOnly;
         json = isJson ? new Json(console.out()).object().array("rows") : null;
     }
 
     void run(final KvSource source, final int tableId, final KeyRange range, final long limit) {
-        final KvSource.Scanned state = source.scan(tableId, range, (key, value) -> {
+        final KvSource.Scanned state = source.scan(tableId, range, (key, value, expiryMs) -> {
             if (console.interruption().isRequested()) {
                 throw new CliFailure("interrupted");
             }
             if (json == null) {
-                printLine(key, value);
+                printLine(key, value, expiryMs);
             } else {
                 printObject(key, value);
             }
@@ -64,12 +66,15 @@ final class KvScan {
         json.endObject();
     }
 
-    private void printLine(final byte[] key, final byte[] value) {
+    private void printLine(final byte[] key, final byte[] value, final long expiryMs) {
         requirePlainLine(key, value);
         text.keys().print(key, lines);
         if (!isKeysOnly) {
             lines.write('\t');
             text.values().print(value, lines);
+            if (isEscaped) {
+                ExpiryColumn.write(expiryMs, lines);
+            }
         }
         lines.write('\n');
         if (lines.size() >= FLUSH_BYTES) {

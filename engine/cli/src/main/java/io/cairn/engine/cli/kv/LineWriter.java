@@ -12,8 +12,12 @@ interface LineWriter extends AutoCloseable {
     record Refusal(long line, long ackedLine, String reason) {
     }
 
-    /** Takes the row of a line, and returns false if no more may follow, because the store has refused this one or an earlier one. */
-    boolean put(long line, Bytes key, Bytes value);
+    /**
+     * Takes the row of a line, and returns false if no more may follow, because the store has refused this one or an earlier one.
+     *
+     * @param expiryMs when the row expires; with {@link ExpiryColumn#NEVER} it gets the load's time to live, if there is one.
+     */
+    boolean put(long line, Bytes key, Bytes value, long expiryMs);
 
     /** Runs before the reader blocks for input, which may never come. */
     void beforeBlocking();

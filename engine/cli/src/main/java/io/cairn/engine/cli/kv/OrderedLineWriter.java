@@ -5,6 +5,7 @@ import io.cairn.engine.cli.store.KvTarget;
 import io.cairn.engine.client.AsyncKeyValue;
 import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.WriteBatch;
 import io.cairn.fsm.Bytes;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.IdleStrategy;
@@ -25,6 +26,8 @@ final class OrderedLineWriter implements LineWriter, ReplyHandler {
     private final long ttlMs;
     private final LoadReport report;
     private final IdleStrategy backoff = KvTarget.newIdleStrategy();
+    /** Only a batch can set an expiry time. */
+    private final WriteBatch batch = new WriteBatch();
     private long[] lineNumbers = new long[1 << 13];
     private long[] correlationIds = new long[1 << 13];
     private long sentCount;
@@ -44,9 +47,10 @@ final class OrderedLineWriter implements LineWriter, ReplyHandler {
     }
 
     @Override
-    public boolean put(final long line, final Bytes key, final Bytes value) {
+    public boolean put(final long line, final Bytes key, final Bytes value, final long expiryMs) {
         while (rejectedStatus == 0) {
-            final long correlationId = client.put(tableId, key, value, ttlMs);
+            final long correlationId = expiryMs == ExpiryColumn.NEVER ? client.put(tableId, key, value, ttlMs) :
+                client.write(batch.clear().putUntil(tableId, key.toArray(), value.toArray(), expiryMs));
             if (correlationId >= 0) {
                 onSent(line, correlationId);
                 if (sentCount % POLL_INTERVAL == 0) {

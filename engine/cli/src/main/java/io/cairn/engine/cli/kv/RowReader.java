@@ -18,6 +18,11 @@ interface RowReader {
     /** Returns the number of the last line of the row that was just read, starting at 1. */
     long lineNumber();
 
+    /** Returns the expiry that the line gives the row that was just read. */
+    default long expiryMs() {
+        return ExpiryColumn.NEVER;
+    }
+
     /** Returns a warning for each kind of row that was valid, but may have been meant otherwise. */
     default List<String> warnings() {
         return List.of();

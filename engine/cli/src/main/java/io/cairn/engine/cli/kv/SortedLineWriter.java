@@ -45,9 +45,13 @@ final class SortedLineWriter implements LineWriter {
     }
 
     @Override
-    public boolean put(final long line, final Bytes key, final Bytes value) {
+    public boolean put(final long line, final Bytes key, final Bytes value, final long expiryMs) {
         try {
-            loader.put(table, key.toArray(), value.toArray(), timeToLive);
+            if (expiryMs == ExpiryColumn.NEVER) {
+                loader.put(table, key.toArray(), value.toArray(), timeToLive);
+            } else {
+                loader.putUntil(table, key.toArray(), value.toArray(), expiryMs);
+            }
         } catch (final KeyValueException ex) {
             // The failure of an earlier batch comes from another thread, and so has a cause.
             if (ex.getCause() != null) {

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads rows as {@code kv scan} prints them: the first tab of a line ends the key, and the rest is the value. */
+/** Reads rows as {@code kv scan} prints them: the first tab of a line ends the key, and the rest is the value and any {@link ExpiryColumn}. */
 final class TabRows implements RowReader {
     private static final String QUOTES_REMEDY = "use --cells=tab if a spreadsheet added the quotes, or --cells=none if they are data";
 
@@ -19,6 +19,7 @@ final class TabRows implements RowReader {
     private final UnsafeBuffer keyBuffer = new UnsafeBuffer(new byte[0]);
     private final UnsafeBuffer valueBuffer = new UnsafeBuffer(new byte[0]);
     private boolean hasRows;
+    private long expiryMs;
     private long firstQuotedLine;
     private long firstThirdColumnLine;
 
@@ -61,8 +62,15 @@ final class TabRows implements RowReader {
             checkForCells(line, start, tab, end);
         }
         wrap(key, keyBuffer, start, tab);
-        wrap(value, valueBuffer, tab + 1, end);
+        final int valueEnd = isEscaped ? ExpiryColumn.valueEnd(line, tab + 1, end) : end;
+        wrap(value, valueBuffer, tab + 1, valueEnd);
+        expiryMs = valueEnd == end ? ExpiryColumn.NEVER : ExpiryColumn.parse(line, valueEnd + 1, end);
         return true;
+    }
+
+    @Override
+    public long expiryMs() {
+        return expiryMs;
     }
 
     @Override

@@ -14,8 +14,8 @@ public interface KvSource extends AutoCloseable {
     /** Receives the rows of a scan. */
     @FunctionalInterface
     interface Rows {
-        /** Handles one row. Returns false to stop the scan. */
-        boolean onRow(byte[] key, byte[] value);
+        /** Handles one row, whose expiry is {@link Long#MAX_VALUE} if it has none. Returns false to stop the scan. */
+        boolean onRow(byte[] key, byte[] value, long expiryMs);
     }
 
     /** Returns a blocking store, which the caller must close. */
@@ -38,7 +38,7 @@ public interface KvSource extends AutoCloseable {
             range.prefix().wrap(new UnsafeBuffer(keys.prefix()), 0, keys.prefix().length);
             range.from().wrap(new UnsafeBuffer(keys.from()), 0, keys.from().length);
             range.to().wrap(new UnsafeBuffer(keys.to()), 0, keys.to().length);
-            VersionScan.rows(version, tableId, range, row -> rows.onRow(row.key(), row.value()));
+            VersionScan.rows(version, tableId, range, row -> rows.onRow(row.key(), row.value(), row.expiryMs()));
             return new Scanned(version.index(), version.position());
         }
     }
