@@ -10,6 +10,7 @@ import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.typed.CodecRow;
 import io.cairn.engine.client.typed.OwnTables;
 import io.cairn.engine.node.events.ApiEvents;
 import io.cairn.engine.table.StoredTables;
@@ -127,7 +128,7 @@ public final class Importer implements ExportReader.Visitor {
         if (table == null) {
             return;
         }
-        final CodecRow names = isInCodecs && tables == 1 ? CodecRow.parse(row) : null;
+        final CodecRow names = isInCodecs && tables == 1 ? CodecRow.parse(row.value()) : null;
         if (names != null) {
             codecs.put(new String(row.key(), StandardCharsets.UTF_8), names);
             return;
