@@ -1,5 +1,6 @@
 package io.cairn.bench;
 
+import io.cairn.wal.Modules;
 import org.junit.jupiter.api.Test;
 
 import java.io.File;
@@ -266,7 +267,7 @@ final class ApiTest {
     }
 
     private static String source(final String type) throws IOException {
-        return Files.readString(Stream.of("wal", "fsm", "snapshot", "engine/core", "engine/testkit", "engine/kafka-streams")
+        return Files.readString(Modules.of(Path.of("..")).stream()
             .map(module -> Path.of("..", module, "src/main/java", type.replace('.', '/') + ".java")).filter(Files::exists).findFirst().orElseThrow());
     }
 

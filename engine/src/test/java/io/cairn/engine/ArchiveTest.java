@@ -2,6 +2,7 @@ package io.cairn.engine;
 
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.status.EngineHistogram;
+import io.cairn.wal.Modules;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -151,9 +152,8 @@ final class ArchiveTest {
     @Test
     void shouldNameEveryArtifactInTheBillOfMaterials() throws IOException {
         final Set<String> built = new TreeSet<>();
-        final Matcher modules = Pattern.compile("<module>([^<]+)</module>").matcher(Files.readString(Path.of("../pom.xml")));
-        while (modules.find()) {
-            final String pom = Files.readString(Path.of("..", modules.group(1), "pom.xml"));
+        for (final String module : Modules.of(Path.of(".."))) {
+            final String pom = Files.readString(Path.of("..", module, "pom.xml"));
             final Matcher artifact = ARTIFACT.matcher(pom.substring(Math.max(0, pom.indexOf("</parent>"))));
             assertTrue(artifact.find());
             built.add(artifact.group(1));

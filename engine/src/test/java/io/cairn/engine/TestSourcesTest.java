@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.wal.Modules;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -7,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -19,8 +19,7 @@ final class TestSourcesTest {
 
     private static List<Path> testFiles(final String suffix) throws IOException {
         final List<Path> found = new ArrayList<>();
-        final String pom = Files.readString(ROOT.resolve("pom.xml"));
-        for (final String module : Pattern.compile("<module>([^<]+)<").matcher(pom).results().map(match -> match.group(1)).toList()) {
+        for (final String module : Modules.of(ROOT)) {
             final Path tests = ROOT.resolve(module).resolve("src/test");
             try (Stream<Path> files = Files.exists(tests) ? Files.walk(tests) : Stream.empty()) {
                 files.filter(file -> file.toString().endsWith(suffix)).forEach(found::add);

@@ -34,7 +34,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 public final class ReleaseBuild {
     private static final Path ROOT = Stream.iterate(Path.of("").toAbsolutePath(), Objects::nonNull, Path::getParent)
         .filter(dir -> Files.isDirectory(dir.resolve(".mvn"))).findFirst().orElseThrow();
-    private static final List<String> MODULES = List.of("wal", "fsm", "snapshot", "engine/core", "engine/cli");
+    /** The modules that the program is made of. Up to 0.7.0, those in {@code engine} were only {@code core} and {@code cli}. */
+    private static final Pattern PROGRAM_MODULE = Pattern.compile("wal|fsm|snapshot|engine/(?!bom|kafka-streams|testkit)[a-z-]+");
     private static final Pattern DEPENDENCY = Pattern.compile("<dependency>.*?</dependency>", Pattern.DOTALL);
     /** Cairn's own modules, and the libraries that an application or a test chooses. */
     private static final Pattern NOT_BROUGHT = Pattern.compile("<groupId>io\\.cairn<|<optional>true<|<scope>(test|provided)<");
@@ -90,8 +91,13 @@ public final class ReleaseBuild {
         run(work, List.of("tar", "-xf", archive.toString()), List.of());
     }
 
+    private static List<String> modules(final String commit, final Path work) throws IOException, InterruptedException {
+        extract(commit, work, List.of("pom.xml"));
+        return Modules.of(work).stream().filter(PROGRAM_MODULE.asMatchPredicate()).toList();
+    }
+
     private static Path build(final String commit, final String libraries, final Path work) throws IOException, InterruptedException {
-        extract(commit, work, MODULES.stream().map(module -> module + "/src/main").toList());
+        extract(commit, work, modules(commit, work).stream().map(module -> module + "/src/main").toList());
         run(work, List.of(jdkTool("java"), "-XX:TieredStopAtLevel=1", "--add-exports", "java.base/jdk.internal.misc=ALL-UNNAMED",
             "-cp", libraries, "-Dsbe.output.dir=generated", "-Dsbe.validation.stop.on.error=true",
             "uk.co.real_logic.sbe.SbeTool"), files(work, ".+/codec/[^/]+\\.xml"));
@@ -134,8 +140,8 @@ public final class ReleaseBuild {
 
     /** Maven cannot resolve the release's modules without building them, so it is given one more module, which has only their libraries. */
     private static Path resolveLibraries(final String commit, final Path work) throws IOException, InterruptedException {
-        final List<String> poms = MODULES.stream().map(module -> module + "/pom.xml").toList();
-        extract(commit, work, Stream.concat(Stream.of("pom.xml"), poms.stream()).toList());
+        final List<String> poms = modules(commit, work).stream().map(module -> module + "/pom.xml").toList();
+        extract(commit, work, poms);
         final Set<String> dependencies = new LinkedHashSet<>();
         for (final String pom : poms) {
             final String withoutPlugins = Files.readString(work.resolve(pom)).split("<build>")[0];

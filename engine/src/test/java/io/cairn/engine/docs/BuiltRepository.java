@@ -1,6 +1,7 @@
 package io.cairn.engine.docs;
 
 import io.cairn.engine.build.Build;
+import io.cairn.wal.Modules;
 
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -19,7 +20,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class BuiltRepository implements AutoCloseable {
     private static final String GROUP = "io";
     private static final String OWN = "cairn";
-    private static final Pattern MODULE = Pattern.compile("<module>([^<]+)</module>");
     private static final Pattern ARTIFACT = Pattern.compile("<artifactId>([^<]+)</artifactId>");
     private static final Pattern FINAL_NAME = Pattern.compile("(?m)^ {4}<finalName>([a-z]+)-");
 
@@ -37,9 +37,8 @@ final class BuiltRepository implements AutoCloseable {
         link(users, directory, GROUP);
         link(users.resolve(GROUP), directory.resolve(GROUP), OWN);
         install(Page.root());
-        final Matcher modules = MODULE.matcher(Files.readString(Page.root().resolve("pom.xml")));
-        while (modules.find()) {
-            install(Page.root().resolve(modules.group(1)));
+        for (final String module : Modules.of(Page.root())) {
+            install(Page.root().resolve(module));
         }
     }
 

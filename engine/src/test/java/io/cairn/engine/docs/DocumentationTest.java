@@ -1,5 +1,6 @@
 package io.cairn.engine.docs;
 
+import io.cairn.wal.Modules;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,8 +70,9 @@ final class DocumentationTest {
     @Test
     void shouldNameExistingTestsInEachRowOfTheGuarantees() throws IOException {
         final List<Path> sources = new ArrayList<>();
-        for (final String module : List.of("fsm", "engine", "engine/core", "engine/cli", "engine/testkit")) {
-            try (Stream<Path> files = Files.walk(Page.root().resolve(module + "/src/test/java"))) {
+        for (final String module : Modules.of(Page.root())) {
+            final Path tests = Page.root().resolve(module + "/src/test/java");
+            try (Stream<Path> files = Files.exists(tests) ? Files.walk(tests) : Stream.empty()) {
                 files.forEach(sources::add);
             }
         }

@@ -1,5 +1,6 @@
 package io.cairn.engine.cli;
 
+import io.cairn.wal.Modules;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,13 +26,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Timeout(120)
 @Tag("full")
 class LauncherBuildTest {
-    private static final List<String> ROOMS =
-        List.of("wal", "fsm", "snapshot", "engine/core", "engine/cli", "engine/testkit", "engine/kafka-streams", "engine", "bench/core", "bench");
+    private static final Path REPOSITORY = Path.of("..", "..");
     private static final String MAVEN = """
         #!/usr/bin/env bash
         root=$(cd "$(dirname "$0")/.." && pwd -P)
         echo "$*" >>"$root/calls"
-        for room in wal fsm snapshot engine/core engine/cli engine/testkit engine/kafka-streams engine bench/core bench; do
+        for room in %s; do
             mkdir -p "$root/$room/target"
             # As the real one: a jar whose content would be the same stays as it is.
             [ -e "$root/keep-jars" ] || touch "$root/$room/target/${room##*/}-1.jar" "$root/$room/target/${room##*/}-1-tests.jar"
@@ -51,7 +51,7 @@ class LauncherBuildTest {
     @BeforeEach
     void makeCheckout() throws IOException {
         root = dir.toRealPath().resolve("a checkout");
-        for (final String room : ROOMS) {
+        for (final String room : Modules.of(REPOSITORY)) {
             Files.createDirectories(root.resolve(room).resolve("src/main"));
             Files.createDirectories(root.resolve(room).resolve("src/test"));
             Files.writeString(root.resolve(room).resolve("src/main/Program.java"), "");
@@ -60,9 +60,9 @@ class LauncherBuildTest {
         Files.writeString(root.resolve("pom.xml"), "<cairn.jvm.flags></cairn.jvm.flags>");
         for (final String script : List.of("engine/bin/cairn", "engine/bin/launcher.sh", "bench/bin/cairn-bench")) {
             Files.createDirectories(root.resolve(script).getParent());
-            Files.copy(Path.of("..", "..").resolve(script), root.resolve(script));
+            Files.copy(REPOSITORY.resolve(script), root.resolve(script));
         }
-        executable("tools/mvn", MAVEN);
+        executable("tools/mvn", MAVEN.formatted(String.join(" ", Modules.of(REPOSITORY))));
         executable("jdk/bin/java", JAVA);
         Files.writeString(root.resolve("jdk/release"), "JAVA_VERSION=\"17.0.1\"\n");
     }
@@ -116,7 +116,7 @@ class LauncherBuildTest {
     void shouldBuildNothingAtTheSecondStart() throws IOException, InterruptedException {
         for (final String launcher : List.of("engine/bin/cairn", "bench/bin/cairn-bench")) {
             Files.deleteIfExists(root.resolve("calls"));
-            for (final String room : ROOMS) {
+            for (final String room : Modules.of(REPOSITORY)) {
                 Files.deleteIfExists(root.resolve(room).resolve("target").resolve(Path.of(room).getFileName() + "-1.jar"));
             }
             final String said = start(launcher);
@@ -201,6 +201,19 @@ class LauncherBuildTest {
         assertEquals("", start("engine/bin/cairn"));
         assertEquals("", start("bench/bin/cairn-bench"));
         assertEquals(1, builds());
+    }
+
+    @Test
+    void shouldNoticeAChangeInEveryModule() throws IOException, InterruptedException {
+        start("bench/bin/cairn-bench", "streams");
+        for (final String module : Modules.of(REPOSITORY)) {
+            if (Files.exists(REPOSITORY.resolve(module).resolve("src/main"))) {
+                final long before = builds();
+                touch(module + "/src/main/Program.java");
+                start("bench/bin/cairn-bench", "streams");
+                assertEquals(before + 1, builds(), "launcher.sh does not list " + module);
+            }
+        }
     }
 
     @Test
