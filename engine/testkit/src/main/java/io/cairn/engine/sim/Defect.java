@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * can give the first seed a different run, so when the output shows more than one seed tried, record the new one with {@link #startingAt}.
  *
  * @param name      the name of the bug, which describes the wrong behaviour.
- * @param source    the file to change, as {@code module:path}, with the path relative to the module's {@code src/main/java}.
+ * @param source    the file to change, relative to the {@code src/main/java} of whichever module has it.
  * @param from      the text to replace, which must occur exactly once in the file.
  * @param to        the replacement text.
  * @param seedsMax  the maximum number of seeds to run before the defect counts as missed.
@@ -21,12 +21,12 @@ import java.util.stream.Stream;
  * @param reduction the faults and features that are disabled in this defect's runs.
  */
 record Defect(String name, String source, String from, String to, int seedsMax, Predicate<FaultMix> where, int firstSeed, Reduction reduction) {
-    private static final String RAFT = "engine/core:io/cairn/engine/raft/";
-    private static final String REPLICATION = "engine/core:io/cairn/engine/pipeline/replication/";
-    private static final String SNAPSHOT = "snapshot:io/cairn/snapshot/";
+    private static final String RAFT = "io/cairn/engine/raft/";
+    private static final String REPLICATION = "io/cairn/engine/pipeline/replication/";
+    private static final String SNAPSHOT = "io/cairn/snapshot/";
     private static final String CACHE = SNAPSHOT + "cache/";
-    private static final String EMBEDDED = "engine/core:io/cairn/engine/embedded/";
-    private static final String PIPELINE = "engine/core:io/cairn/engine/pipeline/";
+    private static final String EMBEDDED = "io/cairn/engine/embedded/";
+    private static final String PIPELINE = "io/cairn/engine/pipeline/";
 
     Defect(final String name, final String source, final String from, final String to, final int seedsMax) {
         this(name, source, from, to, seedsMax, mix -> true);
@@ -140,37 +140,37 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "isWallTrusted ? Math.max(timestampMs, epochMs + storedOffsetMs) : timestampMs", "timestampMs", 60).startingAt(9),
             new Defect("remove-nothing-when-told-to-cut", PIPELINE + "syncer/SyncerAgent.java",
                 "log.truncateSuffix(requests.truncation.request());", "", 60).startingAt(2),
-            new Defect("stay-full-when-the-disk-has-room-again", "wal:io/cairn/wal/SegmentAllocator.java",
+            new Defect("stay-full-when-the-disk-has-room-again", "io/cairn/wal/SegmentAllocator.java",
                 "!diskFull || hasSpaceAgain()", "!diskFull", 400, mix -> mix.fullMeanNs() > 0 && mix.crashMeanNs() == 0).startingAt(1_096),
             new Defect("take-a-payload-that-changed-on-the-way", REPLICATION + "Replicator.java",
                 "damaged = Crc32c.compute(buffer, at + RecordDescriptor.HEADER_LENGTH, length) != crc;", "damaged = false;", 60).startingAt(13),
-            new Defect("take-a-message-that-changed-on-the-way", "engine/core:io/cairn/engine/net/peer/MessageCodec.java",
+            new Defect("take-a-message-that-changed-on-the-way", "io/cairn/engine/net/peer/MessageCodec.java",
                 "return Crc32c.compute(scratch, 0, prefixLength) == found;", "return true;", 60).startingAt(20),
-            new Defect("drop-the-session-table-from-the-snapshot", "fsm:io/cairn/fsm/session/SessionTable.java",
+            new Defect("drop-the-session-table-from-the-snapshot", "io/cairn/fsm/session/SessionTable.java",
                 "for (boolean isOn = rows.firstSession(); isOn;", "for (boolean isOn = false; isOn;", 60),
-            new Defect("apply-twice-after-a-restart", "engine/core:io/cairn/engine/storage/NodeStorage.java",
+            new Defect("apply-twice-after-a-restart", "io/cairn/engine/storage/NodeStorage.java",
                 "!applierCursor.seek(appliedIndex + 1)", "!applierCursor.seek(Math.max(log.firstIndex(), appliedIndex))", 60),
-            new Defect("keep-session-ids-across-a-restore", "fsm:io/cairn/fsm/session/SessionTable.java",
+            new Defect("keep-session-ids-across-a-restore", "io/cairn/fsm/session/SessionTable.java",
                 "if (historyId != ids.historyId()) {", "if (ids.historyId() == 0) {", 60, mix -> mix.features().isRestore()).startingAt(21),
             new Defect("acknowledge-a-write-of-a-lost-session", PIPELINE + "applier/EntryApplication.java",
                 "if (verdict == SessionTable.DUPLICATE) {",
                 "if (reply.status() == ApplyStatus.SESSION_EXPIRED) { reply.only(ApplyStatus.OK); reply.appendLong(0); } " +
                     "else if (verdict == SessionTable.DUPLICATE) {", 60, mix -> mix.features().isRestore() && mix.sessionTimeoutMs() > 10_000)
                 .startingAt(6),
-            new Defect("stream-a-command-that-had-no-effect", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
+            new Defect("stream-a-command-that-had-no-effect", "io/cairn/engine/node/changes/LogChanges.java",
                 "isCommand && outcomes.tookEffect()", "isCommand", 60, mix -> mix.features().isWatch()).startingAt(4),
-            new Defect("back-up-a-member-without-a-read-index", "engine/core:io/cairn/engine/node/backup/source/NodeSource.java",
+            new Defect("back-up-a-member-without-a-read-index", "io/cairn/engine/node/backup/source/NodeSource.java",
                 "isMember && !isStaleAllowed", "false", 60, mix -> mix.features().backupMeanNs() > 0).startingAt(6),
             new Defect("leave-expired-keys-to-the-periodic-tick", PIPELINE + "sequencer/TickSchedule.java",
                 "admission.ticksDue() == 0 ||", "true ||", 60, mix -> mix.features().isExpiryBurst()).startingAt(32),
-            new Defect("count-an-outage-as-lease-time", "fsm:io/cairn/fsm/kv/LeaseTable.java", "stepTimestampMs, LeaseRules.STEP_MAX_MS)",
+            new Defect("count-an-outage-as-lease-time", "io/cairn/fsm/kv/LeaseTable.java", "stepTimestampMs, LeaseRules.STEP_MAX_MS)",
                 "stepTimestampMs, LeaseRules.TTL_MAX_MS)", 20, mix -> LeaseScenario.isPartOf(mix) && mix.variant().isSingleNode()).withVariants()
                 .startingAt(139),
-            new Defect("write-under-a-lock-without-its-fence", "engine/core:io/cairn/engine/lease/queue/QueueEntry.java",
+            new Defect("write-under-a-lock-without-its-fence", "io/cairn/engine/lease/queue/QueueEntry.java",
                 "batch.ifPresent(tableId, key).ifLeaseAlive(leaseId)", "batch", 40, LeaseScenario::isPartOf).withVariants().startingAt(21),
             new Defect("evict-a-dirty-page", CACHE + "CachedPages.java", "(isIdleOnly || state != CLEAN)", "isIdleOnly", 60,
                 mix -> mix.cache().cachePages() > 0).startingAt(2),
-            new Defect("leave-a-changed-page-clean", "fsm:io/cairn/fsm/page/PageArena.java", "memory.modify(pageId);", "", 60,
+            new Defect("leave-a-changed-page-clean", "io/cairn/fsm/page/PageArena.java", "memory.modify(pageId);", "", 60,
                 mix -> mix.cache().cachePages() > 0).startingAt(2),
             // With seed 2, the stale pages make a tree whose digest never ends.
             new Defect("clean-a-page-that-changed-after-it-was-written", CACHE + "CachedPages.java", "(entry & WRITTEN) != 0 &&",
@@ -182,7 +182,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 // Exclude other kinds of corruption: without the checksum, a corrupt offset could crash the JVM.
                 mix -> mix.hasPageDamage() && mix.cache().pageFlipMeanNs() > 0 && mix.damageShare() == 0 && mix.bounds().rotMeanNs() == 0)
                 .startingAt(125),
-            new Defect("freeze-the-trees-without-the-buffered-puts", "fsm:io/cairn/fsm/ReadViews.java",
+            new Defect("freeze-the-trees-without-the-buffered-puts", "io/cairn/fsm/ReadViews.java",
                 "flush();\n        final long epoch", "final long epoch", 60,
                 // Only puts without a time to live are buffered, and on a single node only while its state exceeds the cache.
                 mix -> mix.members() > 1 && mix.variant().isPermanentKeys() && !mix.variant().isUpgrade()).withVariants().startingAt(42),
@@ -192,7 +192,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
 
     private static List<Defect> ofVariants() {
         return Stream.of(
-            new Defect("change-pages-under-a-readers-pin", "fsm:io/cairn/fsm/page/CurrentRoot.java", "arena.freezeFor(taken.pins);", "", 60,
+            new Defect("change-pages-under-a-readers-pin", "io/cairn/fsm/page/CurrentRoot.java", "arena.freezeFor(taken.pins);", "", 60,
                 mix -> mix.bounds().viewMeanNs() != 0),
             new Defect("evict-a-dirty-page-from-the-2q-queue", CACHE + "CachedPages.java",
                 "entry > 0 && (entry & STATE) == CLEAN && replace(pageId, entry, absentEntry(TRIED))",
@@ -205,7 +205,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "request.waiter(Thread.currentThread());",
                 "var all = ((io.cairn.engine.pipeline.link.CommandPath) path).positions(); all.committed.set(all.appended.get());", 60,
                 mix -> mix.variant().isSingleNode() && "group".equals(mix.durability())).startingAt(2),
-            new Defect("resume-a-stream-after-an-undone-entry", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
+            new Defect("resume-a-stream-after-an-undone-entry", "io/cairn/engine/node/changes/LogChanges.java",
                 "termsBeforeStart.excludes(nextIndex - 1, lastTerm)", "false", 60, PowerLossScenario::isPartOf).startingAt(2),
             new Defect("append-a-local-write-with-a-stale-log-time", PIPELINE + "sequencer/SequencerAgent.java",
                 "if (isNewMillisecond()) {", "if (false) {", 60, mix -> mix.variant().isSingleNode()).startingAt(12),
@@ -213,7 +213,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 "write.readerChannel().lastAppendedIndex(index);", "", 60, mix -> mix.variant().isSingleNode()).startingAt(2),
             new Defect("lose-the-reply-of-a-local-write", PIPELINE + "local/LocalWrites.java", "write.tryCopy(reply)", "true", 60,
                 mix -> mix.variant().hasCallerClients() && !mix.variant().isUpgrade()).startingAt(2),
-            new Defect("commit-a-transaction-over-a-phantom", "engine/core:io/cairn/engine/transaction/ReadSet.java",
+            new Defect("commit-a-transaction-over-a-phantom", "io/cairn/engine/transaction/ReadSet.java",
                 "ranges.get(i).addCondition(batch, ", "ranges.get(i).addCondition(new WriteBatch(), ", 60, mix -> mix.variant().isSingleNode())
                 .startingAt(2),
             new Defect("remove-a-snapshot-that-cannot-be-opened-as-unfinished", SNAPSHOT + "catalog/SnapshotCatalogReader.java",
@@ -222,11 +222,11 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                     "try { SnapshotVerifier.readManifest(io, own, new Findings(name)); } catch (final io.cairn.wal.io.StorageException e) { " +
                     "io.list(own).forEach(file -> io.delete(own.resolve(file))); io.delete(own); return; }", 60,
                 mix -> mix.variant().isSingleNode() && mix.variant().passingErrorMeanNs() > 0 && mix.trailingEntries() <= 100).startingAt(263),
-            new Defect("take-a-refused-log-for-one-that-ends-there", "wal:io/cairn/wal/LogReader.java",
+            new Defect("take-a-refused-log-for-one-that-ends-there", "io/cairn/wal/LogReader.java",
                 "return stopAtDamage(judged.refusal());", "", 60, mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade()).startingAt(12),
-            new Defect("keep-the-warnings-of-a-log-from-a-copy", "engine/core:io/cairn/engine/node/backup/source/SegmentLogSource.java",
+            new Defect("keep-the-warnings-of-a-log-from-a-copy", "io/cairn/engine/node/backup/source/SegmentLogSource.java",
                 "scan.warnings());", "List.of());", 60, mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade()).startingAt(12),
-            new Defect("refuse-every-checkpoint", "engine/core:io/cairn/engine/node/backup/write/CheckpointWriter.java",
+            new Defect("refuse-every-checkpoint", "io/cairn/engine/node/backup/write/CheckpointWriter.java",
                 "absolute.startsWith(own.toAbsolutePath().normalize())", "true", 60,
                 mix -> mix.variant().isSingleNode() && !mix.variant().isUpgrade() && mix.variant().passingErrorMeanNs() == 0).startingAt(8),
             new Defect("lead-on-with-a-sick-disk", RAFT + "SickMember.java", "successor == RaftState.NONE ||", "true ||", 60,
@@ -234,7 +234,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
             new Defect("promote-a-learner-that-has-not-stored-the-change", RAFT + "Promotions.java",
                 "peer.isCaughtUp && peer.match >= state.configurationIndex", "peer.isCaughtUp", 60,
                 mix -> mix.variant().isSickDisk() && mix.spares() > 0 && mix.weak() == 0).startingAt(166),
-            new Defect("answer-a-moved-member-at-its-old-address", "engine/core:io/cairn/engine/cluster/membership/NewerConfigurations.java",
+            new Defect("answer-a-moved-member-at-its-old-address", "io/cairn/engine/cluster/membership/NewerConfigurations.java",
                 "addresses[id].isNewerThan(clusterId, logTerm, index) ?", "false ?", 60,
                 mix -> mix.variant().isMoving() && mix.spares() > 0 && mix.members() >= 3 && mix.weak() == 0 && !mix.features().isRestore()),
             new Defect("keep-the-old-address-after-a-restore", REPLICATION + "MembershipController.java",
@@ -273,7 +273,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 60, hasVolume.and(mix -> DrawnSettings.draw(mix).keepsFallback(false))).startingAt(53),
             new Defect("refuse-deletes-on-a-full-volume", PIPELINE + "sequencer/GrowthRule.java",
                 "needs.isGrowth() && (lacksRoomToGrow(needs)", "(lacksRoomToGrow(needs)", 60, hasVolume).startingAt(10),
-            new Defect("charge-a-scattered-batch-like-a-sorted-one", "fsm:io/cairn/fsm/space/DirtyPageBound.java",
+            new Defect("charge-a-scattered-batch-like-a-sorted-one", "io/cairn/fsm/space/DirtyPageBound.java",
                 "return leaves + sharedPages + newPages + branches +", "return newPages +", 60,
                 hasVolume.and(mix -> mix.variant().hasLargeBatches())).startingAt(65),
             new Defect("reserve-no-room-for-the-next-snapshot", SNAPSHOT + "plan/SpaceTerms.java",
@@ -304,16 +304,16 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
     }
 
     private static Defect ofLeaseClient(final String name, final String type, final String from, final String to, final int firstSeed) {
-        return new Defect(name, "engine/core:io/cairn/engine/lease/" + type + ".java", from, to, 100, LeaseScenario::isPartOf).withVariants()
+        return new Defect(name, "io/cairn/engine/lease/" + type + ".java", from, to, 100, LeaseScenario::isPartOf).withVariants()
             .startingAt(firstSeed);
     }
 
     private static List<Defect> ofTimers() {
-        final String timers = "fsm:io/cairn/fsm/Timers.java";
+        final String timers = "io/cairn/fsm/Timers.java";
         return Stream.of(
             new Defect("starve-a-timer-while-commands-arrive", PIPELINE + "sequencer/TickSchedule.java", " || isCustomTickDue(nowMs, term)", "", 60,
                 mix -> isCalm(mix) && mix.clients() <= 3 && mix.latencyNs() < Timeline.MS).startingAt(551),
-            new Defect("lose-the-events-of-a-timer", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
+            new Defect("lose-the-events-of-a-timer", "io/cairn/engine/node/changes/LogChanges.java",
                 "(isCommand || handler.wantsDetails())", "isCommand", 60),
             new Defect("lose-the-event-that-starts-a-block", PIPELINE + "outcome/Outcomes.java",
                 "|| roll(index, length))", "|| roll(index, length) && detailsLength == 0)", 60).startingAt(20),
@@ -338,7 +338,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
     }
 
     private static List<Defect> ofRemoteWatches() {
-        final String rpc = "engine/core:io/cairn/engine/rpc/";
+        final String rpc = "io/cairn/engine/rpc/";
         final Predicate<FaultMix> hasMirrors = mix -> mix.variant().isRemoteWatch() && mix.features().isWatch();
         return Stream.of(
             new Defect("drop-a-pushed-batch", rpc + "server/LiveWatches.java", "recent.tryRead(watch.nextIndex, lastIndex,",
@@ -354,7 +354,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
     }
 
     private static List<Defect> ofDigests() {
-        final String conditions = "fsm:io/cairn/fsm/kv/Conditions.java";
+        final String conditions = "io/cairn/fsm/kv/Conditions.java";
         final Predicate<FaultMix> hasAccounts = mix -> mix.variant().isSingleNode() && !mix.variant().isLargeState() && !mix.variant().hasVolume();
         return Stream.of(
             new Defect("miss-a-changed-value", conditions, " && digestOfValue(batch) == expected.valueDigest()", "", 20, hasAccounts)
@@ -377,12 +377,12 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                 // The second of two members must be removed while the leader waits for a heartbeat round to confirm a read.
                 mix -> isCalm(mix) && mix.isChanging() && mix.members() == 2 && mix.spares() == 0 && mix.clients() >= 6 &&
                     mix.partitionMeanNs() + mix.pauseMeanNs() == 0 && mix.latencyNs() > Timeline.MS).startingAt(192_065),
-            new Defect("read-on-in-a-log-that-began-afresh", "engine/core:io/cairn/engine/node/changes/LogChanges.java",
+            new Defect("read-on-in-a-log-that-began-afresh", "io/cairn/engine/node/changes/LogChanges.java",
                 "nextIndex <= last && nextIndex < cursor.discardedBelow()", "false", 400,
                 // A deposed leader must receive a snapshot while its log still ends in uncommitted commands.
                 mix -> isCalm(mix) && mix.members() == 3 && mix.clients() >= 6 && mix.features().isMixedWrites() && mix.trailingEntries() == 0 &&
                     mix.partitionMeanNs() > 0 && mix.partitionMeanNs() < 400 * Timeline.MS).startingAt(6_892_837),
-            new Defect("truncate-instead-of-repair", "wal:io/cairn/wal/MemberRecovery.java",
+            new Defect("truncate-instead-of-repair", "io/cairn/wal/MemberRecovery.java",
                 "final long promised = Math.max(evidence.durableIndex(), mark);", "final long promised = 0;", 400,
                 // The data loss is detectable only if a disk's first corruption is one flipped bit, after its member has acknowledged entries.
                 mix -> mix.weak() != 0 && mix.members() >= 5 && "group".equals(mix.durability()) && mix.damageShare() > 0.5 &&
@@ -390,7 +390,7 @@ record Defect(String name, String source, String from, String to, int seedsMax, 
                     mix.snapshotEntries() > 60 && mix.bounds().rotMeanNs() == 0 && !mix.hasPageDamage() && mix.timeoutMaxMs() < 200 &&
                     mix.partitionMeanNs() + mix.pauseMeanNs() == 0 && mix.latencyNs() < 2 * Timeline.MS && mix.moments().afterVote() == 0)
                 .startingAt(1_262_801),
-            new Defect("reuse-a-page-under-a-pin", "fsm:io/cairn/fsm/page/PageReclaimer.java",
+            new Defect("reuse-a-page-under-a-pin", "io/cairn/fsm/page/PageReclaimer.java",
                 "if (holder == null)", "if (true)", 400,
                 mix -> isCalm(mix) && mix.bounds().viewMeanNs() > 100 * Timeline.MS && mix.snapshotEntries() < 40 && mix.clients() >= 4)
                 .startingAt(2_747));

@@ -27,6 +27,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
 import javax.tools.JavaCompiler;
@@ -45,6 +46,7 @@ final class Defects {
     private static final int THREADS = 2;
     /** Processor time. The longest seeds take about ten seconds. */
     private static final Duration SEED_TIME_MAX = Duration.ofMinutes(3);
+    private static final Pattern MODULE = Pattern.compile("<module>([^<]+)</module>");
 
     private final Path root;
     private final BiFunction<Long, Reduction, String> control;
@@ -150,9 +152,10 @@ final class Defects {
         return path;
     }
 
-    private Path file(final Defect defect) {
-        final String[] parts = defect.source().split(":");
-        return root.resolve(parts[0]).resolve("src/main/java").resolve(parts[1]);
+    private Path file(final Defect defect) throws IOException {
+        return MODULE.matcher(Files.readString(root.resolve("pom.xml"))).results()
+            .map(module -> root.resolve(module.group(1)).resolve("src/main/java").resolve(defect.source())).filter(Files::exists).findFirst()
+            .orElseThrow(() -> new IllegalStateException(defect.name() + ": no module in " + root + " has " + defect.source()));
     }
 
     /** Returns the text of the defect's source file with the mutation applied. */

@@ -58,7 +58,7 @@ final class DefectsTest {
     void shouldGiveUpASeedThatNeverEnds() throws IOException, ReflectiveOperationException {
         final String run = "return new Simulation(seed, Reduction.NONE.withoutKinds(without).withTimers(timers)).outcome().failure();";
         final Defect endless = new Defect(
-            "loop", "engine/testkit:io/cairn/engine/sim/Simulate.java", run, "while (!Thread.interrupted()) { } return null;", 5);
+            "loop", "io/cairn/engine/sim/Simulate.java", run, "while (!Thread.interrupted()) { } return null;", 5);
 
         final Defects.Caught caught = defects.hunt(endless, Duration.ofMillis(200));
 

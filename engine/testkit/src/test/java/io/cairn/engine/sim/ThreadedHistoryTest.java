@@ -65,19 +65,19 @@ final class ThreadedHistoryTest {
 
     @Test
     void shouldCatchReadsThatSkipValidation() throws Exception {
-        assertCaught(new Defect("skip-validation", "fsm:io/cairn/fsm/page/PageVersions.java", "<= version;", "<= Long.MAX_VALUE;", 1));
+        assertCaught(new Defect("skip-validation", "io/cairn/fsm/page/PageVersions.java", "<= version;", "<= Long.MAX_VALUE;", 1));
     }
 
     @Test
     void shouldCatchAReadThatOvertakesAnAsynchronousWrite() throws Exception {
-        assertCaught(new Defect("overtake-an-asynchronous-write", "engine/core:io/cairn/engine/embedded/call/PendingWrites.java",
+        assertCaught(new Defect("overtake-an-asynchronous-write", "io/cairn/engine/embedded/call/PendingWrites.java",
             "has(keyMark(tableId, key, keyLength))", "false", 1));
     }
 
     /** Batches that change the shape begin with a range delete, so they are long entries. */
     @Test
     void shouldCatchAReadOfAFrozenStateAfterItsEntryIsPublished() throws Exception {
-        assertCaught(new Defect("read-a-stale-frozen-state", "fsm:io/cairn/fsm/ReadViews.java", "tables.forgetNewest();",
+        assertCaught(new Defect("read-a-stale-frozen-state", "io/cairn/fsm/ReadViews.java", "tables.forgetNewest();",
             "live.versions.beginFrozen();", 1), true);
     }
 

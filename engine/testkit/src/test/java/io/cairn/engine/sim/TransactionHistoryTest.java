@@ -26,7 +26,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  */
 @Tag("full")
 final class TransactionHistoryTest {
-    private static final String SOURCES = "engine/core:io/cairn/engine/transaction/";
+    private static final String SOURCES = "io/cairn/engine/transaction/";
     private static final int SEEDS = Integer.getInteger("cairn.transaction.seeds", 1);
 
     @TempDir

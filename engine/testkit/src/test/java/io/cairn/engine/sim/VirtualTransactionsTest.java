@@ -74,7 +74,7 @@ final class VirtualTransactionsTest {
     @Test
     @Timeout(300)
     void shouldCatchAGuessThatIsNotConfirmed() throws Exception {
-        final Defect defect = new Defect("use-a-guess-without-confirming-it", "engine/core:io/cairn/engine/transaction/Guesses.java",
+        final Defect defect = new Defect("use-a-guess-without-confirming-it", "io/cairn/engine/transaction/Guesses.java",
             "boolean confirm() {", "boolean confirm() { state = State.CONFIRMED;", SEEDS_MIN);
         try (URLClassLoader loader = new Defects(Defects.findRoot()).load(defect)) {
             final String violation = String.valueOf(
