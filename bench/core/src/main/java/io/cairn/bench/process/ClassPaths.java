@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 public final class ClassPaths {
     /** What the benchmark's own code needs in every such JVM. YCSB's jar is named {@code core}. */
     private static final String HARNESS =
-        "cairn-(bench|bench-peers|core|wal|fsm|snapshot)|agrona|HdrHistogram|jackson-(core|jr-objects)|core|htrace-core4";
+        "cairn-(?!cli|engine|kafka-streams|testkit)[a-z-]+|agrona|HdrHistogram|jackson-(core|jr-objects)|core|htrace-core4";
     private static final Map<String, String> LIBRARIES = Map.of(
         "cairn", "aeron-(client|driver)|chronicle-(bytes|core)|lz4-java|slf4j-api|jffi",
         "rocksdb", "rocksdbjni",

@@ -14,4 +14,10 @@ final class ClassPathsTest {
         assertEquals(COMMON + ":lib/rocksdbjni-11.8.1.jar", ClassPaths.select(ALL, "rocksdb"));
         assertEquals("shaded-1.0.jar", ClassPaths.select("shaded-1.0.jar", "cairn"));
     }
+
+    @Test
+    void shouldKeepTheModulesOfAStoreAndLeaveOutTheTools() {
+        final String store = COMMON + ":lib/cairn-core-1.0-SNAPSHOT.jar:lib/cairn-node-1.0.jar:lib/cairn-bench-peers-1.0.jar";
+        assertEquals(store, ClassPaths.select(store + ":lib/cairn-cli-1.0.jar:lib/cairn-kafka-streams-1.0.jar", "cairn"));
+    }
 }

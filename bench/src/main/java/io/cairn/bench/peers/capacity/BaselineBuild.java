@@ -19,7 +19,9 @@ public final class BaselineBuild {
     /** One class from each Cairn module that a store needs, used to check a class path for completeness. */
     private static final List<String> CLASSES = List.of(
         "io/cairn/engine/StorageEngine.class", "io/cairn/snapshot/SnapshotManifest.class", "io/cairn/fsm/StateMachine.class",
-        "io/cairn/wal/WriteAheadLog.class");
+        "io/cairn/wal/WriteAheadLog.class", "io/cairn/engine/raft/RaftCore.class", "io/cairn/engine/client/Codec.class",
+        "io/cairn/engine/net/Endpoints.class", "io/cairn/engine/pipeline/Pipeline.class", "io/cairn/engine/replay/LogReplay.class",
+        "io/cairn/engine/embedded/EmbeddedTable.class", "io/cairn/engine/rpc/client/RemoteLink.class");
 
     private BaselineBuild() {
     }
