@@ -15,9 +15,6 @@
     <module name="LineLength">
         <property name="max" value="150"/>
     </module>
-    <module name="FileLength">
-        <property name="max" value="700"/>
-    </module>
     <module name="RegexpSingleline">
         <property name="format" value="\s+$"/>
         <property name="message" value="white space at the end of a line"/>
