@@ -31,7 +31,7 @@ find_java() {
 
 # The modules that the program is made of.
 modules() {
-    echo wal fsm snapshot engine/core engine/cli engine/testkit
+    echo wal fsm snapshot engine/{raft,api,network,node,backup,store,remote,core,cli,testkit}
     case $module in
         bench/core) echo bench/core ;;
         bench) echo bench/core engine/kafka-streams bench ;;

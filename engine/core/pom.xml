@@ -13,16 +13,10 @@
 
   <artifactId>cairn-core</artifactId>
   <name>Cairn core</name>
-  <description>To embed a node, to be a member of a cluster and to talk to one</description>
+  <description>The one dependency of an application: the entry points that open a store, a member or a client, with leases and integrations</description>
 
   <properties>
     <cairn.module.name>io.cairn.core</cairn.module.name>
-    <cairn.schemas>
-      io/cairn/engine/codec/raft-messages.xml
-      io/cairn/engine/codec/client-messages.xml
-      io/cairn/engine/codec/transfer-messages.xml
-      io/cairn/engine/codec/admin-messages.xml
-    </cairn.schemas>
   </properties>
 
   <dependencies>
@@ -43,16 +37,36 @@
       <artifactId>cairn-snapshot</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>cairn-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>cairn-raft</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>cairn-node</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>cairn-store</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>cairn-backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>cairn-network</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>cairn-remote</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.aeron</groupId>
       <artifactId>aeron-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.aeron</groupId>
-      <artifactId>aeron-driver</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>net.openhft</groupId>
-      <artifactId>chronicle-bytes</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -79,6 +93,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>io.cairn</groupId>
+      <artifactId>cairn-network</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.google.guava</groupId>
       <artifactId>guava-testlib</artifactId>
       <version>33.4.8-jre</version>
@@ -89,32 +109,28 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-scripting-plugin</artifactId>
+        <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Records the version and the commit for Build. git-commit-id-maven-plugin is wrong in a linked work tree. -->
-            <id>record-build</id>
+            <!-- Left by a build of an earlier commit in the same checkout, they would hide those of the other modules. -->
+            <id>delete-moved-resources</id>
             <phase>generate-resources</phase>
             <goals>
-              <goal>eval</goal>
+              <goal>clean</goal>
             </goals>
             <configuration>
-              <script>
-                String commit = "";
-                try {
-                    Process git = new ProcessBuilder("git --git-dir=.git describe --always --abbrev=8 --exclude=* --dirty=-modified".split(" "))
-                        .directory(new File(project.getBasedir(), "../..")).redirectError(ProcessBuilder.Redirect.DISCARD).start();
-                    commit = new String(git.getInputStream().readAllBytes()).trim();
-                } catch (IOException noGit) {
-                    // The commit stays empty, as it does outside a repository.
-                }
-                File file = new File(project.getBuild().getOutputDirectory(), "io/cairn/engine/build/build.properties");
-                file.getParentFile().mkdirs();
-                Writer out = new FileWriter(file);
-                out.write("version=" + project.getVersion() + "\ncommit=" + commit + "\n");
-                out.close();
-                return commit;
-              </script>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.outputDirectory}</directory>
+                  <includes>
+                    <include>META-INF/services/*.TypedTables</include>
+                    <include>io/cairn/engine/build/**</include>
+                    <include>io/cairn/engine/codec/**</include>
+                    <include>io/cairn/engine/config/**</include>
+                  </includes>
+                </fileset>
+              </filesets>
             </configuration>
           </execution>
         </executions>
