@@ -32,7 +32,7 @@ class TuningPageTest {
         if (!expected.equals(text)) {
             Files.writeString(Path.of("target", "configuration.md"), expected);
         }
-        assertEquals(expected, text, "docs/configuration.md has drifted from the registry: copy engine/core/target/configuration.md over it");
+        assertEquals(expected, text, "docs/configuration.md has drifted from the registry: copy engine/api/target/configuration.md over it");
     }
 
     private static String tables() {
