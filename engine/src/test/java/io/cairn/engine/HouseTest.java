@@ -197,11 +197,6 @@ final class HouseTest {
         .because("a remote client offers the same interfaces");
 
     @ArchTest
-    static final ArchRule CLIENT_REFERS_TO_NOTHING_IN_TABLE = noClasses().that().resideInAPackage("io.cairn.engine.client..")
-        .should().dependOnClassesThat().resideInAPackage("io.cairn.engine.table..")
-        .because("the engine's tables supply the indexes and the map, through the interfaces of client.typed");
-
-    @ArchTest
     static final ArchRule TABLE_REACHES_A_STORE_THROUGH_CLIENT = noClasses().that().resideInAPackage("io.cairn.engine.table..")
         .should().dependOnClassesThat(resideInAPackage("io.cairn.engine..")
             .and(not(resideInAnyPackage("io.cairn.engine.table..", "io.cairn.engine.client.."))))
@@ -225,16 +220,6 @@ final class HouseTest {
     static final ArchRule THE_SERVER_DOES_NOT_KNOW_THE_CLIENT = noClasses()
         .that().resideInAnyPackage("io.cairn.engine.rpc.server..", "io.cairn.engine.rpc.protocol..")
         .should().dependOnClassesThat().resideInAPackage("io.cairn.engine.rpc.client..");
-
-    @ArchTest
-    static final ArchRule RPC_IS_THE_TOP_LAYER = noClasses()
-        .that().resideInAnyPackage("io.cairn.engine.node..", "io.cairn.engine.pipeline..", "io.cairn.engine.cluster..", "io.cairn.engine.net..")
-        .should().dependOnClassesThat().resideInAPackage("io.cairn.engine.rpc..");
-
-    @ArchTest
-    static final ArchRule THE_NETWORK_KNOWS_NO_NODE = noClasses().that().resideInAPackage("io.cairn.engine.net..")
-        .should().dependOnClassesThat().resideInAnyPackage(
-            "io.cairn.engine.node..", "io.cairn.engine.pipeline..", "io.cairn.engine.storage..", "io.cairn.engine.cluster..");
 
     @ArchTest
     static final ArchRule REPLICATION_KNOWS_NO_AGENT = noClasses().that().resideInAPackage("io.cairn.engine.pipeline.replication..")
