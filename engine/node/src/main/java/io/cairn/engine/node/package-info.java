@@ -1,4 +1,5 @@
 /**
- * Monitoring of a running node, and the check of library versions. The subpackages contain the node's event log, change stream and backups.
+ * What a running node reports: its monitor, its disk usage, its event log ({@code events}) and the changes in its log ({@code changes}). It also
+ * checks the versions of libraries. The node itself runs in {@code io.cairn.engine.pipeline}, and {@code backup} is a module of its own.
  */
 package io.cairn.engine.node;
