@@ -170,6 +170,24 @@
 
   <profiles>
     <profile>
+      <!-- Users depend on this artifact alone, so its javadoc has the API of the modules that it brings. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <includeDependencySources>true</includeDependencySources>
+              <dependencySourceIncludes>
+                <dependencySourceInclude>io.cairn:*</dependencySourceInclude>
+              </dependencySourceIncludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- What threads share, under the harness of the OpenJDK, see docs/proof.md. A source directory and a processor of its own: the ordinary build
            knows nothing of either. -->
       <id>jcstress</id>
