@@ -24,12 +24,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Programs of the newest releases that are refused. A client's timeout exceeds the test's, so a refusal that it retries fails the test. */
+/** Programs of the newest release that is refused. A client's timeout exceeds the test's, so a refusal that it retries fails the test. */
 @Tag("full")
 @Timeout(600)
 final class TooOldPeerTest {
-    private static final String REFUSED_MEMBER_RELEASE = "a2f51797";
-    private static final String REFUSED_WATCHER_RELEASE = "ae80a9a3";
+    /** 0.6.0, which states no protocol version. */
+    private static final String REFUSED_RELEASE = "d600e94e";
     private static final String TIMEOUT = "900s";
     private static final Map<String, String> CURRENT = Map.of();
 
@@ -48,7 +48,7 @@ final class TooOldPeerTest {
 
     @Test
     void shouldRefuseAnOldMemberUntilItIsUpgradedToo() throws IOException, InterruptedException {
-        final Map<String, String> old = release(REFUSED_MEMBER_RELEASE);
+        final Map<String, String> old = refusedRelease();
         final CairnProcess first = startMember(old, 0, 2);
         final CairnProcess second = startMember(old, 1, 2);
         assertNotNull(first.readLine(), first.errors());
@@ -75,21 +75,25 @@ final class TooOldPeerTest {
     }
 
     @Test
-    void shouldRefuseAnOldWatcherBeforeItsFirstChange() throws IOException, InterruptedException {
-        final Map<String, String> old = release(REFUSED_WATCHER_RELEASE);
+    void shouldRefuseAnOldClientBeforeItReadsOrWrites() throws IOException, InterruptedException {
+        final Map<String, String> old = refusedRelease();
         final CairnProcess member = startMember(CURRENT, 0, 1);
         assertNotNull(member.readLine(), member.errors());
         CliRun.success("kv", "put", "key", "value", "--cluster", endpoint(0), "--timeout", TIMEOUT);
 
-        final CairnProcess watcher = start(old, "watch", "--from", "1", "--cluster", endpoint(0));
-
-        assertEquals(1, watcher.await(), watcher.errors());
-        assertEquals(List.of(), watcher.readAll());
-        assertTrue(watcher.errors().contains("this client runs a release that is too old for this cluster: upgrade the client"), watcher.errors());
+        for (final CairnProcess client : List.of(
+            start(old, "kv", "get", "key", "--cluster", endpoint(0), "--timeout", TIMEOUT),
+            start(old, "kv", "put", "key", "other", "--cluster", endpoint(0), "--timeout", TIMEOUT),
+            start(old, "watch", "--from", "1", "--cluster", endpoint(0)))) {
+            assertEquals(1, client.await(), client.errors());
+            assertEquals(List.of(), client.readAll());
+            assertTrue(client.errors().contains("this client runs a release that is too old for this cluster: upgrade the client"), client.errors());
+        }
+        assertEquals("value\n", CliRun.success("kv", "get", "key", "--cluster", endpoint(0), "--timeout", TIMEOUT).out);
     }
 
-    private static Map<String, String> release(final String commit) throws IOException, InterruptedException {
-        return Map.of("CAIRN_CLASSPATH", ReleaseBuild.classPath(commit));
+    private static Map<String, String> refusedRelease() throws IOException, InterruptedException {
+        return Map.of("CAIRN_CLASSPATH", ReleaseBuild.classPath(REFUSED_RELEASE));
     }
 
     private CairnProcess startMember(final Map<String, String> program, final int id, final int count) throws IOException {

@@ -108,7 +108,7 @@ final class ClientGatewayTest {
     }
 
     @Test
-    void shouldRefuseOnlyAClientThatStatesNeitherAVersionNorItsCapabilities() {
+    void shouldRefuseOnlyAClientBeforeThePreviousRelease() {
         launchOne();
         try (RawClient tooOld = newRawClient(1); RawClient previous = newRawClient(2); RawClient later = newRawClient(3)) {
             tooOld.protocolVersion = ProtocolVersion.UNSTATED;
@@ -117,8 +117,7 @@ final class ClientGatewayTest {
             assertTrue(CloseReason.isFinal(closed.status()));
             assertTrue(new String(closed.body(), UTF_8).contains("too old for this cluster: upgrade the client"));
 
-            previous.protocolVersion = ProtocolVersion.UNSTATED;
-            previous.connectFlags = ClientMessage.FLAG_PARTS;
+            previous.protocolVersion = ProtocolVersion.OLDEST_SERVED;
             later.protocolVersion = 200;
             for (final RawClient admitted : new RawClient[] {previous, later}) {
                 admitted.say(ClientMessage.CONNECT, new byte[0]);

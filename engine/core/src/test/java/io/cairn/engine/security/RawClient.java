@@ -34,7 +34,6 @@ final class RawClient implements AutoCloseable {
     final List<Heard> heard = new ArrayList<>();
     /** What its CONNECT states. */
     int protocolVersion = ProtocolVersion.CURRENT;
-    int connectFlags;
     private final Aeron aeron;
     private final ExclusivePublication publication;
     private final Subscription subscription;
@@ -90,7 +89,6 @@ final class RawClient implements AutoCloseable {
         message.responseStream = responseStream;
         if (type == ClientMessage.CONNECT) {
             message.protocolVersion = protocolVersion;
-            message.flags = connectFlags;
         }
         final UnsafeBuffer bytes = new UnsafeBuffer(out, ClientCodec.PREFIX_LENGTH, body.length);
         bytes.putBytes(0, body);
@@ -99,7 +97,7 @@ final class RawClient implements AutoCloseable {
     }
 
     void authenticate(final byte[] key, final byte[] hello, final byte[] challenge) {
-        authenticated = new AuthenticatedCodec(new ConnectionMac(key, true, connectionId, connectFlags, hello, challenge), connectionId);
+        authenticated = new AuthenticatedCodec(new ConnectionMac(key, true, connectionId, 0, hello, challenge), connectionId);
         writer.authenticate(authenticated);
     }
 

@@ -12,23 +12,15 @@ public final class ProtocolVersion {
     /** On the wire: the peer states no version. */
     public static final int UNSTATED = 0;
     /** The version of this program. It takes one byte. */
-    public static final int CURRENT = 2;
-
-    /** The version of a peer that states none, but announces the capabilities that are now taken for granted. */
-    private static final int IMPLIED = 1;
-    private static final int OLDEST_SERVED = IMPLIED;
+    public static final int CURRENT = 3;
+    /** The version of the previous release, 0.7.0. */
+    public static final int OLDEST_SERVED = 2;
 
     private ProtocolVersion() {
     }
 
-    /**
-     * Returns true if this program can work with a peer.
-     *
-     * @param stated the peer's version, or {@link #UNSTATED}.
-     * @param isCapable true if the peer announces the capabilities of version 1. It counts only if the peer states no version.
-     */
-    public static boolean isServed(final int stated, final boolean isCapable) {
-        final int version = stated == UNSTATED && isCapable ? IMPLIED : stated;
+    /** Returns true if this program can work with a peer of this version. One that states none is too old. */
+    public static boolean isServed(final int version) {
         return version >= OLDEST_SERVED;
     }
 }

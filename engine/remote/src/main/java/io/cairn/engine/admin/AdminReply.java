@@ -11,7 +11,7 @@ import java.util.Map;
  * @param status the member's current status; null if it is unavailable.
  * @param index the log index of a digest, of its marker entry, or of a snapshot.
  * @param text a message for the operator: why the request was refused, or why the member cannot reach its cluster.
- * @param properties the member's state machine and settings, in the reply to a status request; empty from releases of feature level 0 and 1.
+ * @param properties the member's state machine and settings, in the reply to a status request.
  */
 public record AdminReply(int code, MemberStatus status, long index, long digest, String text, Map<String, String> properties) {
     /** Property: the name of the member's state machine. */

@@ -279,15 +279,6 @@ final class LiveWatchesTest {
     }
 
     @Test
-    void shouldRefuseAtOnceAClientThatWouldSkipABatch() {
-        for (final int flags : List.of(0, POLLING & ~ChangesRequest.LARGE_BATCHES, POLLING & ~ChangesRequest.EXTENDED_BATCHES)) {
-            final Client tooOld = request(flags);
-            assertEquals(List.of(ChangesReply.REFUSED), tooOld.codes());
-            assertTrue(tooOld.replies.get(0).text().endsWith("upgrade the client"), tooOld.replies.get(0).text());
-        }
-    }
-
-    @Test
     void shouldSendAClientElsewhereIfTheMemberKnowsNoLeader() {
         cluster.stop(1);
         cluster.driveUntil("the leader steps down", () -> cluster.status(0).leader() < 0);

@@ -2,16 +2,12 @@ package io.cairn.engine.net.peer;
 
 import io.cairn.engine.net.ProtocolVersion;
 import io.cairn.engine.net.tls.RefusalLog;
-import io.cairn.fsm.rules.FeatureLevel;
 
 /**
  * The members whose latest hello shows a {@link ProtocolVersion} that this one does not serve. No Raft message goes to them, and none of theirs is
  * delivered. They still get hellos, because a member that is upgraded on an empty directory knows no other way back. Owned by the Sequencer thread.
  */
 final class RefusedMembers {
-    /** A member that states no version shows its capabilities by the highest feature level that its program knows, whatever its cluster's is. */
-    private static final int CAPABLE_LEVEL = FeatureLevel.ADMITTED_TIMERS;
-
     private final PeerNotices notices;
     private final RefusalLog log;
     private long members;
@@ -23,7 +19,7 @@ final class RefusedMembers {
 
     /** Judges a member by its hello, and reports a refusal. Returns true if the member is admitted. */
     boolean admit(final Hello hello, final long nowNs) {
-        if (ProtocolVersion.isServed(hello.protocolVersion, hello.featureLevel >= CAPABLE_LEVEL)) {
+        if (ProtocolVersion.isServed(hello.protocolVersion)) {
             members &= ~(1L << hello.from);
             return true;
         }

@@ -2,7 +2,6 @@ package io.cairn.engine.net.peer;
 
 import io.cairn.engine.net.ProtocolVersion;
 import io.cairn.engine.net.tls.RefusalLog;
-import io.cairn.fsm.rules.FeatureLevel;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -19,28 +18,27 @@ final class RefusedMembersTest {
     private final PeerNotices notices = new PeerNotices();
     private final RefusedMembers refused = new RefusedMembers(notices, new RefusalLog(logged::add, () -> 0));
 
-    private boolean admit(final int protocolVersion, final int featureLevel) {
+    private boolean admit(final int protocolVersion) {
         final Hello hello = new Hello();
         hello.from = PEER;
         hello.protocolVersion = protocolVersion;
-        hello.featureLevel = featureLevel;
         return refused.admit(hello, 0);
     }
 
     @Test
     void shouldRefuseAMemberUntilAHelloShowsThatItIsUpgraded() {
-        assertFalse(admit(ProtocolVersion.UNSTATED, FeatureLevel.LARGE_BATCHES));
+        assertFalse(admit(ProtocolVersion.UNSTATED));
         assertTrue(refused.contains(PEER));
         assertFalse(refused.contains(PEER + 1));
         assertEquals(List.of(notices.textFor(PEER, 0)), logged);
 
-        assertTrue(admit(ProtocolVersion.UNSTATED, FeatureLevel.ADMITTED_TIMERS));
+        assertTrue(admit(ProtocolVersion.OLDEST_SERVED));
         assertFalse(refused.contains(PEER));
     }
 
     @Test
     void shouldAdmitALaterVersion() {
-        assertTrue(admit(ProtocolVersion.CURRENT + 1, FeatureLevel.CURRENT + 1));
+        assertTrue(admit(ProtocolVersion.CURRENT + 1));
         assertEquals(List.of(), logged);
     }
 }

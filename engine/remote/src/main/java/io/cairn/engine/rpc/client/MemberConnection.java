@@ -127,7 +127,7 @@ final class MemberConnection {
         wake = network::wake;
         this.target = target;
         busyText = "member " + target + " is busy with other attempts to connect: try again, or see its CPU limit and datagrams-refused counter";
-        this.flags = flags | ClientMessage.FLAG_PARTS | (streams.sharesSocket() ? ClientMessage.FLAG_SHARED_SOCKET : 0) |
+        this.flags = flags | (streams.sharesSocket() ? ClientMessage.FLAG_SHARED_SOCKET : 0) |
             (settings.tls() == null ? 0 : ClientMessage.FLAG_TLS);
         this.nowNs = nowNs;
         startNs = nowNs;

@@ -23,19 +23,13 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * @param waitMs how long the member may wait for new entries before it replies.
  * @param tableId the table to watch, or {@link CommandChanges#NO_TABLE} for all commands of any state machine.
  * @param prefix the key prefix to watch, or empty for all keys.
- * @param flags a combination of the flag constants.
+ * @param flags a combination of the flag constants and {@link Compatibility#WATCH_FLAGS}. Their second byte follows the filters, unless it is 0.
  * @param filters the filters of several watches that share this request, all covered by the table and prefix. Each is appended to the message as an
  *     i32 table id, an i32 length and the prefix.
  */
 public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] prefix, int flags, List<KeyFilter> filters) {
-    /** Flag: the client can decode batches of feature level 1. */
-    public static final int EXTENDED_BATCHES = 1;
     /** Flag: the client wants the details of entries. */
     public static final int DETAILS = 2;
-    /** Flag: the client understands {@link ChangesReply#LAGGING}. */
-    public static final int LAG = 4;
-    /** Flag: the client can decode batches of feature level 6. It is in a second byte of flags after the filters. */
-    public static final int LARGE_BATCHES = 1 << Byte.SIZE;
     /**
      * Flag: instead of entries, the client wants the index and term of an applied entry that a quorum has confirmed to cover all acknowledged writes.
      */
@@ -113,14 +107,10 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
         return AdminFrames.copy(buffer, at);
     }
 
-    /**
-     * Decodes a request. Returns null if the bytes are not a valid request. One that ends before its flags is valid, so that it is told why
-     * it is refused.
-     */
+    /** Decodes a request. Returns null if the bytes are not a valid request. */
     public static ChangesRequest decode(final DirectBuffer buffer, final int offset, final int length) {
         final UnsafeBuffer bytes = new UnsafeBuffer(buffer, offset, length);
-        final int flagsOffset = ChangesRequestDecoder.flagsEncodingOffset();
-        return AdminFrames.decode(bytes, ChangesRequestDecoder.TEMPLATE_ID, flagsOffset, header -> {
+        return AdminFrames.decode(bytes, ChangesRequestDecoder.TEMPLATE_ID, ChangesRequestDecoder.BLOCK_LENGTH, header -> {
             final ChangesRequestDecoder decoder = new ChangesRequestDecoder()
                 .wrap(bytes, MessageHeaderDecoder.ENCODED_LENGTH, header.blockLength(), header.version());
             final int prefixAt = decoder.limit() + ChangesRequestDecoder.prefixHeaderLength();
@@ -129,14 +119,13 @@ public record ChangesRequest(long fromIndex, int waitMs, int tableId, byte[] pre
             }
             final byte[] prefix = new byte[decoder.prefixLength()];
             decoder.getPrefix(prefix, 0, prefix.length);
-            final int flags = header.blockLength() > flagsOffset ? decoder.flags() : 0;
             final ByteBuffer rest = ByteBuffer.wrap(AdminFrames.copy(bytes, length)).order(LITTLE_ENDIAN).position(decoder.limit());
             final List<KeyFilter> filters = new ArrayList<>();
             while (rest.remaining() >= Integer.BYTES) {
                 filters.add(new KeyFilter(rest.getInt(), AdminFrames.bytes(rest)));
             }
             final int moreFlags = rest.hasRemaining() ? (rest.get() & 0xFF) << Byte.SIZE : 0;
-            return new ChangesRequest(decoder.fromIndex(), decoder.waitMs(), decoder.tableId(), prefix, flags | moreFlags, filters);
+            return new ChangesRequest(decoder.fromIndex(), decoder.waitMs(), decoder.tableId(), prefix, decoder.flags() | moreFlags, filters);
         });
     }
 }

@@ -83,18 +83,12 @@ public final class ClientMessage {
     public static final int FLAG_READER = 2;
     /** In CONNECT: the client sends only queries, and accepts answers from the member's applied state, which may be stale. */
     public static final int FLAG_LOCAL = 4;
-    /** In CONNECT and CONNECTED: the sender reassembles {@link #PART} messages, so short term buffers are enough for the stream to it. */
-    public static final int FLAG_PARTS = 8;
-    /** In CONNECTED: the member accepts queries that need not wait for the connection's earlier commands. */
-    public static final int FLAG_UNORDERED_QUERIES = 16;
     /** In CONNECT: the client receives on the socket that it sends from, so replies go to the source port of its datagrams. */
     public static final int FLAG_SHARED_SOCKET = 32;
     /** In CONNECT: the client wants a standby connection. A member that is not the leader accepts it, and redirects it only at its first request. */
     public static final int FLAG_STANDBY = 64;
     /** In CONNECT: a TLS handshake follows. All further messages travel inside the session, beginning with a second CONNECT with the same flags. */
     public static final int FLAG_TLS = 128;
-    /** In CONNECTED: the member accepts {@link #OPEN}. */
-    public static final int FLAG_SUBCHANNELS = 1;
     /** In CONNECTED: the member knows {@link #FLAGS_BULK}. */
     public static final int FLAG_BULK_CONNECTIONS = 2;
     /** In CONNECTED: the member accepts {@linkplain #tagged tagged} requests, and knows all flags of a {@link VersionRequest}. */

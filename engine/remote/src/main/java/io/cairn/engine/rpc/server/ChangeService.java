@@ -8,7 +8,6 @@ import io.cairn.engine.pipeline.report.MemberStatus;
 import io.cairn.engine.rpc.protocol.ChangesReply;
 import io.cairn.engine.rpc.protocol.ChangesRequest;
 import io.cairn.engine.rpc.protocol.ChangesWriter;
-import io.cairn.engine.rpc.protocol.Compatibility;
 import io.cairn.wal.LogCursor;
 import org.agrona.concurrent.NanoClock;
 
@@ -95,10 +94,6 @@ public final class ChangeService implements AutoCloseable {
 
     /** Returns why the request cannot be served, or null if it can. */
     private String refusalOf(final ChangesRequest request) {
-        final String tooOld = Compatibility.refusalOfWatch(request);
-        if (tooOld != null) {
-            return tooOld;
-        }
         if (request.isForEvents()) {
             return hasKeys ? NO_EVENTS : null;
         }

@@ -430,8 +430,7 @@ final class ClientConnection {
 
     private int connect(final RequestSource.Sink sink, final long nowNs) {
         final ClientMessage connected = main.sender().begin(ClientMessage.CONNECTED);
-        connected.flags = Compatibility.MEMBER_FLAGS | ClientMessage.FLAG_TAGS |
-            (settings.isSharedMemory() ? 0 : ClientMessage.FLAG_BULK_CONNECTIONS);
+        connected.flags = Compatibility.MEMBER_FLAGS | (settings.isSharedMemory() ? 0 : ClientMessage.FLAG_BULK_CONNECTIONS);
         // Advertise slightly less than the enforced limit, to leave room for the client's session keep-alives.
         connected.inFlightMax = Math.max(1, settings.inFlightMax() - 2);
         connected.status = HeartbeatInterval.encode(settings.timeoutNs() / HEARTBEATS_PER_TIMEOUT);

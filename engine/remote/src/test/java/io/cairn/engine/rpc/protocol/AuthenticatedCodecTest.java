@@ -13,7 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** The other end accepts exactly the messages that were sent, once each and in their order. */
 final class AuthenticatedCodecTest {
     private static final long CONNECTION_ID = 77;
-    private static final int FLAGS = ClientMessage.FLAG_PARTS;
+    private static final int FLAGS = ClientMessage.FLAG_SHARED_SOCKET;
 
     private final SharedSecret secret = new SharedSecret("a secret of sufficient length".getBytes(UTF_8));
     private final byte[] hello = ConnectionMac.markMacSupport(secret.hello());
