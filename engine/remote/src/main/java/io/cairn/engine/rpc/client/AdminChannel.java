@@ -73,7 +73,7 @@ final class AdminChannel implements MemberConnection.Listener {
     /**
      * Tries to send a request. Returns false if it must be sent again later.
      *
-     * @param tag what the reply repeats; 0 unless the member {@linkplain Subchannel#supportsTags supports tags}.
+     * @param tag what the reply repeats, or 0 for a request that is answered in order.
      */
     boolean send(final byte[] request, final int tag) {
         final boolean isSent = connection.send(ClientMessage.ADMIN, ClientMessage.tagged(context, tag), new UnsafeBuffer(request), 0, request.length);

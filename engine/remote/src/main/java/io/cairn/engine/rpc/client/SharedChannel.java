@@ -14,8 +14,8 @@ import java.util.function.Predicate;
  * A subchannel to one member that several callers share.
  * It connects when there is a caller, and disconnects after being idle for a while. Owned by the client's network thread.
  *
- * <p>On the shared connection, one full reply may be in flight. Requests for versions carry tags if the member supports them, so up to
- * {@value #TAGGED_MAX} with short replies overlap and are answered in any order. Other requests are answered in order.
+ * <p>On the shared connection, one full reply may be in flight. Requests for versions carry tags, so up to {@value #TAGGED_MAX} with short replies
+ * overlap and are answered in any order. Other requests are answered in order.
  *
  * <p>While full replies come slowly, the channel moves to a bulk connection of its own, if the member has room for one. That has a longer window, and
  * the client's other replies do not queue behind it.
@@ -235,7 +235,7 @@ final class SharedChannel {
     }
 
     private boolean usesTags() {
-        return purpose == Purpose.VERSIONS && channel.connection().supportsTags();
+        return purpose == Purpose.VERSIONS;
     }
 
     private void beginTurn(final Caller caller, final long nowNs) {

@@ -14,7 +14,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * @param versionId the version's id, or 0 to create one.
  * @param kind {@link #STATE} or {@link #SNAPSHOTS}, for a new version.
  * @param indexMin the log index that a new version must include.
- * @param flags {@link #LAST}, and for a member with {@link ClientMessage#FLAG_TAGS} also the others.
+ * @param flags a combination of the flag constants, from {@link #LAST} on.
  * @param query the query to run, or empty for none.
  */
 public record VersionRequest(long versionId, int kind, long indexMin, int flags, byte[] query) {
