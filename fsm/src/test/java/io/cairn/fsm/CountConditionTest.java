@@ -201,7 +201,7 @@ final class CountConditionTest {
     }
 
     @Test
-    void shouldGiveAWatcherOnlyTheOperationsWhenAnEarlierReleaseWouldRefuseTheCount() {
+    void shouldGiveAWatcherOnlyTheOperationsOfABatchThatCountsManyKeys() {
         final byte[] plain = new Bytes().wrap(buffer, 0, put(batch(), 1, NO_EXPIRY).length()).toArray();
         final KeyValueBatch counting = ifCount(OPEN, OPEN, Limits.BATCH_COUNTED_KEYS_MAX + 1);
         final Bytes command = new Bytes().wrap(buffer, 0, put(counting, 1, NO_EXPIRY).length());

@@ -38,7 +38,7 @@ public final class CommandRewriter {
 
     /**
      * Converts the absolute expiry times in a batch to TTLs, which consumers can decode, and drops the conditions of such a
-     * batch, or of one that requires a lease, a digest or a count that earlier releases refuse to decode. Other commands are unchanged.
+     * batch, or of one that requires a lease, a digest or the count of many keys. Other commands are unchanged.
      *
      * @param timestampMs the log time of the command's entry.
      */

@@ -24,8 +24,8 @@ import java.util.Objects;
  * expiries of all its rows or of none. For a single row whose expiry was read, add {@code ifDigest} with that expiry; to leave out the expiry of a
  * single row, end the range before it and begin another.
  *
- * <p>Below feature level 8, a command with these conditions is refused with {@code UNSUPPORTED}. A member of 0.6.0 answers {@code MALFORMED}. Neither
- * logs it. Beyond {@link io.cairn.fsm.Limits#BATCH_DIGESTED_BYTES_MAX} the answer is {@code BATCH_TOO_LARGE}.
+ * <p>Below feature level 8, a command with these conditions is refused with {@code UNSUPPORTED}, and is not logged.
+ * Beyond {@link io.cairn.fsm.Limits#BATCH_DIGESTED_BYTES_MAX} the answer is {@code BATCH_TOO_LARGE}.
  *
  * <p><b>Why a change is noticed.</b> All arithmetic is modulo the prime 2^61 - 1, and the seeds give two points, k and r. A value is cut into words
  * of 7 bytes, followed by its length. These are the coefficients of a polynomial, whose value at k is the digest. A row continues that polynomial

@@ -5,6 +5,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.OpenTransaction;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.TransactionConflictException;
@@ -225,7 +226,7 @@ final class ReadConditionsTest {
         return Arrays.copyOf(bytes(number), VALUE_BYTES);
     }
 
-    /** Without digests, it refuses them like a member of 0.6.0. */
+    /** Without digests, it refuses them like a store below their feature level. */
     private static final class Machine implements StateMachine {
         private static final int DIGESTS_LEVEL = 8;
 
@@ -242,7 +243,7 @@ final class ReadConditionsTest {
             final int status = rows.validate(command, offset, length);
             if (status == ApplyStatus.OK && !hasDigests && rows.featureLevel(command, offset, length) >= DIGESTS_LEVEL) {
                 refusals++;
-                return ApplyStatus.MALFORMED;
+                return ReplyStatus.UNSUPPORTED;
             }
             if (length > lengthMax) {
                 refusals++;

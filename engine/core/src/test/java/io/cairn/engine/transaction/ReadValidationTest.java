@@ -109,7 +109,7 @@ final class ReadValidationTest {
     private static final class CountingMachine implements StateMachine {
         private final KeyValueStateMachine rows = new KeyValueStateMachine();
         private int queries;
-        /** True to answer like a member of 0.2.1. */
+        /** True to answer like a custom machine that knows no such query. */
         private boolean refusesConditions;
 
         @Override

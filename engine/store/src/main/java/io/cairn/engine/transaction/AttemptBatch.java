@@ -160,13 +160,9 @@ final class AttemptBatch {
         }
     }
 
-    /**
-     * A member of an earlier release cannot decode a digest. A custom machine that does not delegate {@code featureLevel} lets the batch into the
-     * log, where every member refuses it without a change.
-     */
+    /** A custom machine that does not delegate {@code featureLevel} lets the batch into the log, where every member refuses it without a change. */
     private static boolean isUnsupported(final KeyValueException refusal) {
-        return refusal.status() == ReplyStatus.UNSUPPORTED || refusal.status() == ApplyStatus.MALFORMED ||
-            refusal.status() == ApplyStatus.BAD_COMMAND;
+        return refusal.status() == ReplyStatus.UNSUPPORTED || refusal.status() == ApplyStatus.BAD_COMMAND;
     }
 
     static boolean isOversized(final KeyValueException refusal) {
