@@ -46,6 +46,7 @@ import static io.cairn.engine.table.IndexModel.EMAIL;
 import static io.cairn.engine.table.IndexModel.USERS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -204,6 +205,32 @@ final class IndexDeploymentTest {
         start(List.of(NEXT_AGE, AGE));
         IndexModel.importRows(cairn, IndexTest.users(3));
         assertEquals(List.of("complete", "complete"), recordedStates());
+    }
+
+    @Test
+    void shouldFindWritesWithoutTheFunctionOfAnIndexThatWasStoredWithoutNotes() {
+        model.putAll(IndexTest.users(4));
+        final TypedTable<Long, User> built = start(List.of(AGE)).users();
+        built.putAll(model);
+        final IndexCatalog<?> catalog = IndexCatalog.find(built.raw());
+        for (final KeyValueTable.Row header : catalog.entries().page(KeyRange.prefix(IndexKeys.marker(built.raw().id()))).rows()) {
+            IndexRows.delete(catalog.entries(), header.key());
+        }
+        assertNull(catalog.entries().get(catalog.read().find("age").notesHeader()));
+
+        final TypedTable<Long, User> without = start(List.of()).users();
+        model.put(0L, new User("changed", 90));
+        model.put(9L, new User("added", 91));
+        model.remove(1L);
+        without.put(0L, model.get(0L));
+        without.put(9L, model.get(9L));
+        without.delete(1L);
+
+        final List<Map.Entry<Long, User>> expected = model.entrySet().stream().sorted(Comparator.comparing(row -> row.getValue().age())).toList();
+        for (final TypedTable<Long, User> users : List.of(built, start(List.of(AGE)).users())) {
+            assertEquals(expected, users.by(AGE).scan(KeyRange.all()));
+            assertEquals(expected.size(), users.by(AGE).count(KeyRange.all()));
+        }
     }
 
     @Test

@@ -245,13 +245,12 @@ final class IndexedTransaction<V> implements Transaction {
         return index.isUnique() && Arrays.equals(old, entry) && uniqueKeys().isInvalidated(index) && entries.get(entry) == null;
     }
 
-    /** A note cannot keep an index unique. Nor does it help if only older releases have used the index, because they read no notes. */
+    /** A note cannot keep an index unique. */
     private void requireNoteSuffices(final Recorded index) {
-        final boolean isEnforced = catalog.read(entries).isEnforced(index);
-        if (isEnforced || entries.get(index.notesHeader()) == null) {
+        if (catalog.read(entries).isEnforced(index)) {
             catalog.findings().requireNoMismatch(index);
             throw new IllegalStateException("table '" + catalog.table().name() + "' was opened without its index '" + index.name() + "', which " +
-                (isEnforced ? "is unique" : "only an older release has used") + ", and so takes no writes; open it with that, or call dropIndex");
+                "is unique, and so takes no writes; open it with that, or call dropIndex");
         }
     }
 
