@@ -25,8 +25,8 @@ public final class ProcessDirectoryLock implements DirectoryLock {
     /** Keeps held locks reachable, because the garbage collector would otherwise close their files and release them. */
     private static final Set<ProcessDirectoryLock> HELD = ConcurrentHashMap.newKeySet();
     /**
-     * Lock files on which this process was found to hold a POSIX lock, possibly through an earlier release in another class loader. Closing such a
-     * file would release that lock, so it stays open and is reused for the next attempt.
+     * Lock files on which this process was found to hold a POSIX lock, as it does without native code, possibly in another class loader.
+     * Closing such a file would release that lock, so it stays open and is reused for the next attempt.
      */
     private static final Queue<ProcessDirectoryLock> KEPT_OPEN = new ConcurrentLinkedQueue<>();
 

@@ -35,7 +35,7 @@ import java.util.UUID;
  * <p>Any thread may use this class.
  */
 public final class DriverLock implements AutoCloseable {
-    /** Must not change: another release of Cairn in the same process reads this system property too. */
+    /** Every class loader of this process that has Cairn reads this system property. */
     private static final String PROCESS_PROPERTY = "io.cairn.engine.net.driver.DriverLease";
     private static final String PREFIX = "cairn-driver-";
     private static final String SUFFIX = ".lock";
