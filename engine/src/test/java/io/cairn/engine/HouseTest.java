@@ -245,8 +245,6 @@ final class HouseTest {
     @ArchTest
     static final ArchRule EVERY_KEY_OF_THE_CONFIGURATION_IS_READ = fields().that().areDeclaredIn("io.cairn.engine.config.ConfigKeys")
         .and().haveRawType("io.cairn.engine.config.ConfigKey")
-        // The constants of removed keys, which programs may still name.
-        .and().haveNameNotMatching("STATE_STORAGE|STATE_DIR|READ_VIEW_INTERVAL")
         .should(ArchCondition.from(DescribedPredicate.describe(
             "be read outside of the configuration, or by ThreadChoice",
             (final JavaField key) -> key.getAccessesToSelf().stream()

@@ -3,7 +3,6 @@ package io.cairn.engine.config;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -263,18 +262,6 @@ public final class ConfigKeys {
     public static final ConfigKey STATE_HUGE_PAGES = register(ConfigKey.bool("state.huge.pages", "true")
         .doc("Advise the system to back the page cache with huge pages.")
         .cost("Reads are faster; memory is taken 2 MiB at a time, and a write may wait while the kernel compacts memory."));
-
-    /** A removed key: its value is ignored. */
-    public static final ConfigKey STATE_STORAGE = ConfigKey.choice("state.storage", StateStorage.class, StateStorage.MEMORY);
-
-    /** A removed key: its value is ignored. */
-    public static final ConfigKey STATE_DIR = ConfigKey.text("state.dir", "");
-
-    /** A removed key: its value is ignored. */
-    public static final ConfigKey READ_VIEW_INTERVAL = ConfigKey.duration("read.view.interval", "1ms");
-
-    /** The keys that are ignored in every layer. They cannot be refused, because {@code cairn profile show} has written them into users' files. */
-    static final List<ConfigKey> REMOVED = List.of(STATE_STORAGE, STATE_DIR, READ_VIEW_INTERVAL);
 
     /** The capacity in bytes of the ring buffer from clients to the Sequencer. */
     public static final ConfigKey INGRESS_RING_SIZE = register(ConfigKey.size("ingress.ring.size", "16m").between("16k", "1g").powerOfTwo()

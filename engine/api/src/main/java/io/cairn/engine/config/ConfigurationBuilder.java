@@ -107,8 +107,7 @@ public final class ConfigurationBuilder {
         final Profile profile = Profile.named(chooseProfile(fromFile));
 
         final Map<ConfigKey, Setting> settings = new IdentityHashMap<>();
-        Stream.concat(ConfigKeys.all().stream(), ConfigKeys.REMOVED.stream())
-            .forEach(key -> settings.put(key, new Setting(key.defaultValue(), "default", Layer.DEFAULT)));
+        ConfigKeys.all().forEach(key -> settings.put(key, new Setting(key.defaultValue(), "default", Layer.DEFAULT)));
         for (final String name : new TreeSet<>(profile.values().keySet())) {
             put(settings, name, new Setting(profile.values().get(name), "profile " + profile.name(), Layer.PROFILE));
         }
@@ -171,17 +170,10 @@ public final class ConfigurationBuilder {
             return false;
         }
         final String name = property.substring(PREFIX.length());
-        return !PROFILE.equals(name) && !CONFIG.equals(name) && !isRemoved(name) && IGNORED_PREFIXES.stream().noneMatch(name::startsWith);
-    }
-
-    private static boolean isRemoved(final String name) {
-        return ConfigKeys.REMOVED.stream().anyMatch(key -> key.name().equals(name));
+        return !PROFILE.equals(name) && !CONFIG.equals(name) && IGNORED_PREFIXES.stream().noneMatch(name::startsWith);
     }
 
     private static void put(final Map<ConfigKey, Setting> settings, final String name, final Setting setting) {
-        if (isRemoved(name)) {
-            return;
-        }
         final ConfigKey key;
         try {
             key = ConfigKeys.named(name);

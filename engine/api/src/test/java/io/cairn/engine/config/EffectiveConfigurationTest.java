@@ -211,15 +211,10 @@ class EffectiveConfigurationTest {
     }
 
     @Test
-    void shouldIgnoreRemovedKeys() {
-        final Properties properties = new Properties();
-        properties.setProperty("cairn.state.dir", "scratch");
-        final EffectiveConfiguration configuration = builder().systemProperties(properties).set("state.storage", "file").conclude();
-
-        assertEquals(builder().conclude().warnings(), configuration.warnings());
-        assertEquals(builder().conclude().explain(), configuration.explain());
-        assertEquals(StateStorage.MEMORY, configuration.choice(ConfigKeys.STATE_STORAGE, StateStorage.class));
-        assertEquals("", configuration.text(ConfigKeys.STATE_DIR));
+    void shouldTreatRemovedKeysAsUnknown() {
+        for (final String name : List.of("state.storage", "state.dir", "read.view.interval")) {
+            assertTrue(refusal(builder().set(name, "1")).contains("unknown key '" + name + "'"), name);
+        }
     }
 
     @Test
