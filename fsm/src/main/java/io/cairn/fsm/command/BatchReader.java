@@ -330,11 +330,6 @@ public final class BatchReader {
         return hasDigests;
     }
 
-    /** Returns what the batch takes of {@link Limits#BATCH_DIGESTED_BYTES_MAX}. Its conditions read no more than that, whatever is stored. */
-    public long digestedBytes() {
-        return digestedBytes;
-    }
-
     /** Returns true if the current condition is on the {@link #digest()} of a key's value. */
     public boolean isValueDigest() {
         return kind == DIGEST || kind == DIGEST_WITH_EXPIRY;

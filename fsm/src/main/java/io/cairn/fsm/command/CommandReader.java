@@ -149,11 +149,6 @@ public final class CommandReader {
         return -1;
     }
 
-    /** Returns true if the batch that was just read needs feature level 6. */
-    public boolean isLargeBatch() {
-        return batch.isLarge();
-    }
-
     /** Returns true if a cluster accepts as many rows as the batch that was just read has. */
     public boolean batchFitsCluster() {
         return batch.fitsCluster();

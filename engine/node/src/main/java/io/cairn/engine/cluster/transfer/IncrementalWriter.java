@@ -7,7 +7,7 @@ import io.cairn.fsm.page.Pin;
 import io.cairn.fsm.page.ReadTables;
 import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.page.ValueView;
-import io.cairn.snapshot.pace.RateLimit;
+import io.cairn.snapshot.pace.Pacer;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.BufferUtil;
@@ -56,7 +56,7 @@ public final class IncrementalWriter implements AutoCloseable {
 
     private final IncrementalFiles files;
     private final Request request;
-    private final RateLimit rate;
+    private final Pacer rate;
     private final StorageFile file;
     private final ReadTables view;
     private final ChangedRanges ranges;
@@ -79,7 +79,7 @@ public final class IncrementalWriter implements AutoCloseable {
     public IncrementalWriter(final IncrementalFiles files, final Request request, final long bytesPerSecond) {
         this.files = files;
         this.request = request;
-        rate = new RateLimit(bytesPerSecond);
+        rate = new Pacer(bytesPerSecond, null, System::nanoTime);
         view = request.tables.view(request.pin);
         view.forEach((id, name, size) -> tables.add(new IncrementalHeader.Table(id, size, name)));
         ranges = new ChangedRanges(request.tables);
@@ -99,9 +99,9 @@ public final class IncrementalWriter implements AutoCloseable {
         if (digest == null) {
             final long before = writtenBytes + bufferedBytes;
             writeSlice(before + SLICE_BYTES);
-            rate.spent(writtenBytes + bufferedBytes - before, nowNs);
+            rate.recordBytesWithCredit(writtenBytes + bufferedBytes - before, nowNs);
         } else {
-            rate.spent(digest.doWork(SLICE_BYTES) / DIGEST_SHARE, nowNs);
+            rate.recordBytesWithCredit(digest.doWork(SLICE_BYTES) / DIGEST_SHARE, nowNs);
             if (digest.isDone()) {
                 complete();
             }

@@ -1,6 +1,6 @@
 package io.cairn.engine.cluster.transfer;
 
-import io.cairn.snapshot.pace.RateLimit;
+import io.cairn.snapshot.pace.Pacer;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.layout.Crc32c;
 import org.agrona.BufferUtil;
@@ -46,7 +46,7 @@ public final class SnapshotSender implements AutoCloseable {
     private final int peer;
     private final long term;
     private final long transferId;
-    private final RateLimit rate;
+    private final Pacer rate;
     private final TransferMessage outgoing = new TransferMessage();
     private final UnsafeBuffer chunk;
     private final UnsafeBuffer manifestBuffer = new UnsafeBuffer(0, 0);
@@ -89,7 +89,7 @@ public final class SnapshotSender implements AutoCloseable {
         this.peer = peer;
         this.term = term;
         this.transferId = transferId;
-        rate = new RateLimit(settings.bytesPerSecond());
+        rate = new Pacer(settings.bytesPerSecond(), null, System::nanoTime);
         chunk = new UnsafeBuffer(BufferUtil.allocateDirectAligned(settings.chunkBytes(), 64));
         lastReplyNs = nowNs;
         stream = source.open(0);
@@ -162,7 +162,7 @@ public final class SnapshotSender implements AutoCloseable {
             furthestPosition = Math.max(furthestPosition, sentPosition);
             sentPosition = Math.max(sentPosition + chunkLength, furthestPosition);
             sentBytes += chunkLength;
-            rate.spent(chunkLength, nowNs);
+            rate.recordBytesWithCredit(chunkLength, nowNs);
             work++;
         }
         return work;

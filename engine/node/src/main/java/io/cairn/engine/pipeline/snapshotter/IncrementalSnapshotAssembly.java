@@ -14,7 +14,7 @@ import io.cairn.fsm.page.Tables;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.pace.RateLimit;
+import io.cairn.snapshot.pace.Pacer;
 import io.cairn.snapshot.store.PageCache;
 import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.snapshot.write.SnapshotRequest;
@@ -68,7 +68,7 @@ final class IncrementalSnapshotAssembly {
     private final SnapshotManifest base;
     private final Tables tables;
     private final IncrementalReader reader;
-    private final RateLimit rate;
+    private final Pacer rate;
     /** It only advances, in the order of the constants. */
     private Step step = Step.APPLYING;
     /** Holds the new state while its digest is computed. Null before that, and once the snapshot request owns it. */
@@ -96,7 +96,7 @@ final class IncrementalSnapshotAssembly {
         this.isIncremental = isIncremental;
         this.header = header;
         store = storage.snapshots();
-        rate = new RateLimit(bytesPerSecond);
+        rate = new Pacer(bytesPerSecond, null, System::nanoTime);
         base = store.newest().orElseThrow(() -> new SnapshotException("there is no snapshot here that an incremental snapshot could be applied to"));
         if (base.index() < header.baseIndex() || base.index() >= header.index() || !header.machineName().equals(storage.machineName())) {
             throw new SnapshotException(
@@ -125,7 +125,7 @@ final class IncrementalSnapshotAssembly {
         }
         if (step == Step.APPLYING) {
             final long diskBytesMax = storage.cache().dirtyBytes(tables.arena()) + roomBytes;
-            rate.spent((long)reader.doWork(ENTRIES_PER_SLICE) * ENTRY_BYTES, nowNs);
+            rate.recordBytesWithCredit((long)reader.doWork(ENTRIES_PER_SLICE) * ENTRY_BYTES, nowNs);
             checkFits(diskBytesMax);
             if (reader.isDone()) {
                 tables.freeze();
@@ -134,7 +134,7 @@ final class IncrementalSnapshotAssembly {
                 step = Step.DIGESTING;
             }
         } else if (step == Step.DIGESTING) {
-            rate.spent(digest.doWork(DIGEST_SLICE_BYTES) / DIGEST_COST_DIVISOR, nowNs);
+            rate.recordBytesWithCredit(digest.doWork(DIGEST_SLICE_BYTES) / DIGEST_COST_DIVISOR, nowNs);
             if (digest.isDone()) {
                 beginWriting();
             }
