@@ -90,11 +90,6 @@ public final class KeyValueChanges implements ChangeStream.Handler {
         });
     }
 
-    /** Returns this handler. Every handler reports expired keys and the ids of tables, with or without this call. */
-    public KeyValueChanges withAllEvents() {
-        return this;
-    }
-
     int tableId() {
         return tableId;
     }
