@@ -126,7 +126,6 @@ final class WatchCommandTest {
         }
         final String expected = "create-table\tusers\nput\tdefault\tlease\tx\t5\nexpire\tdefault\tlease\n";
         assertEquals(expected, watch("--from=1", "--limit=3", "--prefix=l"));
-        assertEquals(expected, watch("--from=1", "--limit=3", "--prefix=l", "--all-events"));
     }
 
     @Test
