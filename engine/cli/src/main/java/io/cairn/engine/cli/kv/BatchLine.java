@@ -34,7 +34,7 @@ final class BatchLine {
 
     /** The operation that a line requests, with its minimum and maximum number of arguments. */
     enum Verb {
-        PUT(true, 2, 2), GET(false, 1, 1), DEL(true, 1, 1), CAS(true, 3, 3), INCR(true, 1, 2), SCAN(false, 1, 2), NONE(false, 0, 0);
+        PUT(true, 2, 2), GET(false, 1, 1), DELETE(true, 1, 1), CAS(true, 3, 3), INCR(true, 1, 2), SCAN(false, 1, 2), NONE(false, 0, 0);
 
         private final boolean isWrite;
         private final int argumentsMin;
@@ -48,7 +48,7 @@ final class BatchLine {
     }
 
     private static final Map<String, Verb> VERBS = Map.of(
-        "put", Verb.PUT, "get", Verb.GET, "del", Verb.DEL, "delete", Verb.DEL, "cas", Verb.CAS, "incr", Verb.INCR, "scan", Verb.SCAN);
+        "put", Verb.PUT, "get", Verb.GET, "delete", Verb.DELETE, "cas", Verb.CAS, "incr", Verb.INCR, "scan", Verb.SCAN);
     private static final int TABLE = KeyValueCommands.DEFAULT_TABLE;
     private static final int NO_TABLE = Integer.MAX_VALUE;
     private static final KeyValueCommands ENCODER = new KeyValueCommands();
@@ -86,7 +86,7 @@ final class BatchLine {
         final BatchLine parsed = new BatchLine(VERBS.getOrDefault(word, Verb.NONE), text);
         if (parsed.verb == Verb.NONE) {
             final String shown = Escapes.abbreviate(line, 0, verbEnd);
-            parsed.error("BAD_REQUEST", "unknown command '" + shown + "': the first tab-separated field must be put, get, del, cas, incr or scan");
+            parsed.error("BAD_REQUEST", "unknown command '" + shown + "': the first tab-separated field must be put, get, delete, cas, incr or scan");
             return parsed;
         }
         try {
@@ -127,7 +127,7 @@ final class BatchLine {
         requestLength = switch (verb) {
             case PUT -> ENCODER.encodePut(request, 0, TABLE, key, 0, key.capacity(), value, 0, value.capacity(), NO_EXPIRY);
             case GET -> ENCODER.encodeGet(request, 0, TABLE, key, 0, key.capacity());
-            case DEL -> ENCODER.encodeDelete(request, 0, TABLE, key, 0, key.capacity());
+            case DELETE -> ENCODER.encodeDelete(request, 0, TABLE, key, 0, key.capacity());
             case INCR -> ENCODER.encodeIncrement(request, 0, TABLE, key, 0, key.capacity(), arguments > 1 ? parseNumber(fields.get(2)) : 1);
             default -> ENCODER.encodeCompareAndSet(
                 request, 0, TABLE, bytes(key), bytes(value), bytes(new UnsafeBuffer(fields.get(3))), NO_EXPIRY);

@@ -54,7 +54,7 @@ class ForeignFileSystemTest {
         mount("truncate -s 256m image && mkfs.btrfs -q image && mount -o loop image mounted");
         final String out = shell("kv() { cairn kv \"$@\" --data-dir mounted/data --profile small; }; " +
             "printf 'key-%d\\tvalue\\n' $(seq 100) >lines; kv load lines 2>rows | tail -n 1; cat /dev/zero >mounted/others 2>/dev/null; sync; " +
-            "printf 'put\\ta\\tb\\ndel\\tkey-100\\n' | kv batch; printf 'del\\tkey-%d\\n' $(seq 99) | kv batch | grep -c OK; kv scan");
+            "printf 'put\\ta\\tb\\ndelete\\tkey-100\\n' | kv batch; printf 'delete\\tkey-%d\\n' $(seq 99) | kv batch | grep -c OK; kv scan");
         assertTrue(out.matches("(?s)acked 100\\n.*ERR\\tNO_SPACE.*ERR\\tNO_SPACE[^\\n]*an earlier line.*\\n99\\nkey-100\\tvalue\\n"), out);
         assertNull(FileSystemAdvice.forDirectory(dir.resolve("mounted").resolve("data"), "btrfs"));
     }

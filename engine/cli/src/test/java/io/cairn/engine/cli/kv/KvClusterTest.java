@@ -126,7 +126,7 @@ final class KvClusterTest {
             };
             setEnds.accept(0);
             final CompletableFuture<CliRun> batch = CompletableFuture.supplyAsync(
-                () -> CliRun.withInput("scan\t\n".repeat(3) + "del\tm100\n", arguments("batch", "--window", "4")));
+                () -> CliRun.withInput("scan\t\n".repeat(3) + "delete\tm100\n", arguments("batch", "--window", "4")));
             for (long number = 1; !batch.isDone(); number++) {
                 setEnds.accept(number);
             }

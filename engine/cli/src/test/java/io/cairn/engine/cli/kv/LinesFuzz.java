@@ -35,7 +35,7 @@ public final class LinesFuzz implements FuzzTarget {
     public List<byte[]> seeds() {
         return List.of(
             seed(0, "put\tkey\\x00\\t\\n\\\\\tvalue"), seed(0, "cas\tk\ta\tb"), seed(0, "incr\tk\t-9223372036854775808"), seed(0, "scan\tp\t10"),
-            seed(0, "get\tk"), seed(0, "del\tk"), seed(0, "nothing"), seed(0, "put\tk\\xF"), seed(0, "scan\t\t-1"),
+            seed(0, "get\tk"), seed(0, "delete\tk"), seed(0, "nothing"), seed(0, "put\tk\\xF"), seed(0, "scan\t\t-1"),
             seed(1, "a\tb\nc\n\n\\x41\td\\q\nlast"), seed(2, "tab\tnew\nline\\ back\0\u00e9\u007f"),
             seed(3, "0=127.0.0.1:20000,1=[::1]:20010, 2=h:20020"), seed(3, "0=h:1"), seed(3, "0=h:1,0=h:2"), seed(3, "a=b"), seed(3, "0=:1"));
     }
