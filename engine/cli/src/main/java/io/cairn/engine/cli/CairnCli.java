@@ -25,6 +25,7 @@ import io.cairn.engine.cli.kv.WatchCommand;
 import io.cairn.engine.cli.lock.LockCommand;
 import io.cairn.engine.cli.options.ConfigurationOptions;
 import io.cairn.engine.cli.stat.StatCommand;
+import io.cairn.wal.io.system.Fallbacks;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -103,6 +104,8 @@ public final class CairnCli {
             code = fail(console, ex);
         }
         console.progress().clear();
+        Fallbacks.taken().stream().filter(fallback -> Fallbacks.DIRECTORY_OWNER.equals(fallback.name()))
+            .forEach(fallback -> console.warn(fallback.message()));
         console.out().flush();
         if (code == ExitCode.OK && console.hasOutputFailed() && !console.isPipeClosed()) {
             console.printError(

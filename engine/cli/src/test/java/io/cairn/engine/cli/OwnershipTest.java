@@ -115,6 +115,26 @@ final class OwnershipTest {
         assertEquals(0, Files.getAttribute(data, "unix:uid"));
     }
 
+    /** As in a container that has dropped the other capabilities. */
+    @Test
+    void shouldKeepItsFilesAndSaySoIfRootMayNotBecomeTheOwner() throws IOException, InterruptedException {
+        final Path setpriv = Path.of("/usr/bin/setpriv");
+        assumeTrue(Files.isExecutable(setpriv), "needs setpriv");
+        final Path data = directoryOf(SERVICE, "volume");
+        final Path out = dir.resolve("out");
+        final ProcessBuilder builder = new ProcessBuilder(setpriv.toString(), "--bounding-set=-all,+dac_override", "../bin/cairn",
+            "kv", "put", "a", "1", "--profile", "small", "--data-dir", data.toString()).redirectErrorStream(true).redirectOutput(out.toFile());
+        builder.environment().putAll(CairnProcess.environment());
+        final Process process = builder.start();
+        try {
+            assertEquals(0, process.waitFor(), Files.readString(out));
+        } finally {
+            process.destroyForcibly();
+        }
+        assertTrue(Files.readString(out).contains("run 'chown -R " + SERVICE + "'"), Files.readString(out));
+        assertEquals("1", run("kv", "get", "a", "--data-dir", data.toString()));
+    }
+
     private static void link(final Path link, final Path target) throws IOException {
         Files.setAttribute(Files.createSymbolicLink(link, target), "unix:uid", SERVICE, NOFOLLOW_LINKS);
     }

@@ -1,5 +1,6 @@
 package io.cairn.wal.io.disk;
 
+import io.cairn.wal.io.system.Fallbacks;
 import io.cairn.wal.io.system.FileIdentity;
 
 import java.io.IOException;
@@ -25,7 +26,8 @@ import static io.cairn.wal.io.disk.OwnedPath.ROOT;
  * a write with a symbolic link. For any other process, each method is the plain call of the JDK. Thread-safe.
  *
  * <p>Crash argument. Nothing is created first and given away later. The one system call that creates a file or directory runs with the owner's
- * {@linkplain FileIdentity identity}, so a kill at any moment leaves nothing of root's.
+ * {@linkplain FileIdentity identity}, so a kill at any moment leaves nothing of root's. A root that may not take that identity keeps
+ * what it creates.
  *
  * <p>Links. The directory is {@linkplain OwnedPath resolved}, opened, and then reached only through its descriptor, so replacing a name on the way
  * has no effect. A user's link may lead to a directory of that same user, such as a log on another disk. A link in place of a file is never followed.
@@ -67,12 +69,15 @@ public final class DirectoryOwner {
 
         private <T> T create(final FileIdentity.Call<T> creation) throws IOException {
             final T created = FileIdentity.tryCallAs(uid, gid, creation);
-            if (created == null && (mode & GROUP_OR_OTHERS_WRITE) == 0) {
-                throw new FileSystemException(path.toString(), null, "the directory belongs to user " + uid +
-                    ", and root needs native code, CAP_SETUID and CAP_SETGID to create files for that user; run this as that user");
+            if (created != null) {
+                return created;
             }
-            // Otherwise root is one of several users of a shared directory.
-            return created == null ? creation.run() : created;
+            // A container may have dropped the capabilities, and its volume often belongs to a user who never opens the store.
+            if ((mode & GROUP_OR_OTHERS_WRITE) == 0) {
+                Fallbacks.report(Fallbacks.DIRECTORY_OWNER, "root keeps what it creates in a directory of user " + uid + ", because giving " +
+                    "files away needs native code, CAP_SETUID and CAP_SETGID; if that user is to open them, run 'chown -R " + uid + "' on it");
+            }
+            return creation.run();
         }
 
         @Override

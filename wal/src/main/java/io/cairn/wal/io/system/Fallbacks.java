@@ -14,6 +14,8 @@ import java.util.List;
 public final class Fallbacks {
     /** The name of the fallback that is taken when native code cannot be loaded. */
     public static final String NATIVE_CODE = "native-code";
+    /** The name of the fallback that is taken when root cannot give its new files to the owner of their directory. */
+    public static final String DIRECTORY_OWNER = "directory-owner";
 
     private static volatile List<Fallback> taken = List.of();
 
