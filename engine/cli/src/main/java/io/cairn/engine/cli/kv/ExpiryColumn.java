@@ -1,6 +1,7 @@
 package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.cli.command.Escapes;
+import io.cairn.engine.cli.command.Json;
 import io.cairn.fsm.lease.LeaseRules;
 
 import java.io.ByteArrayOutputStream;
@@ -33,6 +34,18 @@ final class ExpiryColumn {
             line.write('\t');
             line.writeBytes(
                 (LeaseRules.isId(expiryMs) ? LEASE + Long.toHexString(expiryMs) : EXPIRES + Instant.ofEpochMilli(expiryMs)).getBytes(US_ASCII));
+        }
+    }
+
+    /** Writes the same as a member of a row's object, with the names that {@code cairn watch} uses. */
+    static void put(final long expiryMs, final Json row) {
+        if (expiryMs == NEVER) {
+            return;
+        }
+        if (LeaseRules.isId(expiryMs)) {
+            row.put("lease", Long.toHexString(expiryMs));
+        } else {
+            row.put("expiryMs", expiryMs);
         }
     }
 

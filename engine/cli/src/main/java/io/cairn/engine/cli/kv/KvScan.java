@@ -26,6 +26,7 @@ final class KvScan {
     private final Json json;
     private final ByteArrayOutputStream lines = new ByteArrayOutputStream(FLUSH_BYTES * 2);
     private long rowCount;
+    private long omittedExpiries;
 
     KvScan(final TableText text, final Console console, final boolean isJson, final boolean isEscaped, final boolean isKeysOnly) {
         this.text = text;
@@ -43,12 +44,16 @@ final class KvScan {
             if (json == null) {
                 printLine(key, value, expiryMs);
             } else {
-                printObject(key, value);
+                printObject(key, value, expiryMs);
             }
             return ++rowCount < limit && !console.hasOutputFailed();
         });
         if (json == null) {
             console.printBytes(lines);
+            if (omittedExpiries > 0 && !console.hasOutputFailed()) {
+                console.warn("the expiry of " + omittedExpiries + " of the rows is not printed, so a load would keep them for ever; " +
+                    "to copy rows, use --escaped or 'cairn export'");
+            }
             return;
         }
         json.endArray().put("count", rowCount);
@@ -58,10 +63,11 @@ final class KvScan {
         json.put("index", state.index()).endObject().endLine();
     }
 
-    private void printObject(final byte[] key, final byte[] value) {
+    private void printObject(final byte[] key, final byte[] value, final long expiryMs) {
         text.keys().put(json.object(), "key", key, Use.WHOLE);
         if (!isKeysOnly) {
             text.values().put(json, "value", value, Use.WHOLE);
+            ExpiryColumn.put(expiryMs, json);
         }
         json.endObject();
     }
@@ -74,6 +80,8 @@ final class KvScan {
             text.values().print(value, lines);
             if (isEscaped) {
                 ExpiryColumn.write(expiryMs, lines);
+            } else if (expiryMs != ExpiryColumn.NEVER) {
+                omittedExpiries++;
             }
         }
         lines.write('\n');

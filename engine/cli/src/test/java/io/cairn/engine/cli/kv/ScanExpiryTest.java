@@ -63,8 +63,23 @@ final class ScanExpiryTest {
         final CliRun run = load(scan("--escaped"), option);
         assertTrue(run.code == 0 && !run.err.contains("warning"), run.err);
         assertEquals(rows("source"), rows("copy"));
-        assertEquals("a\tadmin\n", scan("--limit=1"));
         assertEquals("a\n", scan("--limit=1", "--escaped", "--keys-only"));
+    }
+
+    @Test
+    void shouldShowAnExpiryOrSayThatItIsLeftOut() {
+        try (Cairn cairn = open("source")) {
+            cairn.put(bytes("a"), bytes("admin"), Duration.ofHours(1));
+            cairn.put(bytes("b"), bytes("guest"));
+        }
+        final CliRun plain = CliRun.of("kv", "scan", "--data-dir", dir.resolve("source").toString());
+        assertEquals("a\tadmin\nb\tguest\n", plain.out);
+        assertTrue(plain.code == 0 && plain.err.contains("the expiry of 1 of the rows is not printed"), plain.err);
+        assertEquals("b\tguest\n", scan("--from=b"));
+        assertEquals("a\nb\n", scan("--keys-only"));
+
+        final String json = scan("--json");
+        assertTrue(json.contains("\"admin\", \"expiryMs\": " + rows("source").get(0).expiryMs() + "}") && json.contains("\"guest\"}"), json);
     }
 
     @Test
@@ -84,6 +99,7 @@ final class ScanExpiryTest {
         try (Cairn cairn = open("source"); Leases leases = Leases.of(cairn.engine()); Lease lease = leases.grant(Duration.ofHours(1))) {
             lease.put(cairn, bytes("member"), bytes("up"));
             lines = scan("--escaped");
+            assertTrue(scan("--json").contains("\"up\", \"lease\": \"" + Long.toHexString(lease.id()) + "\"}"));
         }
         final CliRun run = load(lines);
         assertTrue(run.code == 1 && run.err.contains("line 1: its key belongs to a lease"), run.err);
