@@ -179,6 +179,11 @@ public final class KvGroup extends Subcommand {
         try (KvTarget node = open(KvNode.Purpose.CHANGE)) {
             final Selected selected = select(node, false);
             if (key == null) {
+                if (isEscaped) {
+                    try (KeyValueStore tables = node.keyValueStore()) {
+                        keys.checkRawBounds(command(), TableText.read(tables, table(tables, false).name(), selected.id()).keys());
+                    }
+                }
                 commands(node, selected).deleteRange(keys.range(command(), selected.text().keys()));
             } else {
                 commands(node, selected).delete(key);

@@ -1,6 +1,7 @@
 package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.cli.command.Arguments;
+import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.text.TextForm;
 import io.cairn.engine.cli.text.TextForm.Use;
 import io.cairn.engine.client.KeyRange;
@@ -39,6 +40,25 @@ final class RangeOptions {
         final String empty = "".equals(prefix) ? "--prefix" : "".equals(from) ? "--from" : "".equals(to) ? "--to" : null;
         if (empty != null) {
             throw new ParameterException(command, empty + " is empty, so nothing was deleted; to delete every row, use --escaped --from '\\x00'");
+        }
+    }
+
+    /** Refuses a bound for {@code --escaped} that reads like a typed key, such as 900, because its bytes would select other rows. */
+    void checkRawBounds(final CommandLine command, final TextForm keys) {
+        for (final String bound : Arrays.asList(from, to)) {
+            if (bound != null && !bound.contains("\\") && isStoredOtherwise(Arguments.encode(bound), keys)) {
+                throw new ParameterException(command, "'" + bound + "' is a key of this table, but --escaped takes it as other bytes, so nothing " +
+                    "was deleted; leave --escaped out, or write the bytes as \\xNN");
+            }
+        }
+    }
+
+    private static boolean isStoredOtherwise(final byte[] text, final TextForm keys) {
+        try {
+            final int mismatch = Arrays.mismatch(text, keys.parse(text, Use.BOUND));
+            return mismatch >= 0 && mismatch < text.length;
+        } catch (final CliFailure notAKey) {
+            return false;
         }
     }
 

@@ -92,6 +92,21 @@ final class TypedTablesTest {
     }
 
     @Test
+    void shouldRefuseToDeleteFromATypedBoundThatIsTakenAsBytes() {
+        withStore(cairn -> {
+            cairn.table("orders", KeyCodec.LONG, Codec.STRING).put(1L, "x");
+            cairn.table("files", KeyCodec.pair(KeyCodec.STRING, KeyCodec.LONG), Codec.STRING).put(new Pair<>("bob", 1L), "x");
+        });
+
+        final CliRun refused = CliRun.withInput("", kv("delete --table orders --escaped --from 900"));
+
+        assertEquals(2, refused.code);
+        assertTrue(refused.err.contains("leave --escaped out"), refused.err);
+        assertTrue(out("delete --table orders --escaped --from \\x00").endsWith("removed=1\n"));
+        assertTrue(out("delete --table files --escaped --from ada").endsWith("removed=1\n"));
+    }
+
+    @Test
     void shouldMatchLeadingPartsInFullAndALastStringByItsStart() {
         withStore(cairn -> {
             final var files = cairn.table("files", KeyCodec.pair(KeyCodec.STRING, KeyCodec.STRING), Codec.STRING);
