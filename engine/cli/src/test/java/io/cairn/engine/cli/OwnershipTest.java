@@ -118,21 +118,45 @@ final class OwnershipTest {
     /** As in a container that has dropped the other capabilities. */
     @Test
     void shouldKeepItsFilesAndSaySoIfRootMayNotBecomeTheOwner() throws IOException, InterruptedException {
+        final Path data = directoryOf(SERVICE, "volume");
+
+        final String said = putWithoutCapabilities(data, 0);
+
+        assertTrue(said.contains("run 'chown -R " + SERVICE + "'"), said);
+        assertEquals("1", run("kv", "get", "a", "--data-dir", data.toString()));
+    }
+
+    @Test
+    void shouldLeaveAUsersStoreAloneIfRootMayNotBecomeTheOwner() throws IOException, InterruptedException {
+        final Path data = directoryOf(SERVICE, "service");
+        run("kv", "put", "a", "0", "--data-dir", data.toString());
+
+        final String said = putWithoutCapabilities(data, 1);
+
+        assertTrue(said.contains("run this as that user"), said);
+        try (Stream<Path> files = Files.walk(data)) {
+            for (final Path file : files.toList()) {
+                assertEquals(SERVICE, Files.getAttribute(file, "unix:uid"), file.toString());
+            }
+        }
+        assertEquals("0", run("kv", "get", "a", "--data-dir", data.toString()));
+    }
+
+    /** Returns what the command has printed. */
+    private String putWithoutCapabilities(final Path data, final int exitCode) throws IOException, InterruptedException {
         final Path setpriv = Path.of("/usr/bin/setpriv");
         assumeTrue(Files.isExecutable(setpriv), "needs setpriv");
-        final Path data = directoryOf(SERVICE, "volume");
         final Path out = dir.resolve("out");
         final ProcessBuilder builder = new ProcessBuilder(setpriv.toString(), "--bounding-set=-all,+dac_override", "../bin/cairn",
             "kv", "put", "a", "1", "--profile", "small", "--data-dir", data.toString()).redirectErrorStream(true).redirectOutput(out.toFile());
         builder.environment().putAll(CairnProcess.environment());
         final Process process = builder.start();
         try {
-            assertEquals(0, process.waitFor(), Files.readString(out));
+            assertEquals(exitCode, process.waitFor(), Files.readString(out));
         } finally {
             process.destroyForcibly();
         }
-        assertTrue(Files.readString(out).contains("run 'chown -R " + SERVICE + "'"), Files.readString(out));
-        assertEquals("1", run("kv", "get", "a", "--data-dir", data.toString()));
+        return Files.readString(out);
     }
 
     private static void link(final Path link, final Path target) throws IOException {

@@ -5,6 +5,7 @@ import io.cairn.wal.io.system.FileIdentity;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
@@ -27,7 +28,7 @@ import static io.cairn.wal.io.disk.OwnedPath.ROOT;
  *
  * <p>Crash argument. Nothing is created first and given away later. The one system call that creates a file or directory runs with the owner's
  * {@linkplain FileIdentity identity}, so a kill at any moment leaves nothing of root's. A root that may not take that identity keeps
- * what it creates.
+ * what it creates, and is refused where the owner has files.
  *
  * <p>Links. The directory is {@linkplain OwnedPath resolved}, opened, and then reached only through its descriptor, so replacing a name on the way
  * has no effect. A user's link may lead to a directory of that same user, such as a log on another disk. A link in place of a file is never followed.
@@ -74,10 +75,30 @@ public final class DirectoryOwner {
             }
             // A container may have dropped the capabilities, and its volume often belongs to a user who never opens the store.
             if ((mode & GROUP_OR_OTHERS_WRITE) == 0) {
+                if (hasOwnersFile()) {
+                    throw new FileSystemException(path.toString(), null, "the directory holds files of user " + uid +
+                        ", and root needs native code, CAP_SETUID and CAP_SETGID to create files for that user; run this as that user");
+                }
                 Fallbacks.report(Fallbacks.DIRECTORY_OWNER, "root keeps what it creates in a directory of user " + uid + ", because giving " +
                     "files away needs native code, CAP_SETUID and CAP_SETGID; if that user is to open them, run 'chown -R " + uid + "' on it");
             }
             return creation.run();
+        }
+
+        /** Returns true if the owner uses the directory, so that root's private files could lock that user out. */
+        private boolean hasOwnersFile() throws IOException {
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(path.getParent())) {
+                for (final Path entry : entries) {
+                    try {
+                        if (Files.isRegularFile(entry, LinkOption.NOFOLLOW_LINKS) && !wouldHaveWrongOwner(entry)) {
+                            return true;
+                        }
+                    } catch (final NoSuchFileException deleted) {
+                        // Another thread has just removed it.
+                    }
+                }
+                return false;
+            }
         }
 
         @Override
