@@ -55,7 +55,7 @@ final class OneStateRead {
     }
 
     /** Returns a future that fails with the cause itself, like that of a single query. */
-    static <T> CompletableFuture<T> unwrapped(final CompletableFuture<T> composed) {
+    private static <T> CompletableFuture<T> unwrapped(final CompletableFuture<T> composed) {
         final CompletableFuture<T> result = new CompletableFuture<>();
         composed.whenComplete((value, failure) -> {
             if (failure == null) {

@@ -1,7 +1,6 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
-import io.cairn.engine.client.typed.QueryRefusals;
 import io.cairn.engine.embedded.call.Call;
 import io.cairn.engine.embedded.call.StoreCalls.FirstReply;
 import io.cairn.engine.embedded.live.LiveReader;
@@ -13,8 +12,6 @@ import io.cairn.fsm.ReadView;
 import org.agrona.ExpandableArrayBuffer;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * Counts the keys of a range in one state, which it records in the span. It takes the first of these ways that works:
@@ -23,13 +20,11 @@ import java.util.function.Supplier;
  * delayed, as when many expired keys await eviction.</li>
  * <li>It runs the query without a limit on a pinned version.</li>
  * <li>If there is none, as in invoker mode, it sends that query to the Applier.</li>
- * <li>If the member or the machine does not know the query, it scans the keys.</li>
  * </ol>
  */
 record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
     /** Fewer lookups than one query of a multi-get may take. */
     private static final int REMOTE_WORK_MAX = 256;
-    private static final long NO_READ_INDEX = -1;
 
     /** Counts for a caller that need not know the version. The size of a whole table is then usually at hand in the live state. */
     static CompletableFuture<Long> of(final EmbeddedTable table, final KeyRange range) {
@@ -48,14 +43,12 @@ record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
     }
 
     private CompletableFuture<FirstReply<Long>> askMember() {
-        return orIfUnknown(table.query(table.isPending(), request(REMOTE_WORK_MAX), (status, index, answer) ->
-            new FirstReply<>(index, status == ApplyStatus.OK ? counted(answer.number(), index) : null)),
-            () -> CompletableFuture.completedFuture(new FirstReply<>(NO_READ_INDEX, null)));
+        return table.query(table.isPending(), request(REMOTE_WORK_MAX), (status, index, answer) ->
+            new FirstReply<>(index, status == ApplyStatus.OK ? counted(answer.number(), index) : null));
     }
 
     private long finish(final long readIndex) {
-        final LongSupplier leastIndex = readIndex == NO_READ_INDEX ? table::indexToPin : () -> readIndex;
-        final Long count = table.group().pinning.tryReadPinned(table, leastIndex, this::readPinned);
+        final Long count = table.group().pinning.tryReadPinned(table, () -> readIndex, this::readPinned);
         return count != null ? count : table.await(askApplier());
     }
 
@@ -70,8 +63,7 @@ record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
     }
 
     private CompletableFuture<Long> askApplier() {
-        return orIfUnknown(table.query(table.isPending(), request(Long.MAX_VALUE), (status, index, answer) -> counted(answer.number(), index)),
-            () -> OneStateRead.read(table, new RangeScan(range, false)).thenApply(rows -> counted(rows.size(), ReadSpan.UNKNOWN)));
+        return table.query(table.isPending(), request(Long.MAX_VALUE), (status, index, answer) -> counted(answer.number(), index));
     }
 
     private Call.Request request(final long workMax) {
@@ -83,9 +75,5 @@ record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
     private Long counted(final long count, final long index) {
         span.add(index);
         return RangeQueries.limited(count, range);
-    }
-
-    private static <T> CompletableFuture<T> orIfUnknown(final CompletableFuture<T> reply, final Supplier<CompletableFuture<T>> otherwise) {
-        return OneStateRead.unwrapped(reply.exceptionallyCompose(failure -> QueryRefusals.isUnknown(failure) ? otherwise.get() : reply));
     }
 }

@@ -8,13 +8,8 @@ public final class QueryRefusals {
     private QueryRefusals() {
     }
 
-    /** Returns true if the query could not be decoded, as by a member of an earlier release. */
-    public static boolean isUnknown(final Throwable failure) {
-        return failure instanceof KeyValueException refusal && refusal.status() == ApplyStatus.MALFORMED;
-    }
-
-    /** Also returns true if a custom machine has refused the query with a status of its own. */
+    /** Returns true if a custom machine does not serve the query: it could not decode it, or has refused it with a status of its own. */
     public static boolean isUnsupported(final KeyValueException failure) {
-        return isUnknown(failure) || failure.status() <= ApplyStatus.USER_ERROR_FIRST;
+        return failure.status() == ApplyStatus.MALFORMED || failure.status() <= ApplyStatus.USER_ERROR_FIRST;
     }
 }

@@ -85,7 +85,7 @@ final class MemberVersion implements ClientTask {
          * connection is lost, or when every member has been asked once.
          */
         BRIEF,
-        /** Asks only the member that answers the stores' gets, once, and only if it knows all flags. If that keeps the version, it is lasting. */
+        /** Asks only the member that answers the stores' gets, once. If that keeps the version, it is lasting. */
         DIRECT
     }
 
@@ -261,7 +261,7 @@ final class MemberVersion implements ClientTask {
             return kind == VersionRequest.SNAPSHOTS;
         }
 
-        /** Without tags, a member answers the queries of a version in order. Only a refusal overtakes them, and that ends the version. */
+        /** A backup's queries have no tags, so a member answers them in order. Only a refusal overtakes them, and that ends the version. */
         @Override
         public Object pipeline() {
             return MemberVersion.this;
@@ -279,10 +279,6 @@ final class MemberVersion implements ClientTask {
             if ((isEnded || isReleased) && !message.isLast()) {
                 queuedCount--;
                 LockSupport.unpark(reader);
-                return null;
-            }
-            if (mode == Mode.DIRECT && versionId == 0 && !connection.supportsTags()) {
-                onLost("member " + target + " runs an earlier release", true, nowNs);
                 return null;
             }
             if (historyId != 0 && connection.historyId() != historyId) {

@@ -10,14 +10,11 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.KeyValueTable.SizeEstimate;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.typed.OneVersion;
-import io.cairn.engine.client.typed.PagedIterator;
-import io.cairn.engine.client.typed.QueryRefusals;
 import io.cairn.engine.embedded.call.CallDeadline;
 import io.cairn.engine.embedded.live.LiveReader;
 import io.cairn.engine.embedded.live.LiveValues;
 import io.cairn.engine.export.Exporter;
 import io.cairn.engine.export.TableSelection;
-import io.cairn.engine.transaction.KeyBounds;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.WaitLimit;
 import io.cairn.fsm.ApplyStatus;
@@ -168,18 +165,9 @@ public final class PinnedReads implements OneVersion, AutoCloseable {
         return decodeReply(executeQuery(lookup.length()));
     }
 
-    /** A member that does not know the query sends the keys instead. */
     @Override
     public long count(final int tableId, final KeyRange range) {
-        try {
-            return RangeQueries.limited(decodeReply(executeQuery(RangeQueries.encodeCount(query, tableId, range, Long.MAX_VALUE))).number(), range);
-        } catch (final KeyValueException ex) {
-            if (!QueryRefusals.isUnknown(ex)) {
-                throw ex;
-            }
-            final KeyRange keys = KeyBounds.of(range).toRange(false).withLimit(range.limit());
-            return PagedIterator.ofRows(keys, part -> pageKeys(tableId, part)).stream().count();
-        }
+        return RangeQueries.limited(decodeReply(executeQuery(RangeQueries.encodeCount(query, tableId, range, Long.MAX_VALUE))).number(), range);
     }
 
     boolean containsKey(final int tableId, final byte[] key) {
