@@ -51,7 +51,9 @@ final class RemoteMultiGetTest {
         }
     }
 
+    /** The brief pins of a long read come first, and do not wait. */
     private static boolean isPinning(final Thread reader) {
-        return Arrays.stream(reader.getStackTrace()).anyMatch(frame -> "tryPin".equals(frame.getMethodName()));
+        final List<String> methods = Arrays.stream(reader.getStackTrace()).map(StackTraceElement::getMethodName).toList();
+        return methods.contains("tryPin") && !methods.contains("tryLongRead");
     }
 }

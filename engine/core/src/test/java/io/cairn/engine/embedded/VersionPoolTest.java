@@ -31,7 +31,7 @@ final class VersionPoolTest {
         try (Members members = new Members()) {
             members.launch(dir, false, 1);
             try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
-                final Version.Source source = ((EmbeddedTable)store).group()::version;
+                final Version.Source source = ((EmbeddedTable)store).group().versions;
                 final VersionPool pool = new VersionPool();
                 final List<Version> held =
                     Stream.generate(() -> pool.borrow(source, 1, store.put(KEY, KEY), 0)).limit(VersionPool.VERSIONS_MAX).toList();

@@ -53,8 +53,8 @@ final class BufferCalls {
         try (KeyCall call = table.calls.takeKeyCall()) {
             // Only this copy is used from here on, because a read that conflicts may overwrite the key if both parts overlap.
             final byte[] copy = call.copyKey(key, keyOffset, keyLength);
-            final boolean followsWrites = table.isPending(copy, keyLength);
-            final LiveReader reader = table.blockingReader(followsWrites);
+            final boolean followsWrites = table.reads.isPending(copy, keyLength);
+            final LiveReader reader = table.reads.blockingView.liveReader(followsWrites);
             final int length = reader == null ? OptimisticTree.CONFLICT : reader.copy(table.id(), copy, keyLength, value, valueOffset, valueCapacity);
             if (length != OptimisticTree.CONFLICT) {
                 return length == OptimisticTree.ABSENT ? BufferParts.ABSENT : length;

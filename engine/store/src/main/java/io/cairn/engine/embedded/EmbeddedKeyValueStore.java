@@ -14,7 +14,6 @@ import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.client.attempt.CurrentAttempt;
 import io.cairn.engine.client.typed.OwnTables;
 import io.cairn.engine.embedded.call.BatchCall;
-import io.cairn.engine.embedded.call.CallDeadline;
 import io.cairn.engine.embedded.call.StoreCalls;
 import io.cairn.engine.embedded.pinned.PinnedReads;
 import io.cairn.engine.embedded.pinned.ReadOnlyStore;
@@ -96,6 +95,13 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
                 }
                 return new EmbeddedTable(this, group, calls, name, answer.tableId());
             });
+    }
+
+    /** Looks up a table, blocking. Returns null if it does not exist. */
+    EmbeddedTable findTable(final String name) {
+        final byte[] nameBytes = bytes(name);
+        return await(calls.query(true, calls.pending.mayChangeTableNames(), out -> out.requests().tableByName(out.wrap(NAME, nameBytes)),
+            (status, index, answer) -> status == ApplyStatus.NOT_FOUND ? null : new EmbeddedTable(this, group, calls, name, answer.tableId())));
     }
 
     @Override
@@ -250,13 +256,13 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
 
     @Override
     public ExportSummary exportTo(final OutputStream out) throws IOException {
-        return PinnedReads.export(tryPinForExport(), TableSelection.ALL, out);
+        return PinnedReads.export(reads.versions.tryPin(PinPurpose.EXPORT), TableSelection.ALL, out);
     }
 
     @Override
     public ExportSummary exportTablesTo(final OutputStream out, final Collection<String> tables) throws IOException {
         final TableSelection selection = TableSelection.of(tables);
-        return PinnedReads.export(tryPinForExport(), selection, out);
+        return PinnedReads.export(reads.versions.tryPin(PinPurpose.EXPORT), selection, out);
     }
 
     @Override
@@ -279,8 +285,7 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
 
     @Override
     public KeyValueStore pin() {
-        final long timeoutNs = calls.versionTimeoutNs();
-        return group.pinnedStores.open(CallDeadline.within(timeoutNs, this::pinVersion), timeoutNs, calls::isClosed);
+        return group.pinnedStores.open(reads.versions.pinForStore(), calls.versionTimeoutNs(), calls::isClosed);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.cairn.engine.embedded.pinned.PinnedReads;
 import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.fsm.KeyValueReplies;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -17,6 +18,19 @@ import java.util.concurrent.CompletableFuture;
  * @param from the position of the first key to read.
  */
 record MultiGet(List<byte[]> keys, int from) implements RowsQuery {
+    /** Reads a value or null for each key, all from one state. */
+    static CompletableFuture<List<byte[]>> values(final TableReads table, final List<byte[]> keys) {
+        final List<Row> rows = table.liveRows(keys, new ReadSpan());
+        if (rows != null) {
+            return table.calls.result(table.isBlocking, valuesOf(rows));
+        }
+        return OneStateRead.read(table, new MultiGet(keys.stream().map(byte[]::clone).toList(), 0)).thenApply(MultiGet::valuesOf);
+    }
+
+    private static List<byte[]> valuesOf(final List<Row> rows) {
+        return Arrays.asList(rows.stream().map(row -> row == null ? null : row.value()).toArray(byte[][]::new));
+    }
+
     private List<byte[]> asked() {
         return LeadingRows.firstQuery(keys.subList(from, keys.size()));
     }
@@ -26,7 +40,7 @@ record MultiGet(List<byte[]> keys, int from) implements RowsQuery {
     }
 
     @Override
-    public CompletableFuture<Part> firstPart(final EmbeddedTable table, final ReadSpan span) {
+    public CompletableFuture<Part> firstPart(final TableReads table, final ReadSpan span) {
         return table.queryRows(asked(), (status, index, answer) -> {
             span.add(index);
             return decode(answer);
@@ -39,8 +53,8 @@ record MultiGet(List<byte[]> keys, int from) implements RowsQuery {
     }
 
     @Override
-    public Call.Request request(final EmbeddedTable table) {
-        return table.rowsRequest(asked());
+    public Call.Request request(final TableReads table) {
+        return ReadRequests.rows(table.id, asked());
     }
 
     @Override

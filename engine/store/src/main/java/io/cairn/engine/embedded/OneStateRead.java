@@ -7,6 +7,7 @@ import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.embedded.RowsQuery.Part;
+import io.cairn.engine.embedded.call.StoreCalls.FirstReply;
 import io.cairn.engine.embedded.live.LiveReader;
 import io.cairn.engine.embedded.pinned.PinnedReads;
 import io.cairn.engine.transaction.port.ReadSpan;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 
 /**
  * Reads all rows of a {@link RowsQuery} from one state, or fails. It takes the first of these ways that works:
@@ -36,7 +38,7 @@ final class OneStateRead {
     /** No pass over the live state begins once all passes together have taken this many replies. */
     private static final int REREAD_REPLIES_MAX = 256;
 
-    private final EmbeddedTable table;
+    private final TableReads table;
     private final RowsQuery query;
     private final ReadSpan span = new ReadSpan();
     private final List<Row> rows = new ArrayList<>();
@@ -44,12 +46,12 @@ final class OneStateRead {
     private record Reply(long index, Part part) {
     }
 
-    private OneStateRead(final EmbeddedTable table, final RowsQuery query) {
+    private OneStateRead(final TableReads table, final RowsQuery query) {
         this.table = table;
         this.query = query;
     }
 
-    static CompletableFuture<List<Row>> read(final EmbeddedTable table, final RowsQuery query) {
+    static CompletableFuture<List<Row>> read(final TableReads table, final RowsQuery query) {
         final OneStateRead read = new OneStateRead(table, query);
         return unwrapped(query.firstPart(table, read.span).thenCompose(read::continueAfterFirst));
     }
@@ -68,22 +70,33 @@ final class OneStateRead {
     }
 
     private CompletableFuture<List<Row>> continueAfterFirst(final Part first) {
-        if (first.rest() instanceof RangeScan rest && rest.withValues() && !table.group().isRemote() && table.calls.canReadBeside(table.isBlocking)) {
-            return table.runLongRead(() -> iterateAfter(first.rows(), rest));
+        if (first.rest() instanceof RangeScan rest && rest.withValues() && !table.group.isRemote() && table.calls.canReadBeside(table.isBlocking)) {
+            return runLongRead(() -> iterateAfter(first.rows(), rest));
         }
         return continueAfter(first);
+    }
+
+    /** Runs a read that blocks, so that it holds up neither a callback thread nor a caller with a timeout. Invoker mode has only one thread. */
+    private CompletableFuture<List<Row>> runLongRead(final Supplier<List<Row>> read) {
+        final Supplier<CompletableFuture<List<Row>>> onThisThread = () -> CompletableFuture.completedFuture(read.get());
+        return table.group.isInvoker ? onThisThread.get() :
+            table.calls.readBeside(table.isBlocking, CompletableFuture.completedFuture(new FirstReply<>(0, null)), index -> read.get(), onThisThread);
+    }
+
+    private RowIterator iterate(final KeyRange range) {
+        return IteratorRequest.iterate(table.blockingView, range);
     }
 
     /** If the iterator fails, queries give the status of the failure, await a rebuild, and follow a restore. */
     private List<Row> iterateAfter(final List<Row> first, final RangeScan rest) {
         try {
-            try (RowIterator later = isAtFirstIndex() ? table.iterate(rest.unread().withLimit(KeyRange.UNLIMITED)) : null) {
+            try (RowIterator later = isAtFirstIndex() ? iterate(rest.unread().withLimit(KeyRange.UNLIMITED)) : null) {
                 if (later != null && isAtFirstIndex()) {
                     rows.addAll(first);
                     return addRows(later, rest.range().rowsMax(), span::hadExpired);
                 }
             }
-            try (RowIterator all = table.iterate(rest.range())) {
+            try (RowIterator all = iterate(rest.range())) {
                 return addRows(all, Integer.MAX_VALUE, expiryMs -> false);
             }
         } catch (final KeyValueException | EngineException | DamagedPageException ex) {
@@ -124,27 +137,27 @@ final class OneStateRead {
             }
             part = next.join();
         }
-        return table.runLongRead(this::readAgain);
+        return runLongRead(this::readAgain);
     }
 
     private List<Row> readAgain() {
         rows.clear();
-        List<Row> read = table.group().pinning.tryReadPinned(table, table::indexToPin, this::readPinned);
+        List<Row> read = table.versions.tryLongRead(table.readIndexes::toPin, this::readPinned);
         if (read == null) {
             read = tryReadLive();
         }
         if (read == null) {
-            read = table.readPinned(table::indexToPin, this::readPinned);
+            read = table.versions.tryRead(PinPurpose.READ, this::readPinned);
         }
         if (read == null) {
-            throw new KeyValueException(ReplyStatus.UNAVAILABLE, "writes keep coming between the replies to a read of table '" + table.name() +
+            throw new KeyValueException(ReplyStatus.UNAVAILABLE, "writes keep coming between the replies to a read of table '" + table.name +
                 "', and no version can be pinned for it; read fewer rows at once, or use page");
         }
         return read;
     }
 
     private List<Row> readPinned(final PinnedReads pinned) {
-        return query.allRows(pinned, table.id());
+        return query.allRows(pinned, table.id);
     }
 
     /** Each pass sends the queries of the one before all at once, so that a write is unlikely to fall between them. */

@@ -1,7 +1,6 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.client.KeyRange;
-import io.cairn.engine.embedded.call.Call;
 import io.cairn.engine.embedded.call.StoreCalls.FirstReply;
 import io.cairn.engine.embedded.live.LiveReader;
 import io.cairn.engine.embedded.pinned.PinnedReads;
@@ -9,7 +8,6 @@ import io.cairn.engine.embedded.pinned.RangeQueries;
 import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.ReadView;
-import org.agrona.ExpandableArrayBuffer;
 
 import java.util.concurrent.CompletableFuture;
 
@@ -19,17 +17,17 @@ import java.util.concurrent.CompletableFuture;
  * <li>A remote table sends a query with a limit on its work, which the member answers like a get. The member declines if writes would be
  * delayed, as when many expired keys await eviction.</li>
  * <li>It runs the query without a limit on a pinned version.</li>
- * <li>If there is none, as in invoker mode, it sends that query to the Applier.</li>
+ * <li>If there is none, as in invoker mode or with a custom machine, it sends that query to the Applier.</li>
  * </ol>
  */
-record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
+record RangeCount(TableReads table, KeyRange range, ReadSpan span) {
     /** Fewer lookups than one query of a multi-get may take. */
     private static final int REMOTE_WORK_MAX = 256;
 
     /** Counts for a caller that need not know the version. The size of a whole table is then usually at hand in the live state. */
-    static CompletableFuture<Long> of(final EmbeddedTable table, final KeyRange range) {
+    static CompletableFuture<Long> of(final TableReads table, final KeyRange range) {
         final LiveReader reads = RangeQueries.isUnbounded(range) && !table.isPending() ? table.calls.localReads() : null;
-        final Long live = reads == null || reads.needsReadIndex() ? null : reads.count(table.id());
+        final Long live = reads == null || reads.needsReadIndex() ? null : reads.count(table.id);
         return live != null ? table.calls.result(table.isBlocking, RangeQueries.limited(live, range)) :
             new RangeCount(table, range, new ReadSpan()).start();
     }
@@ -38,22 +36,23 @@ record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
         if (!table.calls.canReadBeside(table.isBlocking)) {
             return askApplier();
         }
-        final CompletableFuture<FirstReply<Long>> first = table.group().isRemote() ? askMember() : table.readIndex();
+        final CompletableFuture<FirstReply<Long>> first = table.group.isRemote() ? askMember() :
+            table.readIndexes.request(table.isBlocking, table.isPending());
         return table.calls.readBeside(table.isBlocking, first, new RangeCount(table.blockingView, range, span)::finish, this::askApplier);
     }
 
     private CompletableFuture<FirstReply<Long>> askMember() {
-        return table.query(table.isPending(), request(REMOTE_WORK_MAX), (status, index, answer) ->
+        return table.query(ReadRequests.count(table.id, range, REMOTE_WORK_MAX), (status, index, answer) ->
             new FirstReply<>(index, status == ApplyStatus.OK ? counted(answer.number(), index) : null));
     }
 
     private long finish(final long readIndex) {
-        final Long count = table.group().pinning.tryReadPinned(table, () -> readIndex, this::readPinned);
+        final Long count = table.versions.tryLongRead(() -> readIndex, this::readPinned);
         return count != null ? count : table.await(askApplier());
     }
 
     private Long readPinned(final PinnedReads pinned) {
-        final long count = pinned.count(table.id(), range);
+        final long count = pinned.count(table.id, range);
         final ReadView view = pinned.version().view();
         if (view == null) {
             return counted(count, pinned.version().index());
@@ -63,13 +62,7 @@ record RangeCount(EmbeddedTable table, KeyRange range, ReadSpan span) {
     }
 
     private CompletableFuture<Long> askApplier() {
-        return table.query(table.isPending(), request(Long.MAX_VALUE), (status, index, answer) -> counted(answer.number(), index));
-    }
-
-    private Call.Request request(final long workMax) {
-        final ExpandableArrayBuffer query = new ExpandableArrayBuffer();
-        final int length = RangeQueries.encodeCount(query, table.id(), range, workMax);
-        return out -> out.requests().query(query, 0, length);
+        return table.query(ReadRequests.count(table.id, range, Long.MAX_VALUE), (status, index, answer) -> counted(answer.number(), index));
     }
 
     private Long counted(final long count, final long index) {

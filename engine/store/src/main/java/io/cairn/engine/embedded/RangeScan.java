@@ -40,7 +40,7 @@ record RangeScan(KeyRange range, boolean withValues, ByteBuffer lastKey, int rea
     }
 
     @Override
-    public CompletableFuture<Part> firstPart(final EmbeddedTable table, final ReadSpan span) {
+    public CompletableFuture<Part> firstPart(final TableReads table, final ReadSpan span) {
         return table.page(unread(), withValues, span).thenApply(this::partOf);
     }
 
@@ -50,7 +50,7 @@ record RangeScan(KeyRange range, boolean withValues, ByteBuffer lastKey, int rea
     }
 
     @Override
-    public Call.Request request(final EmbeddedTable table) {
+    public Call.Request request(final TableReads table) {
         return table.pageRequest(unread(), withValues);
     }
 

@@ -15,9 +15,8 @@ import java.util.concurrent.TimeUnit;
 final class RemoteIterators {
     /** The stores look for another member only while one of their requests waits. So after this time, the read index is requested too. */
     private static final long SLOW_NS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final byte[] ANY_NAME = {'x'};
 
-    private final EmbeddedTable table;
+    private final TableReads table;
     private final IteratorRequest request;
     private final long startNs = System.nanoTime();
     /** Null until it is requested. */
@@ -35,15 +34,15 @@ final class RemoteIterators {
     private RowIterator open() {
         if (table.isPending() || table.calls.isClosed()) {
             // A version's requests would overtake the store's asynchronous writes. This query follows them, and fails if the store is closed.
-            readIndex = CompletableFuture.completedFuture(table.awaitReadIndex(table.isPending()));
+            readIndex = CompletableFuture.completedFuture(table.readIndexes.await(table.isPending()));
         }
         final RowIterator scanned = request.tryOpenByScan(this::requestReadIndexIfSlow);
-        return scanned != null ? scanned : request.openAt(readIndex == null ? table.awaitReadIndex(false) : table.await(readIndex));
+        return scanned != null ? scanned : request.openAt(readIndex == null ? table.readIndexes.await(false) : table.await(readIndex));
     }
 
     private void requestReadIndexIfSlow() {
         if (readIndex == null && System.nanoTime() - startNs > SLOW_NS) {
-            readIndex = table.queryAhead(out -> out.requests().tableByName(out.wrap(0, ANY_NAME)), (status, index, answer) -> index);
+            readIndex = table.readIndexes.requestAhead(table.isPending());
         }
     }
 }

@@ -22,12 +22,12 @@ sealed interface RowsQuery permits MultiGet, RangeScan {
     }
 
     /** Reads the first part from the live state, and records its version in the span. */
-    CompletableFuture<Part> firstPart(EmbeddedTable table, ReadSpan span);
+    CompletableFuture<Part> firstPart(TableReads table, ReadSpan span);
 
     Part firstPart(PinnedReads pinned, int tableId);
 
     /** Returns the request for the first part, whose reply is for {@link #decode}. */
-    Call.Request request(EmbeddedTable table);
+    Call.Request request(TableReads table);
 
     Part decode(KeyValueReplies answer);
 

@@ -33,7 +33,7 @@ record StoreAdapter(EmbeddedKeyValueStore store, StoreCalls calls) implements St
         if (!(inner instanceof EmbeddedTable embedded)) {
             return null;
         }
-        if (!store.sharesStateWith(embedded)) {
+        if (!sharesStateWith(embedded.reads)) {
             throw foreignTable(table, "another engine or cluster");
         }
         return embedded.adapter;
@@ -52,17 +52,29 @@ record StoreAdapter(EmbeddedKeyValueStore store, StoreCalls calls) implements St
 
     @Override
     public boolean sharesStateWith(final Store other) {
-        return other instanceof StoreAdapter adapter && store.sharesStateWith(adapter.store);
+        return other instanceof StoreAdapter adapter && sharesStateWith(adapter.store.reads);
+    }
+
+    /** Returns true if the table belongs to the same engine or cluster. */
+    private boolean sharesStateWith(final TableReads table) {
+        return store.group() == table.group || knownHistoryId(store.reads) != 0 && knownHistoryId(store.reads) == knownHistoryId(table);
+    }
+
+    private static long knownHistoryId(final TableReads table) {
+        if (table.group.historyId() == 0) {
+            table.readIndexes.await(false);
+        }
+        return table.group.historyId();
     }
 
     @Override
     public Pin tryPin() {
-        return PinAdapter.of(store.tryPin());
+        return PinAdapter.of(store.reads.versions.tryPin(PinPurpose.TRANSACTION));
     }
 
     @Override
     public Pin tryPinForOpenTransaction(final boolean mayWait) {
-        return PinAdapter.of(store.tryPinForOpenTransaction(mayWait));
+        return PinAdapter.of(store.reads.versions.tryPin(mayWait ? PinPurpose.OPEN_TRANSACTION : PinPurpose.OPEN_TRANSACTION_IF_ROOM));
     }
 
     @Override
@@ -85,7 +97,7 @@ record StoreAdapter(EmbeddedKeyValueStore store, StoreCalls calls) implements St
 
     @Override
     public boolean isBesideLongEntry() {
-        return store.isBesideLongEntry();
+        return store.reads.readIndexes.isBesideLongEntry();
     }
 
     @Override

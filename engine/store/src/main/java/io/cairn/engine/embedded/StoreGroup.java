@@ -7,12 +7,10 @@ import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.MachineClient;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.StreamPosition;
-import io.cairn.engine.client.typed.StreamRead;
 import io.cairn.engine.embedded.call.CallbackThreads;
 import io.cairn.engine.embedded.call.Connections;
 import io.cairn.engine.embedded.call.Silence;
 import io.cairn.engine.embedded.live.LiveReader;
-import io.cairn.engine.embedded.pinned.PinnedReads;
 import io.cairn.engine.embedded.pinned.PinnedStores;
 import io.cairn.engine.embedded.pinned.VersionPool;
 import io.cairn.engine.embedded.pinned.VersionRows;
@@ -42,23 +40,19 @@ import java.util.function.Supplier;
 public final class StoreGroup implements AutoCloseable {
     /** Limits the versions pinned for transactions and multi-gets, because a member allows only a few per client and iterators need some too. */
     private static final int REMOTE_PINS_MAX = 4;
-    private static final int REMOTE_PIN_TRIES_MAX = 3;
 
     final Connections connections;
     final PinnedStores pinnedStores = new PinnedStores();
-    final Pinning pinning;
     final boolean isInvoker;
-    /** How often a read on a pinned version begins. A member may be lost meanwhile. */
-    final int pinTriesMax;
+    /** Null if the stores have no versions. Only {@link TableVersions} pins them, within the two limits below. */
+    final Version.Source versions;
+    final Semaphore pinPermits;
+    final VersionPool openTransactionVersions = new VersionPool();
     /** True if the last stream that asked found only members in invoker mode. It is a hint, which any thread may write. */
     volatile boolean lackedVersions;
 
     private final CallbackThreads callbacks = new CallbackThreads();
     private final Kind kind;
-    private final Version.Source versions;
-    private final Semaphore pins;
-    /** Open transactions have a limit of their own, so that no other call waits for their versions. */
-    private final VersionPool openTransactionVersions = new VersionPool();
     /** The open loaders, each with its store. */
     private final Map<StoreLoader, KeyValueStore> loaders = new ConcurrentHashMap<>();
     private volatile LoadTarget loadTarget = LoadTarget.REMOTE;
@@ -107,10 +101,8 @@ public final class StoreGroup implements AutoCloseable {
         this.versions = versions;
         connections = new Connections(new Owner(), callbacks, new Connections.Settings(
             () -> new StoreClient(clients.get()), sessionTimeoutNs, isInvoker, areRepliesSlow, kind != Kind.LOCAL, localReads));
-        pinning = kind == Kind.REMOTE ? Pinning.REMOTE : Pinning.LOCAL;
-        pinTriesMax = kind == Kind.REMOTE ? REMOTE_PIN_TRIES_MAX : 1;
         transactions = new TransactionGroup(new ThreadScheduler(), this::historyId, isInvoker, areRepliesSlow);
-        pins = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
+        pinPermits = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
     /** Creates a group for a single store that owns the client. */
@@ -231,36 +223,9 @@ public final class StoreGroup implements AutoCloseable {
         return kind == Kind.REMOTE;
     }
 
-    Version version(final long leastIndex) {
-        return versionsFor(null).open(leastIndex);
-    }
-
-    /** @param stream null for versions that are never taken away. */
-    Version.Source versionsFor(final StreamRead stream) {
-        if (versions == null) {
-            throw new UnsupportedOperationException("this store holds no versions of its state");
-        }
-        return stream == null ? versions : versions.forStream(stream);
-    }
-
     /** Returns the position of a local read, or null if it is unknown. */
     StreamPosition positionOf(final long index) {
         return versions == null ? null : versions.positionOf(index);
-    }
-
-    /** @param readIndex waits for and returns the index that the version must include. */
-    PinnedReads tryPin(final LongSupplier readIndex) {
-        return PinnedReads.tryOpen(pins, readIndex, this::version);
-    }
-
-    /** Like {@link #tryPin}, for a version that is {@linkplain Version.Source#openBriefly opened briefly}. */
-    PinnedReads tryPinBriefly(final long readIndex) {
-        return versions == null ? null : PinnedReads.tryOpen(pins, () -> readIndex, versions::openBriefly);
-    }
-
-    PinnedReads tryPinForOpenTransaction(final LongSupplier readIndex, final boolean mayWait) {
-        return PinnedReads.tryOpenWithoutPermit(readIndex, kind != Kind.REMOTE ? this::version : index -> openTransactionVersions.borrow(
-            this::version, historyId(), index, mayWait && !isInvoker ? connections.silence().timeoutNs() : 0));
     }
 
     /** Gives transactions another scheduler or other time limits. Call it while none runs. */
@@ -279,7 +244,8 @@ public final class StoreGroup implements AutoCloseable {
      */
     public static <T> T readRange(final KeyValueTable table, final KeyRange range, final Function<RowIterator, T> reader) {
         if (table instanceof EmbeddedTable own && own.group().kind == Kind.REMOTE) {
-            final T result = own.readBriefly(pinned -> reader.apply(VersionRows.borrowing(pinned, own.id(), range)));
+            final T result = own.reads.versions.read(
+                PinPurpose.BRIEF_READ, own.reads.readIndexes::toPin, pinned -> reader.apply(VersionRows.borrowing(pinned, own.id(), range)));
             if (result != null) {
                 return result;
             }

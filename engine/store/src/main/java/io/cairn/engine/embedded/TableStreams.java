@@ -9,11 +9,7 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.typed.StreamRead;
 import io.cairn.engine.client.typed.StreamSource;
-import io.cairn.engine.embedded.call.CallDeadline;
-import io.cairn.engine.embedded.pinned.StreamPin;
-import io.cairn.engine.embedded.pinned.StreamVersion;
 import io.cairn.engine.embedded.pinned.VersionRows;
-import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.transaction.port.ReadSpan;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.page.DamagedPageException;
@@ -35,7 +31,7 @@ final class TableStreams {
     private static final int ROW_OVERHEAD_BYTES = 64;
 
     private final IteratorRequest request;
-    private final EmbeddedTable table;
+    private final TableReads table;
     private ReadSpan span;
 
     private TableStreams(final IteratorRequest request) {
@@ -48,17 +44,13 @@ final class TableStreams {
     }
 
     /** Returns null if the store has no versions. */
-    static StreamSource.Pinned tryPin(final EmbeddedTable table, final StreamRead read) {
-        final long timeoutNs = table.calls.versionTimeoutNs();
-        return tryWithVersion(table, () -> CallDeadline.within(timeoutNs, () -> {
-            RunningBodies.beforeRead();
-            return new StreamPin(new StreamVersion(table.group().versionsFor(read).open(table.indexToPin()), timeoutNs));
-        }));
+    static StreamSource.Pinned tryPin(final TableReads table, final StreamRead read) {
+        return tryWithVersion(table, () -> table.versions.pinForStream(read));
     }
 
     private RowIterator open() {
         // Learning again that no member has versions takes a request to each.
-        final Page early = table.group().lackedVersions ? readAhead() : null;
+        final Page early = table.group.lackedVersions ? readAhead() : null;
         final RowIterator pinned = early != null && !early.hasMore() ? null : tryWithVersion(table, request::open);
         if (pinned != null) {
             return pinned;
@@ -68,16 +60,16 @@ final class TableStreams {
     }
 
     /** Returns null if the live state should be read instead. Its queries give the status of a failure, await a rebuild, and follow a restore. */
-    private static <T> T tryWithVersion(final EmbeddedTable table, final Supplier<T> opening) {
+    private static <T> T tryWithVersion(final TableReads table, final Supplier<T> opening) {
         try {
             final T opened = opening.get();
-            if (table.group().lackedVersions) {
-                table.group().lackedVersions = false;
+            if (table.group.lackedVersions) {
+                table.group.lackedVersions = false;
             }
             return opened;
         } catch (final KeyValueException ex) {
             if (ex.status() == ReplyStatus.UNSUPPORTED) {
-                table.group().lackedVersions = true;
+                table.group.lackedVersions = true;
             } else if (ex.status() != ApplyStatus.UNKNOWN_TABLE && ex.status() != ReplyStatus.DAMAGED) {
                 throw ex;
             }
@@ -119,14 +111,17 @@ final class TableStreams {
     private Page laterPage(final KeyRange part) {
         final Page page = page(part);
         if (!span.isOneVersion()) {
-            throw new KeyValueException(ReplyStatus.UNAVAILABLE, "the state has changed during a stream of table '" + table.name() +
+            throw new KeyValueException(ReplyStatus.UNAVAILABLE, "the state has changed during a stream of table '" + table.name +
                 "', and no version could be pinned for it; read fewer rows at once, or use page");
         }
         return page;
     }
 
     private Page page(final KeyRange part) {
-        return request.withValues() ? table.readPage(part, span) :
-            EmbeddedTable.readKeys(() -> table.await(table.page(part, false, span)), () -> table.readPage(part, span));
+        return request.withValues() ? page(part, true) : TableReads.readKeys(() -> page(part, false), () -> page(part, true));
+    }
+
+    private Page page(final KeyRange part, final boolean withValues) {
+        return table.await(table.page(part, withValues, span));
     }
 }
