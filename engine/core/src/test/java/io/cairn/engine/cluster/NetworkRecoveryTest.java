@@ -5,7 +5,7 @@ import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.config.DriverMode;
 import io.cairn.engine.embedded.EmbeddedClient;
-import io.cairn.engine.embedded.EmbeddedKeyValueStore;
+import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.fixture.Members;
 import io.cairn.engine.rpc.client.LinkKind;
 import io.cairn.engine.rpc.client.RemoteAgent;
@@ -96,7 +96,7 @@ final class NetworkRecoveryTest {
         final RemoteAgent agent = new RemoteAgent(
             EngineInternals.conclude(members.context()), DriverMode.INVOKER, this::newClientDriver, error -> { }, SystemNanoClock.INSTANCE);
         final EmbeddedClient client = new EmbeddedClient(agent.newLink(LinkKind.EXCLUSIVE, agent::doWork, true), null);
-        try (KeyValueStore store = new EmbeddedKeyValueStore(client, SESSION_NS, true, null)) {
+        try (StoreGroup group = StoreGroup.remote(() -> client, SESSION_NS, true, null); KeyValueStore store = group.keyValueStore()) {
             store.put(KEY, bytes("1"));
             Thread.currentThread().interrupt();
             for (int i = 0; i < 100; i++) {

@@ -217,7 +217,8 @@ final class StoreThreadsTest {
         final AtomicBoolean hasEnded = new AtomicBoolean();
         final ClientLink link =
             new ClientLink(rings.get(), new ClientChannel(0, rings.get(), 512), 4, () -> true, hasEnded::get, () -> { }, () -> { }, () -> { });
-        try (KeyValueStore store = new EmbeddedKeyValueStore(new EmbeddedClient(link, null), Long.MAX_VALUE, false, null)) {
+        try (StoreGroup group = StoreGroup.remote(() -> new EmbeddedClient(link, null), Long.MAX_VALUE, false, null);
+            KeyValueStore store = group.keyValueStore()) {
             final CompletableFuture<byte[]> value = store.getAsync(KEY);
             hasEnded.set(true);
             assertEquals(ReplyStatus.UNKNOWN, assertThrows(KeyValueException.class, () -> store.await(value)).status());

@@ -4,11 +4,13 @@ import io.cairn.engine.EngineAccess;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.embedded.EmbeddedClient;
-import io.cairn.engine.embedded.EmbeddedKeyValueStore;
+import io.cairn.engine.embedded.StoreGroup;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.wal.io.SimulatedStorageIo;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -19,6 +21,7 @@ final class IndexCluster implements AutoCloseable {
 
     private final HandDrivenCluster members = new HandDrivenCluster(Path.of("/data"), MEMBERS, MEMBERS);
     private final SimulatedStorageIo[] disks = new SimulatedStorageIo[MEMBERS];
+    private final List<StoreGroup> groups = new ArrayList<>();
     /** The duty cycles until the stores' member is killed; negative if no kill is planned. */
     private int cyclesToKill = -1;
 
@@ -50,12 +53,15 @@ final class IndexCluster implements AutoCloseable {
     KeyValueStore connect() {
         final int id = members.leader();
         final StorageEngine engine = members.member(id);
-        return new EmbeddedKeyValueStore(new EmbeddedClient(EngineAccess.link(engine, () -> members.member(id) == engine, () -> {
+        final EmbeddedClient client = new EmbeddedClient(EngineAccess.link(engine, () -> members.member(id) == engine, () -> {
             members.cycle();
             if (cyclesToKill >= 0 && cyclesToKill-- == 0) {
                 kill(id);
             }
-        }), null), TimeUnit.DAYS.toNanos(1), true, null);
+        }), null);
+        final StoreGroup group = new StoreGroup(() -> client, TimeUnit.DAYS.toNanos(1), true, true, null, null);
+        groups.add(group);
+        return group.keyValueStore();
     }
 
     /** Kills the leader in the middle of a later call. A negative number cancels that. */
@@ -75,6 +81,7 @@ final class IndexCluster implements AutoCloseable {
     @Override
     public void close() {
         members.close();
+        groups.forEach(StoreGroup::close);
         Stream.of(disks).forEach(SimulatedStorageIo::close);
     }
 }

@@ -49,19 +49,6 @@ public final class EmbeddedKeyValueStore extends EmbeddedTable implements KeyVal
     private final StoreGroup group;
     private final StoreAdapter storeAdapter;
 
-    /**
-     * Creates a store that owns the given client.
-     *
-     * @param client a client without a session, used only by this store.
-     * @param sessionTimeoutNs the log time without a command after which the store's session expires.
-     * @param isInvoker true if waiting callers must drive the engine.
-     * @param versions pins versions of the state for iterators.
-     */
-    public EmbeddedKeyValueStore(
-        final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
-        this(StoreGroup.single(client, sessionTimeoutNs, isInvoker, versions));
-    }
-
     EmbeddedKeyValueStore(final StoreGroup group) {
         this(group, group.connections.newStoreCalls());
     }

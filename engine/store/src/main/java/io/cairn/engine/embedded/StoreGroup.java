@@ -52,21 +52,13 @@ public final class StoreGroup implements AutoCloseable {
     volatile boolean lackedVersions;
 
     private final CallbackThreads callbacks = new CallbackThreads();
-    private final Kind kind;
+    /** The queries and commands of a remote client share one connection. */
+    private final boolean isRemote;
     /** The open loaders, each with its store. */
     private final Map<StoreLoader, KeyValueStore> loaders = new ConcurrentHashMap<>();
     private volatile LoadTarget loadTarget = LoadTarget.REMOTE;
     private volatile LongSupplier historyId = () -> 0;
     private volatile TransactionGroup transactions;
-
-    private enum Kind {
-        /** The stores of an engine in this process. */
-        LOCAL,
-        /** The stores of a remote client. Queries and commands share one connection. */
-        REMOTE,
-        /** A single store that owns and closes its client. */
-        SINGLE
-    }
 
     /**
      * Creates the group of an embedded engine.
@@ -85,29 +77,24 @@ public final class StoreGroup implements AutoCloseable {
         final boolean areRepliesSlow,
         final LiveReader localReads,
         final Version.Source versions) {
-        this(Kind.LOCAL, clients, sessionTimeoutNs, isInvoker, areRepliesSlow, localReads, versions);
+        this(false, clients, sessionTimeoutNs, isInvoker, areRepliesSlow, localReads, versions);
     }
 
     private StoreGroup(
-        final Kind kind,
+        final boolean isRemote,
         final Supplier<EmbeddedClient> clients,
         final long sessionTimeoutNs,
         final boolean isInvoker,
         final boolean areRepliesSlow,
         final LiveReader localReads,
         final Version.Source versions) {
-        this.kind = kind;
+        this.isRemote = isRemote;
         this.isInvoker = isInvoker;
         this.versions = versions;
-        connections = new Connections(new Owner(), callbacks, new Connections.Settings(
-            () -> new StoreClient(clients.get()), sessionTimeoutNs, isInvoker, areRepliesSlow, kind != Kind.LOCAL, localReads));
+        connections = new Connections(() -> transactions.beforeWrite(), callbacks, new Connections.Settings(
+            () -> new StoreClient(clients.get()), sessionTimeoutNs, isInvoker, areRepliesSlow, isRemote, localReads));
         transactions = new TransactionGroup(new ThreadScheduler(), this::historyId, isInvoker, areRepliesSlow);
-        pinPermits = new Semaphore(kind == Kind.REMOTE ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
-    }
-
-    /** Creates a group for a single store that owns the client. */
-    static StoreGroup single(final EmbeddedClient client, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
-        return new StoreGroup(Kind.SINGLE, () -> client, sessionTimeoutNs, isInvoker, true, null, versions);
+        pinPermits = new Semaphore(isRemote ? REMOTE_PINS_MAX : Integer.MAX_VALUE, true);
     }
 
     /**
@@ -120,7 +107,7 @@ public final class StoreGroup implements AutoCloseable {
      */
     public static StoreGroup remote(
         final Supplier<EmbeddedClient> clients, final long sessionTimeoutNs, final boolean isInvoker, final Version.Source versions) {
-        return new StoreGroup(Kind.REMOTE, clients, sessionTimeoutNs, isInvoker, true, null, versions);
+        return new StoreGroup(true, clients, sessionTimeoutNs, isInvoker, true, null, versions);
     }
 
     /**
@@ -220,7 +207,7 @@ public final class StoreGroup implements AutoCloseable {
     }
 
     boolean isRemote() {
-        return kind == Kind.REMOTE;
+        return isRemote;
     }
 
     /** Returns the position of a local read, or null if it is unknown. */
@@ -243,7 +230,7 @@ public final class StoreGroup implements AutoCloseable {
      * @param reader may run several times, and must not return null.
      */
     public static <T> T readRange(final KeyValueTable table, final KeyRange range, final Function<RowIterator, T> reader) {
-        if (table instanceof EmbeddedTable own && own.group().kind == Kind.REMOTE) {
+        if (table instanceof EmbeddedTable own && own.group().isRemote) {
             final T result = own.reads.versions.read(
                 PinPurpose.BRIEF_READ, own.reads.readIndexes::toPin, pinned -> reader.apply(VersionRows.borrowing(pinned, own.id(), range)));
             if (result != null) {
@@ -275,19 +262,5 @@ public final class StoreGroup implements AutoCloseable {
         }
         // A loader that waited for a reply has failed by now.
         loaders.keySet().forEach(StoreLoader::release);
-    }
-
-    private final class Owner implements Connections.Owner {
-        @Override
-        public void beforeWrite() {
-            transactions.beforeWrite();
-        }
-
-        @Override
-        public void onStoreClosed() {
-            if (kind == Kind.SINGLE) {
-                close();
-            }
-        }
     }
 }

@@ -18,7 +18,7 @@ public final class Connections implements AutoCloseable {
     public final LongReads longReads = new LongReads();
     final CallbackThreads callbacks;
 
-    private final Owner owner;
+    private final Runnable beforeWrite;
     private final Settings settings;
     private final AtomicInteger sessionUsers = new AtomicInteger();
     /** Null unless the stores are a remote client's. */
@@ -30,13 +30,6 @@ public final class Connections implements AutoCloseable {
     private volatile LocalQueries localQueries;
     private volatile StoreConnection commands;
     private volatile StoreConnection queries;
-
-    /** What the group of the stores does around their calls. */
-    public interface Owner {
-        void beforeWrite();
-
-        void onStoreClosed();
-    }
 
     /**
      * @param clients creates a client without a session.
@@ -51,9 +44,10 @@ public final class Connections implements AutoCloseable {
         LiveReader localReads) {
     }
 
-    public Connections(final Owner owner, final CallbackThreads callbacks, final Settings settings) {
+    /** @param beforeWrite runs on the caller's thread before each command, and may refuse it. */
+    public Connections(final Runnable beforeWrite, final CallbackThreads callbacks, final Settings settings) {
         this.callbacks = callbacks;
-        this.owner = owner;
+        this.beforeWrite = beforeWrite;
         this.settings = settings;
     }
 
@@ -119,7 +113,7 @@ public final class Connections implements AutoCloseable {
     }
 
     void beforeWrite() {
-        owner.beforeWrite();
+        beforeWrite.run();
     }
 
     /** Called on a store's first command. The session is closed when the last store that has used it is closed. */
@@ -131,7 +125,6 @@ public final class Connections implements AutoCloseable {
         if (usedSession && sessionUsers.decrementAndGet() == 0) {
             commands.closeSession();
         }
-        owner.onStoreClosed();
     }
 
     /** Completes the futures whose replies have arrived, and returns the amount of work done. Outside invoker mode, other threads do that. */
