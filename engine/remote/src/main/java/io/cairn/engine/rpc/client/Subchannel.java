@@ -294,8 +294,4 @@ final class Subchannel {
     boolean supportsBulk() {
         return connection.offers(ClientMessage.FLAG_BULK_CONNECTIONS);
     }
-
-    boolean supportsTags() {
-        return connection.offers(ClientMessage.FLAG_TAGS);
-    }
 }
