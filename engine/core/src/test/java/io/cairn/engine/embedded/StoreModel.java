@@ -305,6 +305,11 @@ final class StoreModel {
         assertEquals(ApplyStatus.UNKNOWN_TABLE, statusOf(() -> call(store, () -> store.table("other"), () -> store.tableAsync("other"))));
         store.importFrom(new ByteArrayInputStream(exported.toByteArray()), true);
         assertEquals("1", text(store.table("other").get(bytes("k0"))));
+        exported.reset();
+        assertEquals(1, store.exportTablesTo(exported, List.of("other")).rows());
+        store.table("other").delete(bytes("k0"));
+        assertEquals(1, store.importTablesFrom(new ByteArrayInputStream(exported.toByteArray()), List.of("other"), false).rows());
+        assertEquals("1", text(store.table("other").get(bytes("k0"))));
 
         store.table("typed", KeyCodec.STRING, Codec.STRING).put("a", "b");
         assertEquals("b", store.table("typed", KeyCodec.STRING, Codec.STRING, List.of()).get("a"));
