@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -53,6 +54,23 @@ final class VersionPoolTest {
                 assertNull(pool.borrow(source, 1, last.index(), 0), "lost");
                 shared.close();
                 assertTrue(pool.borrow(source, 1, newer, 0).index() >= newer);
+            }
+        }
+    }
+
+    @Test
+    void shouldPinOnlyThePoolsVersionsForOpenTransactions(@TempDir final Path dir) {
+        try (Members members = new Members()) {
+            members.launch(dir, false, 1);
+            try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
+                final TableVersions versions = ((EmbeddedTable)store).reads.versions;
+                for (int i = 0; i < VersionPool.VERSIONS_MAX; i++) {
+                    assertNotNull(versions.tryPin(PinPurpose.OPEN_TRANSACTION));
+                    store.put(KEY, KEY);
+                }
+
+                assertNull(versions.tryPin(PinPurpose.OPEN_TRANSACTION_IF_ROOM));
+                assertNotNull(versions.tryPin(PinPurpose.TRANSACTION));
             }
         }
     }
