@@ -232,7 +232,7 @@ final class RemoteCalls implements AutoCloseable {
         return switch (parameter.getType().getSimpleName()) {
             case "byte[]" -> bytesFor(name);
             case "Object" -> "increment".equals(name) ? "n" : "k";
-            case "String" -> name.startsWith("admin") ? endpoint : "page".equals(name) ? null : "spare";
+            case "String" -> textFor(name);
             case "int" -> 1;
             case "long" -> name.startsWith("increment") ? 1L : LeaseRules.idOf(1);
             case "boolean" -> true;
@@ -259,6 +259,15 @@ final class RemoteCalls implements AutoCloseable {
             case "Bytes" -> new Bytes().wrap(new UnsafeBuffer(KEY), 0, 1);
             case "ScanRange" -> new ScanRange();
             default -> throw new AssertionError("add an argument for " + method);
+        };
+    }
+
+    private String textFor(final String method) {
+        return switch (method) {
+            case "page" -> null;
+            // Other calls keep dropping the spare table, so a lookup might never find it.
+            case "tableAsync" -> KeyValueStore.CODECS_TABLE;
+            default -> method.startsWith("admin") ? endpoint : "spare";
         };
     }
 
