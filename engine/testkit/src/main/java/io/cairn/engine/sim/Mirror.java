@@ -155,7 +155,9 @@ final class Mirror {
         // While a snapshot is installed, the state can be past the end of the old log.
         final boolean isLogComplete = !member.hasDiskFaults() && engine.appliedIndex() <= EngineAccess.log(engine).lastIndex();
         if (isCompacted) {
-            if (isLogComplete && index + 1 >= engine.firstIndex()) {
+            // That log may also reach further, with entries that this member has neither committed nor applied.
+            final boolean isSkipped = index + 1 > engine.committedIndex();
+            if (isLogComplete && !isSkipped && index + 1 >= engine.firstIndex()) {
                 throw new AssertionError("stream is compacted too early: member " + member.id() + " has its log from entry " + engine.firstIndex() +
                     " and refuses entry " + (index + 1));
             }
