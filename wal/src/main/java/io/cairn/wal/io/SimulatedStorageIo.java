@@ -339,21 +339,26 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     @Override
     public void createDirectories(final Path dir) {
-        SimulatedInode directory = tree.root();
         Path path = Path.of("/");
         for (final Path element : dir.normalize()) {
-            final Path parent = path;
             path = path.resolve(element);
-            SimulatedInode next = directory.entries().get(element.toString());
-            if (next == null) {
-                beforeOperation(SimulatedOperation.MAKE_DIRECTORY, path);
-                next = SimulatedInode.directory();
-                tree.add(path, next);
-                forceDirectory(parent);
-            } else if (!next.isDirectory()) {
-                throw new StorageException(StorageException.Kind.EXISTS, path, "is a file, not a directory");
+            final boolean isNew = tree.find(path) == null;
+            createDirectory(path);
+            if (isNew) {
+                forceDirectory(path.getParent());
             }
-            directory = next;
+        }
+    }
+
+    /** @hidden */
+    @Override
+    public void createDirectory(final Path dir) {
+        final SimulatedInode existing = tree.find(dir);
+        if (existing == null) {
+            beforeOperation(SimulatedOperation.MAKE_DIRECTORY, dir);
+            tree.add(dir, SimulatedInode.directory());
+        } else if (!existing.isDirectory()) {
+            throw new StorageException(StorageException.Kind.EXISTS, dir, "is a file, not a directory");
         }
     }
 

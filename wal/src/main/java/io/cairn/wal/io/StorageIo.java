@@ -16,6 +16,15 @@ public interface StorageIo {
     /** Durably creates a directory and any missing parents. Does nothing if the directory exists. */
     void createDirectories(Path dir);
 
+    /**
+     * Creates a directory in an existing one, which need not be fsynced. Does nothing if the directory exists.
+     *
+     * @hidden
+     */
+    default void createDirectory(final Path dir) {
+        createDirectories(dir);
+    }
+
     /** Disables copy-on-write for an empty file, or for the files created in a directory from now on, so that overwriting needs no new disk space. */
     default void overwriteInPlace(final Path dir) {
         // Most file systems already overwrite in place.

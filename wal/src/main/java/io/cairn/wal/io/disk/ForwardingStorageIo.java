@@ -20,6 +20,11 @@ public abstract class ForwardingStorageIo implements StorageIo {
     }
 
     @Override
+    public void createDirectory(final Path dir) {
+        target.createDirectory(dir);
+    }
+
+    @Override
     public boolean exists(final Path path) {
         return target.exists(path);
     }

@@ -30,6 +30,12 @@ public final class GuardedStorageIo extends ForwardingStorageIo {
     }
 
     @Override
+    public void createDirectory(final Path dir) {
+        guard.accept(dir);
+        super.createDirectory(dir);
+    }
+
+    @Override
     public boolean exists(final Path path) {
         guard.accept(path);
         final boolean exists = super.exists(path);

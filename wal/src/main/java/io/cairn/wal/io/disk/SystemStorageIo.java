@@ -60,16 +60,21 @@ public final class SystemStorageIo implements StorageIo {
         }
         while (!missing.isEmpty()) {
             final Path next = missing.pop();
-            try {
-                DirectoryOwner.createDirectory(next, PrivateFiles.directoryAttributes(next));
-            } catch (final FileAlreadyExistsException raced) {
-                if (!Files.isDirectory(next)) {
-                    throw FileRefusal.of(next, "a file is in the place of the directory", raced);
-                }
-            } catch (final IOException failure) {
-                throw FileRefusal.of(next, "the directory cannot be created", failure);
-            }
+            createDirectory(next);
             forceDirectory(next.getParent());
+        }
+    }
+
+    @Override
+    public void createDirectory(final Path dir) {
+        try {
+            DirectoryOwner.createDirectory(dir, PrivateFiles.directoryAttributes(dir));
+        } catch (final FileAlreadyExistsException raced) {
+            if (!Files.isDirectory(dir)) {
+                throw FileRefusal.of(dir, "a file is in the place of the directory", raced);
+            }
+        } catch (final IOException failure) {
+            throw FileRefusal.of(dir, "the directory cannot be created", failure);
         }
     }
 
