@@ -4,6 +4,7 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.catalog.SnapshotCatalog;
 import io.cairn.snapshot.catalog.SnapshotContext;
 import io.cairn.snapshot.catalog.SnapshotFinding;
+import io.cairn.snapshot.catalog.VerifiedSnapshots;
 import io.cairn.snapshot.directory.LeftoverDirectories;
 import io.cairn.snapshot.directory.SnapshotDirectory;
 import io.cairn.snapshot.directory.SnapshotNames;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The shared state of a store: the usable snapshots, the quarantined ones, and the base of the in-memory state. It also publishes how far the log may
@@ -27,6 +29,8 @@ final class SnapshotInventory {
     final List<String> damagedAtOpen = new ArrayList<>();
     /** The names of held snapshots, once for each {@link SnapshotLease}. Retention does not delete them. */
     final List<String> held = new ArrayList<>();
+    final SnapshotHolds holds = new SnapshotHolds();
+    final VerifiedSnapshots verified = new VerifiedSnapshots();
     /** Received bases of a snapshot that has not arrived yet. Retention does not delete them, even if they are older than the newest snapshot. */
     final List<String> incomingBases = new ArrayList<>();
     /** Received snapshots that have not been restored yet. The sender still has them, so they can always be quarantined if damaged. */
@@ -125,6 +129,18 @@ final class SnapshotInventory {
         chainBytes = newest == null ? 0 : catalog.chain(newest).stream().mapToLong(SnapshotManifest::storedBytes).sum();
         published = catalog.withParts();
         totalBytes = published.stream().mapToLong(context::diskBytes).sum();
+        holds.onNewest(newest == null ? List.of() : catalog.chain(newest));
+        verified.retain(published);
+    }
+
+    /** Returns the names that a lease or a hold protects, and the given ones. */
+    List<String> heldAnd(final List<String> others) {
+        return Stream.of(held, holds.names(), others).flatMap(List::stream).toList();
+    }
+
+    /** Returns a counter that increases whenever retention may have something new to delete. */
+    long changeCount() {
+        return catalog.changeCount() + holds.outdatedEndCount();
     }
 
     /** Drops a snapshot from the catalog after its directory was deleted. No other snapshot may depend on it. */
@@ -277,7 +293,7 @@ final class SnapshotInventory {
     }
 
     long compactableIndex() {
-        return compactableIndex;
+        return Math.min(compactableIndex, holds.indexMin());
     }
 
     long newestIndex() {

@@ -104,6 +104,7 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
     /** Has a snapshot checked next, if it is published. Thread-safe. */
     void suspect(final String name) {
         if (inventory.published().stream().anyMatch(manifest -> manifest.name().equals(name))) {
+            inventory.verified.forget(name);
             suspects.add(name);
         }
     }
@@ -143,6 +144,7 @@ final class SnapshotScrub implements SnapshotRepair.Owner {
     /** Reports the repairs that reads have made, and puts their snapshots first. */
     void takeRepairs() {
         for (Repair repair = context.repairs.takeUnreported(); repair != null; repair = context.repairs.takeUnreported()) {
+            inventory.verified.forget(repair.snapshot());
             onRepair.accept(Repairs.describe(repair));
             queue.remove(repair.snapshot());
             queue.addFirst(repair.snapshot());

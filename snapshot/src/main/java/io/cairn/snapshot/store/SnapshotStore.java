@@ -10,6 +10,7 @@ import io.cairn.snapshot.catalog.SnapshotCatalogReader;
 import io.cairn.snapshot.catalog.SnapshotContext;
 import io.cairn.snapshot.catalog.SnapshotFinding;
 import io.cairn.snapshot.catalog.SnapshotParity;
+import io.cairn.snapshot.catalog.VerifiedSnapshots;
 import io.cairn.snapshot.directory.LeftoverDirectories;
 import io.cairn.snapshot.directory.SnapshotNames;
 import io.cairn.snapshot.format.Findings;
@@ -280,6 +281,24 @@ public final class SnapshotStore implements AutoCloseable {
         return new SnapshotLease(context, chain, inventory.held, maintenance::allowRetries);
     }
 
+    /**
+     * Returns the holds that other threads take. Thread-safe.
+     *
+     * @hidden
+     */
+    public SnapshotHolds holds() {
+        return inventory.holds;
+    }
+
+    /**
+     * Returns the snapshots that checkpoints have verified. Thread-safe.
+     *
+     * @hidden
+     */
+    public VerifiedSnapshots verified() {
+        return inventory.verified;
+    }
+
     /** Sets whether {@link #doWork} loads restored pages into the cache in the background. The default is true. */
     public void warming(final boolean value) {
         cached.setWarming(value);
@@ -379,7 +398,8 @@ public final class SnapshotStore implements AutoCloseable {
 
     /**
      * Returns the index below which the log may be compacted, or 0 if all of it is needed. This is the fallback snapshot's index minus the trailing
-     * entries, so recovery from the fallback never finds a gap. If the fallback is disabled, the newest snapshot's index is used. Thread-safe.
+     * entries, so recovery from the fallback never finds a gap. If the fallback is disabled, the newest snapshot's index is used. It stays
+     * lower while a checkpoint needs the log. Thread-safe.
      */
     public long releasableIndex() {
         return inventory.compactableIndex();

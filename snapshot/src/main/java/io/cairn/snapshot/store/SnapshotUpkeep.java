@@ -95,7 +95,7 @@ public final class SnapshotUpkeep {
         }
         giveUpInheritedFallback();
         // Skip the search until the catalog changes, so that an idle store does no work and allocates nothing.
-        final long changes = inventory.catalog.changeCount();
+        final long changes = inventory.changeCount();
         if (changes == checkedChangeCount) {
             return scrub.doWork(nowNs);
         }
@@ -418,7 +418,7 @@ public final class SnapshotUpkeep {
 
     /** Returns true if all work has completed or failed, so that there is nothing to do until the snapshots change. */
     public boolean isSettled() {
-        return rewrite == null && damage == null && scrub.temporaryBytes() == 0 && checkedChangeCount == inventory.catalog.changeCount();
+        return rewrite == null && damage == null && scrub.temporaryBytes() == 0 && checkedChangeCount == inventory.changeCount();
     }
 
     /** Returns true if a compaction step is in progress, including while it waits for the rate limit. */
@@ -487,7 +487,7 @@ public final class SnapshotUpkeep {
      */
     void freeSpaceForIncoming(final SnapshotManifest base, final long topIndex) {
         removeAll(inventory.damaged.stream().filter(name -> indexOfDamaged(name) <= topIndex));
-        final List<String> held = Stream.concat(inventory.held.stream(), inventory.catalog.namesWithBases(base).stream()).toList();
+        final List<String> held = inventory.heldAnd(inventory.catalog.namesWithBases(base));
         removeAll(inventory.catalog.deletable(1, false, held).stream().map(SnapshotManifest::name).filter(inventory.unrestored::contains));
     }
 
@@ -500,7 +500,7 @@ public final class SnapshotUpkeep {
     }
 
     boolean removeOne() {
-        final List<String> held = Stream.concat(inventory.held.stream(), inventory.incomingBases.stream()).toList();
+        final List<String> held = inventory.heldAnd(inventory.incomingBases);
         return removeFirst(inventory.catalog.deletable(retain(), context.fallback(), held).stream().map(SnapshotManifest::name)) ||
             removeFirst(inventory.damaged.stream().filter(this::isSuperseded));
     }

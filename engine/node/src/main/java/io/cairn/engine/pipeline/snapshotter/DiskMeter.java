@@ -256,7 +256,7 @@ final class DiskMeter {
         isSampleDue = false;
         sampledNs = nowNs;
         sampledIndex = positions.appended.get();
-        use.isHeldByTransfers = maintenance.hasOutdatedLease();
+        use.isHeldByTransfers = maintenance.hasOutdatedLease() || store.holds().hasOutdated();
         try {
             final DiskHolders holders = ledger.holders;
             holders.deletedOpenBytes = heldByBackupsBytes + maintenance.deletedOpenBytes(storage.state().tables().arena());

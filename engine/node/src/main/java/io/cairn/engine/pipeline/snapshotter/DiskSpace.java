@@ -47,7 +47,7 @@ import static io.cairn.snapshot.plan.DiskUse.withoutParity;
  */
 final class DiskSpace {
     private static final long VERIFY_RETRY_NS = TimeUnit.SECONDS.toNanos(1);
-    /** A backup that keeps writers waiting for this long is told to let go of its files. */
+    /** A backup or a checkpoint that keeps writers waiting for this long is told to let go of its files. */
     private static final long BACKUP_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final DiskBudget budget;
@@ -178,11 +178,12 @@ final class DiskSpace {
         publishToStore(nowNs);
         publishToLog();
         publishToWriters();
-        if (!plan.awaitsBackups) {
+        if (!plan.awaitsBackups && !(budget.state().isExhausted() && store.holds().hasOutdated())) {
             unblockedNs = nowNs;
         } else if (nowNs - unblockedNs >= BACKUP_WAIT_NS) {
             unblockedNs = nowNs;
             meter.deletedHolds().forEach(hold -> hold.release.run());
+            store.holds().revokeOutdated();
         }
     }
 
