@@ -198,8 +198,17 @@ final class LogIndex {
         return found;
     }
 
-    /** Writes the index after the footer's fixed part, and the element counts into the fixed part. The footer must have been zeroed. */
-    void writeTo(final long footer) {
+    /** Writes the footer of a segment whose last record ends at {@code end}. Its bytes must have been zeroed. */
+    void putFooter(final long footer, final int length, final long id, final long lastIndex, final long term, final int chain, final int end) {
+        UnsafeApi.putLong(footer, SegmentDescriptor.FOOTER_MAGIC);
+        UnsafeApi.putInt(footer + SegmentDescriptor.VERSION_OFFSET, SegmentDescriptor.VERSION_WITHOUT_END_MARKS);
+        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_OWN_LENGTH_OFFSET, length);
+        UnsafeApi.putLong(footer + SegmentDescriptor.SEGMENT_ID_OFFSET, id);
+        UnsafeApi.putLong(footer + SegmentDescriptor.FOOTER_BASE_INDEX_OFFSET, baseIndex);
+        UnsafeApi.putLong(footer + SegmentDescriptor.FOOTER_LAST_INDEX_OFFSET, lastIndex);
+        UnsafeApi.putLong(footer + SegmentDescriptor.FOOTER_LAST_TERM_OFFSET, term);
+        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_CHAIN_OFFSET, chain);
+        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_RECORDS_END_OFFSET, end);
         long at = footer + SegmentDescriptor.FOOTER_FIXED_LENGTH;
         final int[] entries = sparseEntries;
         for (int i = 0; i < 2 * sparseCount; i++) {
@@ -220,6 +229,7 @@ final class LogIndex {
         UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_TERM_COUNT_OFFSET, termCount);
         UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_CONFIGURATION_COUNT_OFFSET, configurationCount);
         UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_STRIDE_OFFSET, stride);
+        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_CRC_OFFSET, SegmentDescriptor.footerCrc(footer, length));
     }
 
     /** Switches to reading the sparse offsets from the footer and drops the heap array. The footer must be valid and must stay mapped. */

@@ -121,6 +121,16 @@ final class LogMetadata {
         return record;
     }
 
+    /** Returns the metadata of a cleanly closed log whose last segment has the given base index and id. */
+    static UnsafeBuffer closedRecord(final long firstIndex, final long lastIndex, final long lastBase, final long lastId, final long segmentIdLimit) {
+        final UnsafeBuffer record = newRecord(firstIndex);
+        record.putLong(DURABLE_INDEX_OFFSET, lastIndex);
+        record.putLong(ACTIVE_BASE_OFFSET, lastBase);
+        record.putLong(ACTIVE_SEGMENT_ID_OFFSET, lastId);
+        record.putLong(SEGMENT_ID_LIMIT_OFFSET, segmentIdLimit);
+        return record;
+    }
+
     /** Returns true if the log has not been opened since it was formatted. */
     static boolean isUnused(final UnsafeBuffer record) {
         return record.getLong(ACTIVE_BASE_OFFSET) == NONE && record.getInt(OPEN_STATE_OFFSET) == CLOSED && record.getLong(GENERATION_OFFSET) == 0;

@@ -372,17 +372,7 @@ final class LogSyncer {
     private void putFooter(final Segment full, final long index, final long lastTerm, final int lastChain, final int offset) {
         final long footer = full.address() + full.limit();
         full.zero(storageIo, full.limit(), full.length());
-        UnsafeApi.putLong(footer, SegmentDescriptor.FOOTER_MAGIC);
-        UnsafeApi.putInt(footer + SegmentDescriptor.VERSION_OFFSET, SegmentDescriptor.VERSION_WITHOUT_END_MARKS);
-        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_OWN_LENGTH_OFFSET, full.footerLength());
-        UnsafeApi.putLong(footer + SegmentDescriptor.SEGMENT_ID_OFFSET, full.id());
-        UnsafeApi.putLong(footer + SegmentDescriptor.FOOTER_BASE_INDEX_OFFSET, full.baseIndex());
-        UnsafeApi.putLong(footer + SegmentDescriptor.FOOTER_LAST_INDEX_OFFSET, index);
-        UnsafeApi.putLong(footer + SegmentDescriptor.FOOTER_LAST_TERM_OFFSET, lastTerm);
-        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_CHAIN_OFFSET, lastChain);
-        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_RECORDS_END_OFFSET, offset);
-        full.index().writeTo(footer);
-        UnsafeApi.putInt(footer + SegmentDescriptor.FOOTER_CRC_OFFSET, SegmentDescriptor.footerCrc(footer, full.footerLength()));
+        full.index().putFooter(footer, full.footerLength(), full.id(), index, lastTerm, lastChain, offset);
         // Sync from the end of the last record, so that zeros stored between it and the footer become durable too.
         full.region().force(offset, full.length() - offset);
         full.sealed(true);

@@ -61,7 +61,7 @@ final class Segment {
     /** True once the file has its final name, which it gets only after all earlier entries are durable. Never cleared. */
     private boolean activated;
     /** True while the segment has a valid footer, which is written only after all its records are durable. Only a truncation clears it. */
-    private boolean sealed;
+    private volatile boolean sealed;
     /** True if the segment was loaded from its footer, so that recovery has not verified its records. */
     private boolean loadedFromFooter;
     /** True once this process has made sure that the file has all its blocks. Written by the thread that is about to store. Never cleared. */
@@ -110,7 +110,7 @@ final class Segment {
     void putPreparedHeader(final long clusterId, final long createdMs, final boolean allowsEndMarks) {
         version = allowsEndMarks ? SegmentDescriptor.VERSION : SegmentDescriptor.VERSION_WITHOUT_END_MARKS;
         isAllocated = true;
-        putHeaderFields(clusterId, createdMs);
+        SegmentDescriptor.putHeader(address, version, length, id, clusterId, createdMs);
         index = new LogIndex(length);
     }
 
@@ -126,38 +126,16 @@ final class Segment {
         return isAllocated;
     }
 
-    private void putHeaderFields(final long clusterId, final long createdMs) {
-        UnsafeApi.setMemory(address, SegmentDescriptor.SECTOR_LENGTH, (byte)0);
-        UnsafeApi.putLong(address, SegmentDescriptor.MAGIC);
-        UnsafeApi.putInt(address + SegmentDescriptor.VERSION_OFFSET, version);
-        UnsafeApi.putInt(address + SegmentDescriptor.SEGMENT_BYTES_OFFSET, length);
-        UnsafeApi.putLong(address + SegmentDescriptor.SEGMENT_ID_OFFSET, id);
-        UnsafeApi.putLong(address + SegmentDescriptor.CLUSTER_ID_OFFSET, clusterId);
-        UnsafeApi.putLong(address + SegmentDescriptor.BASE_INDEX_OFFSET, SegmentDescriptor.NOT_BEGUN);
-        UnsafeApi.putInt(address + SegmentDescriptor.FOOTER_LENGTH_OFFSET, length - limit);
-        UnsafeApi.putLong(address + SegmentDescriptor.CREATED_OFFSET, createdMs);
-        SegmentDescriptor.putSectorCrc(address);
-    }
-
     /** Puts a spare into use by writing the header fields that link it to the end of the log. */
     void begin(final long base, final long term, final int chain, final long generation) {
         if (baseIndex != SegmentDescriptor.NOT_BEGUN) {
             throw new IllegalStateException(path + ": begun twice, at " + baseIndex + " and " + base);
         }
-        putBaseFields(base, term, chain, generation);
+        SegmentDescriptor.putBase(address, base, term, chain, generation);
         baseIndex = base;
         prevTerm = term;
         prevChain = chain;
         index.baseIndex(base);
-    }
-
-    private void putBaseFields(final long base, final long term, final int chain, final long generation) {
-        UnsafeApi.putLong(address + SegmentDescriptor.BASE_INDEX_OFFSET, base);
-        UnsafeApi.putLong(address + SegmentDescriptor.PREV_INDEX_OFFSET, base - 1);
-        UnsafeApi.putLong(address + SegmentDescriptor.PREV_TERM_OFFSET, term);
-        UnsafeApi.putInt(address + SegmentDescriptor.PREV_CHAIN_OFFSET, chain);
-        UnsafeApi.putLong(address + SegmentDescriptor.GENERATION_OFFSET, generation);
-        SegmentDescriptor.putSectorCrc(address);
     }
 
     /** Replaces the generation in the header and fsyncs it. This is one write, because a kill between two stores would leave a bad checksum. */
@@ -213,8 +191,8 @@ final class Segment {
     /** Rewrites a damaged header and fsyncs it. A crash leaves either the damaged header or the new one. */
     void rebuildHeader(final long clusterId, final long generation, final long createdMs) {
         allocate();
-        putHeaderFields(clusterId, createdMs);
-        putBaseFields(baseIndex, prevTerm, prevChain, generation);
+        SegmentDescriptor.putHeader(address, version, length, id, clusterId, createdMs);
+        SegmentDescriptor.putBase(address, baseIndex, prevTerm, prevChain, generation);
         UnsafeApi.setMemory(address + SegmentDescriptor.SECTOR_LENGTH, SegmentDescriptor.PAGE_LENGTH - SegmentDescriptor.SECTOR_LENGTH, (byte)0);
         region.force(0, SegmentDescriptor.PAGE_LENGTH);
         headerDamaged = false;

@@ -9,6 +9,7 @@ import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.CloseHelper;
 import org.agrona.UnsafeApi;
+import org.agrona.concurrent.UnsafeBuffer;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -238,7 +239,8 @@ final class SegmentDirectory {
 
     /**
      * Removes a file from the log. If its length is usable, it is renamed to {@code spare-<id>.tmp} for recycling, so that its contents are never
-     * mistaken for log data. Otherwise it is deleted. A file that already has such a name is also deleted, because it may be only partly allocated.
+     * mistaken for log data. Otherwise it is deleted. A file that already has such a name is also deleted, because it may be only partly allocated,
+     * and so is one that another log shares.
      *
      * @return the file to recycle, or null if it was deleted.
      */
@@ -247,7 +249,8 @@ final class SegmentDirectory {
         try (StorageFile file = storageIo.open(dir.resolve(name), OpenMode.READ)) {
             size = file.size();
         }
-        if (size < lengthMin || size > lengthMax || !isValidLength(size) || SegmentNames.isTemporary(name)) {
+        if (size < lengthMin || size > lengthMax || !isValidLength(size) || SegmentNames.isTemporary(name) ||
+            storageIo.hasOtherLinks(dir.resolve(name))) {
             delete(name);
             return null;
         }
@@ -263,6 +266,59 @@ final class SegmentDirectory {
             return null;
         }
         return new SpareFile(aside, (int)size, null);
+    }
+
+    /**
+     * Deletes the pieces that an earlier run kept, and replaces each shared segment that this run may write to with a copy. A single node writes only
+     * to a segment without a valid footer. The caller fsyncs the directory before it writes. A crash leaves the shared file or the whole copy.
+     *
+     * @param mayChangeSealed true if the log may be repaired or truncated.
+     */
+    void unshare(final boolean mayChangeSealed) {
+        for (final String name : storageIo.list(dir)) {
+            if (name.startsWith(SegmentNames.PIECE_PREFIX) && name.endsWith(SegmentNames.TEMPORARY_SUFFIX)) {
+                delete(name);
+            } else if (SegmentNames.isActive(name) && storageIo.hasOtherLinks(dir.resolve(name)) && (mayChangeSealed || !isSealed(name))) {
+                replaceWithCopy(name);
+            }
+        }
+    }
+
+    /** Returns true if a named file has its length, a valid header and a valid footer. */
+    boolean isSealed(final String name) {
+        try (StorageFile file = storageIo.open(dir.resolve(name), OpenMode.READ)) {
+            final long id = SegmentNames.segmentId(name);
+            if (!isValidLength(file.size()) || checkHeader(file.path(), headerOf(file), file.size(), id) != null) {
+                return false;
+            }
+            final Segment segment = new Segment(file, null, (int)file.size(), file.path(), id);
+            return segment.isFooterValid(headerReader.open(file, segment.length()).addressOf(segment.limit(), segment.footerLength()));
+        }
+    }
+
+    /** An unreadable page is copied as invalid data, so that recovery still finds the damage. */
+    private void replaceWithCopy(final String name) {
+        final String temporary = SegmentNames.temporary(SegmentNames.segmentId(name));
+        final ChunkedFileReader bytes = newReader(ChunkedFileReader.CHUNK_LENGTH);
+        delete(temporary);
+        try {
+            try (StorageFile shared = storageIo.open(dir.resolve(name), OpenMode.READ);
+                StorageFile copy = storageIo.open(dir.resolve(temporary), OpenMode.CREATE_NEW)) {
+                final int length = (int)Math.min(shared.size(), SEGMENT_BYTES_MAX + 1L);
+                bytes.open(shared, length);
+                for (int at = 0; at < length; at += ChunkedFileReader.CHUNK_LENGTH) {
+                    final int count = Math.min(ChunkedFileReader.CHUNK_LENGTH, length - at);
+                    copy.write(at, new UnsafeBuffer(bytes.addressOf(at, count), count), 0, count);
+                }
+                copy.force();
+            }
+            storageIo.rename(dir.resolve(temporary), dir.resolve(name));
+        } catch (final StorageException failure) {
+            CloseHelper.quietClose(() -> delete(temporary));
+            throw failure;
+        } finally {
+            bytes.freeBuffer();
+        }
     }
 
     /** Returns the total size in bytes of the log's files other than segments. */

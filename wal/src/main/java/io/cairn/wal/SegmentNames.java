@@ -1,6 +1,5 @@
 package io.cairn.wal;
 
-import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
@@ -9,12 +8,14 @@ import java.util.regex.Pattern;
  * <li>{@code spare-<segmentId>.tmp}: being prepared.</li>
  * <li>{@code spare-<segmentId>.wal}: prepared, or in use but not yet activated.</li>
  * <li>{@code <baseIndex>-<segmentId>.wal}: activated, with a durable header.</li>
+ * <li>{@code piece-<baseIndex>-<segmentId>.tmp}: no part of the log, but kept for its next copy.</li>
  * </ul>
  */
 final class SegmentNames {
     static final String SUFFIX = ".wal";
     static final String TEMPORARY_SUFFIX = ".tmp";
     static final String SPARE_PREFIX = "spare-";
+    static final String PIECE_PREFIX = "piece-";
 
     private static final int DIGITS = 20;
     private static final Pattern ACTIVE = Pattern.compile("0\\d{19}-0\\d{19}\\.wal");
@@ -33,6 +34,10 @@ final class SegmentNames {
 
     static String temporary(final long segmentId) {
         return SPARE_PREFIX + digits(segmentId) + TEMPORARY_SUFFIX;
+    }
+
+    static String piece(final long baseIndex, final long segmentId) {
+        return PIECE_PREFIX + digits(baseIndex) + "-" + digits(segmentId) + TEMPORARY_SUFFIX;
     }
 
     static boolean isActive(final String name) {
@@ -57,6 +62,7 @@ final class SegmentNames {
     }
 
     private static String digits(final long number) {
-        return String.format(Locale.ROOT, "%0" + DIGITS + "d", number);
+        final String digits = Long.toString(number);
+        return "0".repeat(DIGITS - digits.length()) + digits;
     }
 }

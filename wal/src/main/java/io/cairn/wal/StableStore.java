@@ -34,8 +34,13 @@ public final class StableStore {
     }
 
     static UnsafeBuffer newRecord() {
+        return recordOf(0, NO_VOTE);
+    }
+
+    static UnsafeBuffer recordOf(final long term, final int vote) {
         final UnsafeBuffer record = new UnsafeBuffer(BufferUtil.allocateDirectAligned(StableFile.COPY_LENGTH, 64));
-        record.putInt(VOTE_OFFSET, NO_VOTE);
+        record.putLong(TERM_OFFSET, term);
+        record.putInt(VOTE_OFFSET, vote);
         return record;
     }
 

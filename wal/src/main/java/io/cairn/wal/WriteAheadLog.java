@@ -135,6 +135,7 @@ public final class WriteAheadLog implements AutoCloseable {
         final SegmentDirectory directory = new SegmentDirectory(storageIo, dir, clusterId);
         final String bootId = storageIo.bootId();
         report.recordShutdown(!metadata.isClean(), !bootId.equals(metadata.bootId()), metadata.acknowledgedBeforeSync());
+        directory.unshare(isMember() || metadata.truncateFromIndex() != LogMetadata.NONE);
         LogFormat.makePrivate(storageIo, dir);
         // A killed process may have left renames and deletes that are not durable yet. Fsync them, because recovery treats file names as evidence.
         storageIo.forceDirectory(dir);
@@ -218,6 +219,10 @@ public final class WriteAheadLog implements AutoCloseable {
 
     LogMetadata metadata() {
         return metadata;
+    }
+
+    LogPieces pieces() {
+        return allocator.pieces;
     }
 
     LogHealth health() {
@@ -524,6 +529,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
     private boolean compactPrefix(final long belowIndex, final boolean isRelief) {
         syncer.checkUsable();
+        allocator.pieces.releaseBelow(belowIndex);
         final Segment before = firstSegment;
         final Segment after = truncation.compactPrefix(before, belowIndex, isRelief);
         if (after != before) {
@@ -548,6 +554,7 @@ public final class WriteAheadLog implements AutoCloseable {
         firstSegment = fresh;
         faultyRanges.removeFrom(0);
         positions.onReset();
+        allocator.pieces.releaseBelow(index + 1);
         cursors.onEntriesRemoved();
         inline.freeRetired();
     }

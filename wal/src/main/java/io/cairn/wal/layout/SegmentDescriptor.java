@@ -203,6 +203,38 @@ public final class SegmentDescriptor {
         return UnsafeApi.getInt(address + SECTOR_CRC_OFFSET) == Crc32c.compute(address, SECTOR_CRC_OFFSET);
     }
 
+    /**
+     * Writes the header of a segment that has no base index yet.
+     *
+     * @hidden
+     */
+    public static void putHeader(final long address, final int version, final int length, final long id, final long clusterId, final long createdMs) {
+        UnsafeApi.setMemory(address, SECTOR_LENGTH, (byte)0);
+        UnsafeApi.putLong(address, MAGIC);
+        UnsafeApi.putInt(address + VERSION_OFFSET, version);
+        UnsafeApi.putInt(address + SEGMENT_BYTES_OFFSET, length);
+        UnsafeApi.putLong(address + SEGMENT_ID_OFFSET, id);
+        UnsafeApi.putLong(address + CLUSTER_ID_OFFSET, clusterId);
+        UnsafeApi.putLong(address + BASE_INDEX_OFFSET, NOT_BEGUN);
+        UnsafeApi.putInt(address + FOOTER_LENGTH_OFFSET, footerLength(length));
+        UnsafeApi.putLong(address + CREATED_OFFSET, createdMs);
+        putSectorCrc(address);
+    }
+
+    /**
+     * Adds to a header the base index, and the term and chain checksum of the entry before it.
+     *
+     * @hidden
+     */
+    public static void putBase(final long address, final long base, final long term, final int chain, final long generation) {
+        UnsafeApi.putLong(address + BASE_INDEX_OFFSET, base);
+        UnsafeApi.putLong(address + PREV_INDEX_OFFSET, base - 1);
+        UnsafeApi.putLong(address + PREV_TERM_OFFSET, term);
+        UnsafeApi.putInt(address + PREV_CHAIN_OFFSET, chain);
+        UnsafeApi.putLong(address + GENERATION_OFFSET, generation);
+        putSectorCrc(address);
+    }
+
     /** Returns true if {@code address} holds an intact segment header of a supported format version. */
     public static boolean isHeaderValid(final long address) {
         final int version = UnsafeApi.getInt(address + VERSION_OFFSET);
