@@ -464,6 +464,12 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
     }
 
     @Override
+    public boolean hasOtherLinks(final Path file) {
+        final SimulatedInode inode = tree.find(file);
+        return inode != null && !inode.isDirectory() && inode.content().nameCount() > 1;
+    }
+
+    @Override
     public long usableSpaceBytes(final Path dir) {
         final long mounted = mount == null ? 0 : tree.usedBytes(mount);
         if (mount != null && dir.startsWith(mount)) {

@@ -85,6 +85,11 @@ public abstract class ForwardingStorageIo implements StorageIo {
     }
 
     @Override
+    public boolean hasOtherLinks(final Path file) {
+        return target.hasOtherLinks(file);
+    }
+
+    @Override
     public int damageRunBytes() {
         return target.damageRunBytes();
     }

@@ -257,6 +257,12 @@ public final class WindowsStorageIo extends ForwardingStorageIo {
         return system.reusableBytes(requireExisting(file));
     }
 
+    /** The JDK does not tell the number of links on Windows. */
+    @Override
+    public boolean hasOtherLinks(final Path file) {
+        return false;
+    }
+
     @Override
     public synchronized boolean isUnshared(final Path file) {
         final Path stored = storedPath(file);
