@@ -28,7 +28,7 @@ import java.util.function.LongConsumer;
  * <p>Crash argument.
  * <ol>
  * <li>A piece is complete before it gets a second name, and nobody writes to a sealed file that has one: a log deletes it instead of recycling it,
- * and {@linkplain SegmentDirectory#unshare copies it} before any repair. Where the number of names is unknown, nothing stays linked.</li>
+ * and {@linkplain SegmentDirectory#unshare copies it} before any repair. Where the number of names is unknown, nothing is linked.</li>
  * <li>The metadata names the last segment and the last index as durable, and each segment must continue the one before. So a copy that has lost a
  * file or a record is refused. The caller marks the directory as unfinished until {@link #write} has returned.</li>
  * <li>A new piece has a random id, and an open deletes the pieces of earlier runs. So if the source loses unsynced entries and appends others at
@@ -119,6 +119,7 @@ public final class LogCopy {
             try {
                 final List<Segment> segments = pin(lastIndex);
                 pieces.prune(end.index());
+                isLinking = isLinking && areLinksCounted();
                 for (final Segment segment : segments) {
                     add(segment, Math.min(lastIndex, segment.lastIndex()));
                 }
@@ -131,6 +132,17 @@ public final class LogCopy {
                 writer.source.freeBuffer();
             }
         });
+    }
+
+    /** Returns true if the target can link the source's files, and the source would see that. It tries this on a file that nobody has open. */
+    private boolean areLinksCounted() {
+        final Path probe = dir.resolve(LogIdentity.TEMPORARY_NAME);
+        if (!tryLink(pieces.dir.resolve(LogIdentity.FILE_NAME), probe)) {
+            return false;
+        }
+        final boolean isCounted = pieces.io.hasOtherLinks(probe);
+        io.delete(probe);
+        return isCounted;
     }
 
     private List<Segment> pin(final long lastIndex) {
@@ -231,7 +243,7 @@ public final class LogCopy {
             whole.isVerified = new SegmentDirectory(io, dir, log.clusterId()).isSealed(whole.name()) &&
                 read(segment, whole, SegmentDescriptor.RECORDS_OFFSET, false).problem() == null;
         }
-        if (isVerifying && !whole.isVerified || !pieces.io.hasOtherLinks(file)) {
+        if (isVerifying && !whole.isVerified) {
             io.delete(file);
             return false;
         }

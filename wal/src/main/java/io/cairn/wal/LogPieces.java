@@ -152,7 +152,7 @@ final class LogPieces {
         return dir.resolve(SegmentNames.piece(piece.baseIndex, piece.id));
     }
 
-    /** Links a complete piece into the log's directory, if the file system allows it and tells that a file has several names. */
+    /** Links a complete piece into the log's directory, if the file system allows it. */
     void keep(final Piece piece, final Path file) {
         unlink(piece);
         try {
@@ -162,7 +162,7 @@ final class LogPieces {
         }
         diskBytes.addAndGet(piece.length);
         kept.add(piece);
-        if (!io.hasOtherLinks(pathOf(piece)) || piece.lastIndex < releasedBelow) {
+        if (piece.lastIndex < releasedBelow) {
             unlink(piece);
         }
     }
