@@ -480,7 +480,8 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     // ---------------------------------------------------------------- called by files and regions
 
-    boolean isFile(final Path path) {
+    @Override
+    public boolean isRegularFile(final Path path) {
         final SimulatedInode inode = tree.find(path);
         return inode != null && !inode.isDirectory();
     }

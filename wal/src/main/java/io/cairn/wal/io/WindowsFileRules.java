@@ -37,7 +37,7 @@ final class WindowsFileRules extends ForwardingStorageIo {
     @Override
     public void delete(final Path path) {
         // Directories need no check here, because the simulated disk refuses to delete one that is not empty.
-        if (disk.isFile(path)) {
+        if (disk.isRegularFile(path)) {
             requireUnused(path, "delete");
         }
         disk.delete(path);

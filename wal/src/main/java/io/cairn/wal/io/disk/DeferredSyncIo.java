@@ -112,11 +112,6 @@ public final class DeferredSyncIo extends ForwardingStorageIo {
     }
 
     @Override
-    public boolean isRegularFile(final Path path) {
-        return io.isRegularFile(path);
-    }
-
-    @Override
     public long modifiedMs(final Path file) {
         return io.modifiedMs(file);
     }

@@ -25,6 +25,11 @@ public abstract class ForwardingStorageIo implements StorageIo {
     }
 
     @Override
+    public boolean isRegularFile(final Path path) {
+        return target.isRegularFile(path);
+    }
+
+    @Override
     public boolean exists(final Path path) {
         return target.exists(path);
     }
