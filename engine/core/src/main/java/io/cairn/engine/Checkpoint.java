@@ -7,9 +7,12 @@ import io.cairn.engine.node.backup.LogSource;
 import io.cairn.engine.node.backup.Retention;
 import io.cairn.engine.node.backup.source.BackupSource;
 import io.cairn.engine.node.backup.source.DirectorySource;
+import io.cairn.engine.node.backup.source.FixedState;
 import io.cairn.engine.node.backup.source.LogGrowth;
 import io.cairn.engine.node.backup.source.NodeSource;
 import io.cairn.engine.node.backup.write.CheckpointWriter;
+import io.cairn.engine.node.backup.write.DirectoryCheckpoint;
+import io.cairn.engine.node.backup.write.NodeCheckpoint;
 import io.cairn.engine.storage.BackupDirectory;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
@@ -22,22 +25,25 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
  * Makes an independent store from a running or stopped one, for a test, a report or a rollback. {@link Cairn#open} opens the result as a single
  * node in a new history. Use {@link StorageEngine#checkpoint} for a node in this process.
  *
- * <p>On the source's file system the snapshot files are hard-linked, so a checkpoint is no protection against a bad disk, and those files free no
- * space until both stores have deleted them. On another file system they are copied. Either way they are verified: at the source's
- * {@code snapshot.rate} while it has writers, and otherwise at full speed. If a checkpoint is interrupted, no node opens the directory until it has
- * been repeated. Not thread-safe.
+ * <p>A checkpoint consists of the source's newest snapshot and the log after it, which its first open replays. On the source's file system the files
+ * are hard links, so a checkpoint is no protection against a bad disk, and they free no space until both stores have deleted them. On another file
+ * system they are copied. Either way they are verified: at the source's {@code snapshot.rate} while it has writers, and otherwise at full speed. If
+ * a checkpoint is interrupted, no node opens the directory until it has been repeated. Not thread-safe.
  */
 public final class Checkpoint {
     private final Path directory;
     private SnapshotCopy.Progress progress = (name, copiedBytes, allBytes) -> { };
     private boolean isStaleAllowed;
     private boolean verifiesLinks = true;
+    private boolean syncs = true;
+    private boolean takesSnapshot;
 
     /** @param directory a new or empty directory. It gets all files, whatever the source's {@code wal.dir} and {@code snapshot.dir}. */
     public Checkpoint(final Path directory) {
@@ -59,9 +65,30 @@ public final class Checkpoint {
         return this;
     }
 
-    /** Sets whether linked files are read and verified. The default is true. Without that, their size costs nothing, but they may be damaged. */
+    /**
+     * Sets whether linked files are read and verified. The default is true; an engine reads each file only for its first checkpoint that has it.
+     * Without that, their size costs nothing, but they may be damaged.
+     */
     public Checkpoint verify(final boolean value) {
         verifiesLinks = value;
+        return this;
+    }
+
+    /**
+     * Sets whether the checkpoint is fsynced. The default is true. Without that it survives a kill, but may not open after a power cut, which suits a
+     * caller who ships the files at once.
+     */
+    public Checkpoint fsync(final boolean value) {
+        syncs = value;
+        return this;
+    }
+
+    /**
+     * Sets whether {@link StorageEngine#checkpoint} takes a snapshot for the checkpoint, so that its first open replays nothing. The default is
+     * false. The call then waits until the state is frozen, and so for a snapshot in progress. {@link #take} has no engine, and ignores this.
+     */
+    public Checkpoint takeSnapshot(final boolean value) {
+        takesSnapshot = value;
         return this;
     }
 
@@ -86,25 +113,36 @@ public final class Checkpoint {
         }
         try (DirectorySource files = new DirectorySource(settings.storageIo(), dir, settings.configuration().directory(ConfigKeys.WAL_DIR, null))) {
             final BackupSource opened = files.open(NodeStorage.snapshotDirectory(settings), isStaleAllowed, settings.epochClock().time());
-            return write(settings, opened, null, new LogGrowth(files.log()));
+            return write(settings, opened, null, new LogGrowth(files.log()), writer -> new DirectoryCheckpoint(writer).run());
         }
     }
 
-    /** Makes a checkpoint of a node in this process, on the caller's thread. {@code budget} is the I/O budget of its log, or null. */
-    Report takeFromNode(final NodeSource node, final IoBudget budget, final Runnable pause) {
-        return write(node.settings(), node.capture(isStaleAllowed, node.settings().epochClock(), LogSource.NONE, pause), budget, node.clientWork());
+    /** Fixes the index of a checkpoint of a node in this process. */
+    FixedState fix(final NodeSource node, final Runnable pause) {
+        return takesSnapshot ? FixedState.atNewSnapshot(node, isStaleAllowed, node.settings().epochClock(), pause) :
+            FixedState.atLogEnd(node, isStaleAllowed, pause);
     }
 
-    private Report write(final NodeSettings settings, final BackupSource source, final IoBudget budget, final LongSupplier clientWork) {
+    /** Writes that checkpoint, on the caller's thread. {@code budget} is the I/O budget of the node's log, or null. */
+    Report write(final FixedState state, final IoBudget budget, final Runnable pause) {
+        state.await(pause);
+        final NodeSource node = state.node();
+        final BackupSource source = node.source(LogSource.NONE, state.index(), state.currentAtMs(), node.settings().epochClock());
+        return write(node.settings(), source, budget, node.clientWork(), writer -> new NodeCheckpoint(writer, state).run());
+    }
+
+    private Report write(
+        final NodeSettings settings, final BackupSource source, final IoBudget budget, final LongSupplier clientWork,
+        final Function<CheckpointWriter, CheckpointWriter.Outcome> route) {
         final long bytesPerSecond = settings.configuration().sizeBytes(ConfigKeys.SNAPSHOT_RATE);
         final CopyThrottle throttle = new CopyThrottle(bytesPerSecond, budget, new ClientActivity(clientWork), directory);
         final List<String> warnings = new ArrayList<>();
         final BackupOptions options = new BackupOptions(
             settings.storageIo(), directory, throttle, Retention.ALL, false, isStaleAllowed, progress, settings.epochClock(), warnings::add);
-        final CheckpointWriter.Outcome outcome = new CheckpointWriter(options, settings, source, verifiesLinks).run();
+        final CheckpointWriter.Outcome outcome = route.apply(new CheckpointWriter(options, settings, source, verifiesLinks, syncs));
         warnings.addAll(outcome.warnings());
-        return new Report(
-            outcome.index(), Instant.ofEpochMilli(outcome.timestampMs()), outcome.linkedBytes(), outcome.isCurrent(), warnings);
+        final List<File> files = outcome.files().stream().map(file -> new File(file.name(), file.path(), file.sizeBytes())).toList();
+        return new Report(outcome.index(), Instant.ofEpochMilli(outcome.timestampMs()), outcome.linkedBytes(), outcome.isCurrent(), warnings, files);
     }
 
     /**
@@ -115,7 +153,26 @@ public final class Checkpoint {
      * @param linkedBytes the size of the files that it shares with the source; 0 if everything was copied.
      * @param isCurrent true if it is known to include every write acknowledged before it began.
      * @param warnings one line for each piece of damage found in the source, and one if the volume is too full to keep the checkpoint for long.
+     * @param files all that is needed to open it elsewhere. They never change, unless the checkpoint itself is opened for writing.
      */
-    public record Report(long index, Instant time, long linkedBytes, boolean isCurrent, List<String> warnings) {
+    public record Report(long index, Instant time, long linkedBytes, boolean isCurrent, List<String> warnings, List<File> files) {
+        /** Creates a report without files. */
+        public Report(final long index, final Instant time, final long linkedBytes, final boolean isCurrent, final List<String> warnings) {
+            this(index, time, linkedBytes, isCurrent, warnings, List.of());
+        }
+    }
+
+    /**
+     * One file of a checkpoint.
+     *
+     * @param name the key to ship it under. Among the checkpoints of one {@linkplain StorageEngine#historyId() history} the same name always means
+     *     the same bytes. It is the path, with a suffix if the file belongs to this checkpoint alone.
+     * @param path its place within the checkpoint's directory, with {@code /} as the separator.
+     */
+    public record File(String name, String path, long sizeBytes) {
+        /** Returns true if other checkpoints may have a file of this name. */
+        public boolean isShared() {
+            return name.equals(path);
+        }
     }
 }

@@ -49,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 
 /**
  * Connects a node's Sequencer, Syncer, Applier and Snapshotter with rings and positions, and runs them. Clients submit requests through
@@ -83,6 +84,7 @@ public final class Pipeline implements AutoCloseable {
     private final CycleArbiter arbiter;
     private final ViewOpener views;
     private final Shutdown shutdown;
+    private final long recoveredConfigurationIndex;
     /** False from the moment that {@link #close} begins. */
     private volatile boolean isOpen = true;
     /** True once {@link #start} has succeeded. Until then no caller runs the engine through {@link #runOnCaller}. */
@@ -113,6 +115,7 @@ public final class Pipeline implements AutoCloseable {
         threading = new Threading(settings, member.transport(), reports);
         sequencerWakeup = threading.sequencerWakeup;
         final MemberCore core = MemberCore.start(member, storage, nanoClock.nanoTime());
+        recoveredConfigurationIndex = core.configurations.index();
         path = newPath(settings.hooks().pendingCommandsMax(PENDING_MAX));
         applierRequests = new ApplierRequests(threading.applierWakeup);
         final SyncerRequests syncerRequests = new SyncerRequests(threading.syncerWakeup);
@@ -337,6 +340,11 @@ public final class Pipeline implements AutoCloseable {
         return path.positions().applied.get();
     }
 
+    /** Returns the index of the last configuration entry that the log had at the start, or else that of the restored snapshot. */
+    public long recoveredConfigurationIndex() {
+        return recoveredConfigurationIndex;
+    }
+
     /** Returns the log time of the snapshot from which the current state was restored. */
     public long restoredTimestampMs() {
         return storage.state().timestampMs();
@@ -366,11 +374,16 @@ public final class Pipeline implements AutoCloseable {
      * @return a future for the manifest of the published snapshot.
      */
     public CompletableFuture<SnapshotManifest> takeSnapshot() {
+        return takeSnapshot(index -> { });
+    }
+
+    /** Like {@link #takeSnapshot()}. The listener runs on the Snapshotter, and gets the snapshot's index as soon as the state is frozen. */
+    public CompletableFuture<SnapshotManifest> takeSnapshot(final LongConsumer onFrozen) {
         if (hasEnded()) {
             return CompletableFuture.failedFuture(new SnapshotException(
                 "the engine " + (failure.isFailed() ? "has failed" : "is closed") + ": no snapshot can be taken"));
         }
-        return snapshotter.takeSnapshot();
+        return snapshotter.takeSnapshot(onFrozen);
     }
 
     /** Requests a compaction. Any thread may call this, except in invoker mode, where only the thread that runs the engine may. */

@@ -62,6 +62,20 @@ public final class MachineIdentity {
         }
     }
 
+    /** Like {@link #claim}, but links the file of another directory if it has that name, which needs no fsync of the file. */
+    public static void share(final StorageIo storageIo, final Path source, final Path dir, final String name) {
+        if (name.equals(nameIfIntact(storageIo, source))) {
+            try {
+                storageIo.link(source.resolve(FILE_NAME), dir.resolve(FILE_NAME));
+                storageIo.forceDirectory(dir);
+                return;
+            } catch (final StorageException unlinkable) {
+                // The file is written instead.
+            }
+        }
+        claim(storageIo, dir, name);
+    }
+
     /** Records the state machine's name, unless the directory already has one. */
     public static void claim(final StorageIo storageIo, final Path dir, final String name) {
         final CheckedLine line = new CheckedLine(storageIo, dir, FILE_NAME, TITLE);

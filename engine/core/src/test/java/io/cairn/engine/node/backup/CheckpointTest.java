@@ -244,6 +244,34 @@ final class CheckpointTest {
     }
 
     @Tag("full")
+    @ParameterizedTest
+    @CsvSource({"true,true", "true,false", "false,true"})
+    void shouldNeverOpenAnUnfinishedCheckpointOfAnEngine(final boolean hasLinks, final boolean syncs) {
+        rig.io.linksSupported(hasLinks);
+        final long digest = rig.digests.get(fill());
+        final Runnable take = () -> EngineAccess.takeCheckpoint(rig.engine, new Checkpoint(TARGET).fsync(syncs), rig::step);
+        BackupCrashTest.crashEverywhere(rig.io, take, disk -> assertWholeOrRefused(disk, digest, syncs));
+        for (int seed = 0; seed < (syncs ? 5 : 60); seed++) {
+            try (SimulatedStorageIo disk = rig.io.afterPowerLoss(seed)) {
+                assertTrue(assertWholeOrRefused(disk, digest, syncs) || !syncs);
+            }
+        }
+    }
+
+    /** Returns true if the checkpoint opens. Its source always does. */
+    private boolean assertWholeOrRefused(final SimulatedStorageIo disk, final long digest, final boolean syncs) {
+        assertEquals(digest, rig.digestOf(disk, DATA));
+        final boolean hasFiles = disk.files().stream().anyMatch(file -> file.startsWith(TARGET) && !file.endsWith(MappedStorageIo.LOCK_FILE_NAME));
+        try {
+            assertTrue(!hasFiles || digest == rig.digestOf(disk, TARGET), () -> disk.files().toString());
+            return hasFiles;
+        } catch (final EngineException | WalException | SnapshotException refusal) {
+            assertTrue(!syncs || refusal.getMessage().contains("has not finished"), refusal::toString);
+            return false;
+        }
+    }
+
+    @Tag("full")
     @Test
     void shouldLinkTheOwnFilesOfACustomMachine(@TempDir final Path dir) {
         final byte[] key = {1};

@@ -219,6 +219,9 @@ final class LocalSnapshots {
         }
         positions.isFreeingPages = true;
         final FrozenState frozen = handover.captured();
+        if (frozen.isCurrent()) {
+            requests.announce(frozen.index());
+        }
         replay.onCaptured(frozen.index(), frozen.logBytes());
         syncer.requestSnapshotSync(frozen.index());
         // A retry writes the same pages for another reason.

@@ -7,16 +7,20 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.LongConsumer;
 
 /** The futures of callers that have requested a snapshot or a compaction. Owned by the Snapshotter, unless a method allows any thread. */
 final class PendingRequests<T> {
-    private final Queue<CompletableFuture<T>> queued = new ConcurrentLinkedQueue<>();
-    private final List<CompletableFuture<T>> waiting = new ArrayList<>();
+    private final Queue<Request<T>> queued = new ConcurrentLinkedQueue<>();
+    private final List<Request<T>> waiting = new ArrayList<>();
 
-    /** Queues a request. Any thread may call this. */
-    CompletableFuture<T> add() {
+    private record Request<T>(CompletableFuture<T> future, LongConsumer onIndex) {
+    }
+
+    /** Queues a request, whose listener gets the values of {@link #announce}. Any thread may call this. */
+    CompletableFuture<T> add(final LongConsumer onIndex) {
         final CompletableFuture<T> future = new CompletableFuture<>();
-        queued.add(future);
+        queued.add(new Request<>(future, onIndex));
         return future;
     }
 
@@ -35,20 +39,27 @@ final class PendingRequests<T> {
         return !waiting.isEmpty();
     }
 
+    /** Tells the accepted requests which log index their result is going to have. */
+    void announce(final long index) {
+        for (int i = 0; i < waiting.size(); i++) {
+            waiting.get(i).onIndex().accept(index);
+        }
+    }
+
     void complete(final T result) {
-        waiting.forEach(future -> future.complete(result));
+        waiting.forEach(request -> request.future().complete(result));
         waiting.clear();
     }
 
     void fail(final SnapshotException cause) {
-        waiting.forEach(future -> future.completeExceptionally(cause));
+        waiting.forEach(request -> request.future().completeExceptionally(cause));
         waiting.clear();
     }
 
     /** Fails the requests that have not been accepted. Any thread may call this once the Snapshotter has closed. */
     void refuseQueued(final SnapshotException cause) {
-        for (CompletableFuture<T> future = queued.poll(); future != null; future = queued.poll()) {
-            future.completeExceptionally(cause);
+        for (Request<T> request = queued.poll(); request != null; request = queued.poll()) {
+            request.future().completeExceptionally(cause);
         }
     }
 }

@@ -37,6 +37,7 @@ import org.agrona.concurrent.SystemNanoClock;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
 
@@ -192,6 +193,11 @@ public final class SnapshotterAgent implements Agent {
         return submit(localSnapshots.requests);
     }
 
+    /** Like {@link #takeSnapshot()}, and tells the snapshot's index before it is written; again if that snapshot is given up for a later one. */
+    public CompletableFuture<SnapshotManifest> takeSnapshot(final LongConsumer onFrozen) {
+        return submit(localSnapshots.requests, onFrozen);
+    }
+
     /**
      * Requests a compaction. The future completes once the disk space has been freed, or exceptionally if the compaction fails. Any thread may call
      * this.
@@ -201,7 +207,11 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private <T> CompletableFuture<T> submit(final PendingRequests<T> requests) {
-        final CompletableFuture<T> future = requests.add();
+        return submit(requests, index -> { });
+    }
+
+    private <T> CompletableFuture<T> submit(final PendingRequests<T> requests, final LongConsumer onIndex) {
+        final CompletableFuture<T> future = requests.add(onIndex);
         wakeup.signal();
         if (isClosed) {
             refuseRequests();
@@ -462,6 +472,7 @@ public final class SnapshotterAgent implements Agent {
     private int executePlan(final long nowNs) {
         final long applied = positions.applied.get();
         if (localSnapshots.requests.isWaiting() && applied == store.newestIndex()) {
+            localSnapshots.requests.announce(applied);
             store.newest().ifPresentOrElse(localSnapshots.requests::complete,
                 () -> localSnapshots.requests.fail(new SnapshotException("no entry was applied here yet: there is nothing to take a snapshot of")));
             return 1;

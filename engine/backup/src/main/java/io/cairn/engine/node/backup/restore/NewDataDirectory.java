@@ -11,6 +11,7 @@ import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.DeferredSyncIo;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
  * durable. In between no node opens the directory, and a repeated run deletes the partial files and starts over. A log or snapshot directory in
  * another location gets its own marker, so that a repeated run with different settings never deletes files that it did not write.
  *
+ * @param io if it is a {@link DeferredSyncIo}, it is flushed wherever that order matters.
  * @param verb names the operation in errors.
  */
 public record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal, String verb) {
@@ -35,8 +37,9 @@ public record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal,
      * @param historyId the id of the new history that begins with its state.
      * @param content writes the snapshots and the log, durably.
      * @param clockOffsetMs supplies log time minus wall-clock time, after the content is written.
+     * @param hasOwnerFiles false to leave them to the first start.
      */
-    public <T> T create(final long historyId, final Supplier<T> content, final LongSupplier clockOffsetMs) {
+    public <T> T create(final long historyId, final Supplier<T> content, final LongSupplier clockOffsetMs, final boolean hasOwnerFiles) {
         final List<Path> elsewhere = Stream.of(snapshots, wal).filter(location -> !isDefaultLocation(location) && !location.equals(dir)).toList();
         io.createDirectories(dir);
         // Checked before the lock too, so that a mistaken name leaves no lock file in another program's directory.
@@ -51,16 +54,27 @@ public record NewDataDirectory(StorageIo io, Path dir, Path snapshots, Path wal,
                 io.createDirectories(location);
                 RestoreMarker.create(io, location);
             }
+            flush();
             clear();
             io.createDirectories(snapshots);
             final T result = content.get();
             // Without the clock file, a member would resume log time at the end of the backup, and keys that have expired since would reappear.
             new ClockFile(io, dir).write(clockOffsetMs.getAsLong());
             History.begin(io, dir, historyId);
-            new StoreDirectories(io, dir, wal, snapshots).bind(historyId);
+            if (hasOwnerFiles) {
+                new StoreDirectories(io, dir, wal, snapshots).bind(historyId);
+            }
+            flush();
             RestoreMarker.remove(io, dir);
             elsewhere.forEach(location -> RestoreMarker.remove(io, location));
+            flush();
             return result;
+        }
+    }
+
+    private void flush() {
+        if (io instanceof DeferredSyncIo deferred) {
+            deferred.flush();
         }
     }
 

@@ -95,14 +95,18 @@ public final class NewLog implements AutoCloseable {
     public void appendSingleNode(final SnapshotManifest snapshot, final LogPoint last, final long historyId) {
         final boolean hasState = snapshot != null && snapshot.index() > 0;
         final int level = Math.max(featureLevel, hasState ? ConfigurationCodec.decode(snapshot.configuration()).featureLevel() : FeatureLevel.BASE);
-        final UnsafeBuffer payload = new UnsafeBuffer(ConfigurationCodec.encode(
-            ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(level).withSingleHistoryId(historyId)));
+        final UnsafeBuffer payload = new UnsafeBuffer(singleNodeConfiguration(level, historyId));
         final int length = payload.capacity();
         final int crc = Crc32c.compute(payload, 0, length);
         log.stableStore().store(last.term() + 1, 0);
         append(last.index() + 1, length,
             () -> log.append(RecordDescriptor.CONFIGURATION, 0, last.index() + 1, last.term() + 1, last.timestampMs(), crc, payload, 0, length));
         sync();
+    }
+
+    /** Returns the payload of the entry that {@link #appendSingleNode} appends. */
+    public static byte[] singleNodeConfiguration(final int featureLevel, final long historyId) {
+        return ConfigurationCodec.encode(ClusterConfiguration.of(Membership.of(0)).withFeatureLevel(featureLevel).withSingleHistoryId(historyId));
     }
 
     private void append(final long index, final int length, final LongSupplier attempt) {

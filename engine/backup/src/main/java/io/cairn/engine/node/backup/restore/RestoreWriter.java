@@ -38,7 +38,7 @@ public final class RestoreWriter {
 
     /** @param historyId the id of the new history that begins with the restored state. */
     public void run(final BackupCatalog.Plan plan, final long historyId) {
-        target.create(historyId, () -> write(plan, historyId), catalog::clockOffsetMs);
+        target.create(historyId, () -> write(plan, historyId), catalog::clockOffsetMs, true);
     }
 
     private LogPoint write(final BackupCatalog.Plan plan, final long historyId) {

@@ -9,6 +9,7 @@ import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.storage.ClockFile;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.catalog.SnapshotContext;
@@ -28,10 +29,9 @@ import java.util.function.LongSupplier;
  * A running node as the source of backups. Thread-safe, but the methods that wait must not run on an agent's thread. They call {@code pause} between
  * polls, which parks the thread in production and steps the cluster in a simulation.
  *
- * @param onSuspect has the node check the named snapshot.
  * @param clientWork counts the work of the node's clients, for a {@code ClientActivity}.
  */
-public record NodeSource(NodeSettings settings, Pipeline pipeline, Consumer<String> onSuspect, LongSupplier clientWork) {
+public record NodeSource(NodeSettings settings, Pipeline pipeline, NodeStorage storage, LongSupplier clientWork) {
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long CONFIRM_NS = TimeUnit.SECONDS.toNanos(30);
 
@@ -69,29 +69,58 @@ public record NodeSource(NodeSettings settings, Pipeline pipeline, Consumer<Stri
         return index;
     }
 
+    long awaitCurrent(final boolean isStaleAllowed, final Runnable pause) {
+        return awaitCurrent(isStaleAllowed, CONFIRM_NS, pause);
+    }
+
+    /** Returns the time before which a copy that begins now has all acknowledged writes, or 0 if it will not confirm that. */
+    long currentAtMs(final boolean isStaleAllowed, final EpochClock wallClock) {
+        return isStaleAllowed && settings.member() ? 0 : wallClock.time();
+    }
+
     /**
-     * Waits until this node has every acknowledged write, takes a snapshot, and returns the node as a source that has that snapshot.
+     * Returns the node as a source.
      *
      * @param log reads this node's log for the caller.
+     * @param index the one that the copy must reach.
      */
-    public BackupSource capture(final boolean isStaleAllowed, final EpochClock wallClock, final LogSource log, final Runnable pause) {
-        final long currentAtMs = isStaleAllowed && settings.member() ? 0 : wallClock.time();
-        final long index = awaitCurrent(isStaleAllowed, CONFIRM_NS, pause);
+    public BackupSource source(final LogSource log, final long index, final long currentAtMs, final EpochClock wallClock) {
         final long askedMs = wallClock.time();
-        final long offsetMs = BackupSource.offsetMs(logTimeMs(!isStaleAllowed), askedMs, wallClock.time());
-        final CompletableFuture<SnapshotManifest> taken = takeSnapshot();
-        final Thread waiter = Thread.currentThread();
-        taken.whenComplete((manifest, failure) -> LockSupport.unpark(waiter));
-        while (!taken.isDone()) {
+        final long offsetMs = BackupSource.offsetMs(logTimeMs(currentAtMs != 0), askedMs, wallClock.time());
+        return new BackupSource(settings.storageIo(), NodeStorage.snapshotDirectory(settings), log, null, index, currentAtMs, offsetMs, holds(),
+            onSuspect(), settings.dataDirectory(), SourceId.ofDirectory(settings.storageIo(), settings.dataDirectory()));
+    }
+
+    /** Waits for a future, and throws the cause of its failure. */
+    static void await(final CompletableFuture<?> future, final Runnable pause) {
+        if (!future.isDone()) {
+            final Thread waiter = Thread.currentThread();
+            future.whenComplete((result, failure) -> LockSupport.unpark(waiter));
+        }
+        while (!future.isDone()) {
             pause.run();
         }
         try {
-            taken.join();
+            future.join();
         } catch (final CompletionException ex) {
             throw ex.getCause() instanceof RuntimeException cause ? cause : ex;
         }
-        return new BackupSource(settings.storageIo(), NodeStorage.snapshotDirectory(settings), log, null, index, currentAtMs, offsetMs, holds(),
-            onSuspect, settings.dataDirectory(), SourceId.ofDirectory(settings.storageIo(), settings.dataDirectory()));
+    }
+
+    /** Returns what has the node check the named snapshot. */
+    public Consumer<String> onSuspect() {
+        return storage.snapshots().damage()::suspect;
+    }
+
+    /** Returns the feature level of the applied state. No release below it can open this node's directory. */
+    public int featureLevel() {
+        return settings.member() ? (int)Math.max(FeatureLevel.BASE, pipeline.positions().stateFeatureLevel.get()) : storage.singleFeatureLevel();
+    }
+
+    /** Returns the error for a copy whose files the node has deleted, because its writers needed the space. */
+    public EngineException revokedError(final long index, final RuntimeException cause) {
+        return new EngineException(settings.dataDirectory() + ": the store needed the disk space of its state at entry " + index +
+            " before that was copied; give its volume more space, and try again", cause);
     }
 
     public long historyId() {

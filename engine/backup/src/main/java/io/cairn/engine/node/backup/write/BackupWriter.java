@@ -25,9 +25,11 @@ import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.catalog.ReadPace;
 import io.cairn.snapshot.catalog.SnapshotVerifier;
+import io.cairn.snapshot.store.SnapshotHold;
 import io.cairn.wal.io.SimulatedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
+import org.agrona.CloseHelper;
 import org.agrona.concurrent.EpochClock;
 
 import java.nio.file.Path;
@@ -80,6 +82,8 @@ public final class BackupWriter implements SnapshotCopy.Target {
     private final EpochClock wallClock;
     /** Null unless this run adds a snapshot to a backup that follows the log. */
     private final LogFollower follower;
+    /** The snapshot to copy, or null for the newest. */
+    private SnapshotHold held;
 
     /**
      * Prepares a backup. No file is touched until {@link #run}.
@@ -97,12 +101,22 @@ public final class BackupWriter implements SnapshotCopy.Target {
         files = follower == null ? new BackupFiles(io, dir, options.throttle()) : follower.files();
     }
 
+    /** Has the backup end with this snapshot, even if the source gets a newer one. The hold is closed once the files are open. */
+    public BackupWriter exactly(final SnapshotHold snapshot) {
+        held = snapshot;
+        return this;
+    }
+
+    private String snapshotName() {
+        return held == null ? null : held.top().name();
+    }
+
     /** Runs the backup, and returns once all copied files are durable. */
     public Outcome run() {
         BackupDirectory.checkOutsideOfNode(io, dir);
         if (!hasOnlyLog()) {
             // A source without a snapshot is refused before the directory is created.
-            copyFrom(source.io(), source.snapshots()).find(null);
+            copyFrom(source.io(), source.snapshots()).find(snapshotName());
         }
         final BackupLock lock = follower == null ? BackupLock.forWriter(options) : null;
         try (lock) {
@@ -170,13 +184,13 @@ public final class BackupWriter implements SnapshotCopy.Target {
 
     private SnapshotCopy.Result copyNewest(final SnapshotCopy copy) {
         if (follower != null) {
-            follower.checkHistory(historyId(copy.find(null)));
+            follower.checkHistory(historyId(copy.find(snapshotName())));
         }
         try {
-            return copy.run(null);
+            return copy.run(snapshotName());
         } catch (final SnapshotException failure) {
             if (existing == null) {
-                checkNotRolledBack(copy.find(null));
+                checkNotRolledBack(copy.find(snapshotName()));
             }
             throw failure;
         }
@@ -243,6 +257,7 @@ public final class BackupWriter implements SnapshotCopy.Target {
 
     @Override
     public void prepare(final List<SnapshotManifest> incoming) {
+        CloseHelper.close(held);
         synchronized (files) {
             final LogPoint end = prepareLog(incoming);
             copiedIndex = end.index();

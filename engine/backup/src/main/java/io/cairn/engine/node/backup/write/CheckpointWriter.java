@@ -1,165 +1,155 @@
 package io.cairn.engine.node.backup.write;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.node.backup.BackupOptions;
-import io.cairn.engine.node.backup.EntryCursor;
-import io.cairn.engine.node.backup.LogPoint;
 import io.cairn.engine.node.backup.restore.NewDataDirectory;
-import io.cairn.engine.node.backup.restore.NewLog;
 import io.cairn.engine.node.backup.restore.RepairWarnings;
 import io.cairn.engine.node.backup.source.BackupSource;
-import io.cairn.engine.node.backup.source.SegmentLogSource;
-import io.cairn.engine.node.backup.source.UnreadableTailException;
+import io.cairn.engine.storage.History;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.engine.storage.SuspectMarkers;
 import io.cairn.snapshot.SnapshotCopy;
-import io.cairn.snapshot.SnapshotException;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.catalog.SnapshotVerifier;
-import io.cairn.wal.WriteAheadLog;
-import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.MappedStorageIo;
+import io.cairn.wal.io.OpenMode;
+import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.DeferredSyncIo;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
- * Fills a {@link NewDataDirectory} from a running or stopped node: hard links to the files of its newest snapshot, or else copies, and a new log with
- * the entries after it. Log segments are never linked, because the node recycles them. Not thread-safe.
+ * Creates the directory of a checkpoint, which a {@link NodeCheckpoint} or a {@link DirectoryCheckpoint} fills with snapshots and a log. Not
+ * thread-safe.
+ *
+ * <p>Crash safety:
+ * <ol>
+ * <li>The directory and its restore marker are made durable. A crash before that leaves no store, and from here on nothing opens it.</li>
+ * <li>The snapshot's files are linked. They were fsynced when it was published, so only their new names are not durable yet.</li>
+ * <li>The log is written and fsynced, whether or not the source has fsynced those entries. It records its own last index.</li>
+ * <li>The small files are written and fsynced, and then each directory once. A crash up to here leaves the marker, and a repeated run starts
+ * over.</li>
+ * <li>The marker is removed, and that is made durable. Only then does the caller get its report.</li>
+ * </ol>
+ * No step changes a file of the source, and no store writes to a file that has another name. So a crash of one store never harms another, and a
+ * source that loses unsynced entries only ends up behind its checkpoint, which is another history.
+ *
+ * <p>Without fsyncs that order still holds after a kill. A power cut may lose any file and the marker too. The log is then refused because it does
+ * not reach its recorded end, or the snapshot because it lacks a file or the log does not continue it. If nothing is left, there is no store.
  */
 public final class CheckpointWriter {
-    /** A running source may delete the snapshot or compact the log meanwhile. Each attempt starts from its newest snapshot. */
-    private static final int ATTEMPTS = 10;
-
-    private final BackupOptions options;
-    private final NodeSettings settings;
-    private final BackupSource source;
-    private final StorageIo io;
-    private final NewDataDirectory target;
-    private final long historyId;
-    private final boolean verifiesLinks;
-    /** True in the last attempt, if the source may lack acknowledged writes: a damaged log is then copied up to the damage. */
-    private boolean isSalvaging;
+    final BackupOptions options;
+    /** Those of the source. */
+    final NodeSettings settings;
+    final BackupSource source;
+    final NewDataDirectory target;
+    final long historyId;
+    final boolean verifies;
+    final boolean syncs;
+    private final DeferredSyncIo deferredIo;
+    /** True if the copy has cut the snapshot into other files, to suit the free space of its volume. */
+    private boolean isSnapshotDivided;
 
     /** @param settings those of the source. */
-    public CheckpointWriter(final BackupOptions options, final NodeSettings settings, final BackupSource source, final boolean verifiesLinks) {
-        this.verifiesLinks = verifiesLinks;
+    public CheckpointWriter(
+        final BackupOptions options, final NodeSettings settings, final BackupSource source, final boolean verifies, final boolean syncs) {
         this.options = options;
         this.settings = settings;
         this.source = source;
-        io = options.io();
+        this.verifies = verifies;
+        this.syncs = syncs;
+        deferredIo = new DeferredSyncIo(options.io(), syncs);
         final Path dir = options.directory();
-        target = new NewDataDirectory(io, dir, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY), dir.resolve(NodeStorage.WAL_DIRECTORY), "checkpoint");
-        historyId = io.randomId();
+        target = new NewDataDirectory(
+            deferredIo, dir, dir.resolve(NodeStorage.SNAPSHOT_DIRECTORY), dir.resolve(NodeStorage.WAL_DIRECTORY), "checkpoint");
+        historyId = options.io().randomId();
     }
 
-    /** Creates the checkpoint, and returns once it is durable. */
-    public Outcome run() {
+    /**
+     * Creates the checkpoint.
+     *
+     * @param isOfEngine true if its log consists of pieces, whose names tell their contents. Its first start then writes the owner files, which would
+     *     cost three fsyncs here.
+     */
+    Outcome run(final Supplier<Content> filler, final boolean isOfEngine) {
         final Path absolute = target.dir().toAbsolutePath().normalize();
         for (final Path own : List.of(source.snapshots(), NodeStorage.walDirectory(settings))) {
             if (absolute.startsWith(own.toAbsolutePath().normalize())) {
                 throw new EngineException(target.dir() + ": a node keeps its own files in " + own + "; name a directory outside of it");
             }
         }
-        return target.create(historyId, this::writeWithRetries, () -> source.clockOffsetMsOr(0));
-    }
-
-    private Outcome writeWithRetries() {
-        for (int attempt = 1; ; attempt++) {
-            final List<String> names = new SnapshotVerifier(io).names(source.snapshots());
-            isSalvaging = attempt == ATTEMPTS && options.isStaleAllowed();
-            try {
-                return names.isEmpty() && source.directory() != null ? write(null) : writeNewestIntact();
-            } catch (final EngineException | SnapshotException | StorageException | UnreadableTailException ex) {
-                // Links that are left behind would keep the source from freeing space.
-                target.clear();
-                final boolean hasChanged = !names.equals(new SnapshotVerifier(io).names(source.snapshots()));
-                if (attempt == ATTEMPTS && ex instanceof UnreadableTailException) {
-                    source.onSuspect().accept(SuspectMarkers.LOG);
-                }
-                if (attempt == ATTEMPTS || !hasChanged && !(ex instanceof UnreadableTailException)) {
-                    throw ex instanceof UnreadableTailException ?
-                        new EngineException("the writes after the newest snapshot cannot be copied (" + ex.getMessage() + ")", ex) : ex;
-                }
-            }
+        final Content content = target.create(historyId, () -> withMachineName(filler.get()), () -> source.clockOffsetMsOr(0), !isOfEngine);
+        final List<String> warnings = new ArrayList<>(content.warnings());
+        if (content.linkedBytes() > options.io().usableSpaceBytes(target.dir())) {
+            warnings.add(target.dir() + ": the checkpoint keeps " + content.linkedBytes() + " bytes in use as the source changes, more than the " +
+                "volume has free; delete it before the source runs out of space");
         }
+        final List<File> files = new ArrayList<>();
+        list(target.dir(), "", isOfEngine, files);
+        final boolean isCurrent = source.currentAtMs() != 0 && content.isComplete();
+        return new Outcome(content.index(), content.timestampMs(), content.linkedBytes(), isCurrent, warnings, files);
     }
 
-    private Outcome writeNewestIntact() {
-        try {
-            return write(copy().find(null));
-        } catch (final SnapshotException | StorageException ex) {
-            if (source.directory() == null) {
-                throw ex;
-            }
-            target.clear();
-            return write(copy().find(source.directory().fallbackAfter(ex)));
+    private Content withMachineName(final Content content) {
+        if (content.machineName() != null) {
+            MachineIdentity.share(deferredIo, settings.dataDirectory(), target.dir(), content.machineName());
         }
+        return content;
     }
 
-    private SnapshotCopy copy() {
+    /** Returns a copy for links, which leaves the fsyncs of directories to the end. */
+    SnapshotCopy links() {
+        return snapshotCopy(deferredIo);
+    }
+
+    /** Copies a snapshot that cannot be linked. It fsyncs as it goes, so that the source's log never waits behind all of its bytes. */
+    void copy(final SnapshotManifest snapshot) {
+        snapshotCopy(syncs ? options.io() : deferredIo).restore(snapshot.name());
+        isSnapshotDivided = !new SnapshotCopy(options.io(), target.snapshots(), target.snapshots()).find(null).files().equals(snapshot.files());
+    }
+
+    private SnapshotCopy snapshotCopy(final StorageIo io) {
         return new SnapshotCopy(io, source.snapshots(), target.snapshots()).throttle(options.throttle()).progress(options.progress())
             .holds(source.holds()).onSuspect(source.onSuspect()).target(new RepairWarnings(options.onWarning()));
     }
 
-    /** @param snapshot null if the log holds the whole state. */
-    private Outcome write(final SnapshotManifest snapshot) {
-        if (snapshot != null && snapshot.index() < source.indexMin()) {
-            throw BackupWriter.outdatedSnapshotError(snapshot, source);
+    private void list(final Path dir, final String prefix, final boolean hasPieces, final List<File> files) {
+        final StorageIo io = options.io();
+        for (final String name : io.list(dir).stream().sorted().toList()) {
+            final Path path = dir.resolve(name);
+            if (prefix.isEmpty() && (name.equals(MappedStorageIo.LOCK_FILE_NAME) || name.equals("lost+found"))) {
+                continue;
+            }
+            if (!io.isRegularFile(path)) {
+                list(path, prefix + name + "/", hasPieces, files);
+                continue;
+            }
+            final boolean isOfSnapshot = dir.startsWith(target.snapshots()) && !dir.equals(target.snapshots());
+            final boolean isShared = isOfSnapshot && !isSnapshotDivided || hasPieces && name.endsWith(".wal");
+            try (StorageFile file = io.open(path, OpenMode.READ)) {
+                files.add(new File(prefix + name + (isShared ? "" : "." + History.name(historyId)), prefix + name, file.size()));
+            }
         }
-        // What the source may delete soonest comes first. Links take no time, but a copy could outlast the log.
-        final long linkedBytes = snapshot == null ? 0 : copy().link(snapshot.name());
-        final LogPoint start = snapshot == null ? LogPoint.ORIGIN : LogPoint.of(snapshot);
-        final SegmentLogSource.Tail tail = source.directory() == null ? new SegmentLogSource.Tail(start, start.index(), true, List.of()) :
-            source.directory().log().tail(start, options.throttle(), isSalvaging);
-        if (!tail.warnings().isEmpty()) {
-            source.onSuspect().accept(SuspectMarkers.LOG);
-        }
-        final LogPoint end = tail.end();
-        writeLog(snapshot, start, end);
-        if (snapshot != null && linkedBytes == 0) {
-            copy().restore(snapshot.name());
-        } else if (snapshot != null && verifiesLinks) {
-            copy().verifyLinked();
-        }
-        final String machineName = snapshot != null ? snapshot.machineName() : MachineIdentity.nameOf(io, settings.dataDirectory());
-        if (machineName != null) {
-            MachineIdentity.claim(io, target.dir(), machineName);
-        }
-        final List<String> warnings = new ArrayList<>(tail.warnings());
-        warnings.addAll(source.directory() == null ? List.of() : source.directory().warnings());
-        if (linkedBytes > io.usableSpaceBytes(target.dir())) {
-            warnings.add(target.dir() + ": the checkpoint keeps " + linkedBytes + " bytes in use as the source changes, more than the volume has " +
-                "free; delete it before the source runs out of space");
-        }
-        return new Outcome(end.index(), end.timestampMs(), linkedBytes, source.currentAtMs() != 0 && tail.isComplete(), warnings);
     }
 
-    private void writeLog(final SnapshotManifest snapshot, final LogPoint start, final LogPoint end) {
-        final long logId = snapshot != null ? snapshot.clusterId() : WriteAheadLog.clusterIdOf(io, source.directory().logDirectory());
-        try (NewLog log = new NewLog(settings, target.wal(), logId, options.progress())) {
-            log.begin(start, end.index());
-            final EntryCursor entries = new EntryCursor(start);
-            while (entries.index() < end.index()) {
-                if (!entries.wrap(source.log().read(entries.index() + 1, end.index())).next()) {
-                    throw new UnreadableTailException("the log was compacted or truncated while it was read");
-                }
-                do {
-                    log.append(entries);
-                } while (entries.next());
-            }
-            final boolean isOfCluster = snapshot != null && ConfigurationCodec.decode(snapshot.configuration()).clusterId() != 0;
-            if (isOfCluster || log.configuration() != null) {
-                log.appendSingleNode(snapshot, end, historyId);
-            }
-        }
+    /**
+     * What a source has put into the checkpoint.
+     *
+     * @param machineName null if it is unknown.
+     * @param isComplete false if acknowledged entries may have followed.
+     */
+    record Content(long index, long timestampMs, long linkedBytes, String machineName, boolean isComplete, List<String> warnings) {
+    }
+
+    /** One file of a checkpoint; {@code Checkpoint.File} documents the fields. */
+    public record File(String name, String path, long sizeBytes) {
     }
 
     /** The result of a checkpoint; {@code Checkpoint.Report} documents the fields. */
-    public record Outcome(long index, long timestampMs, long linkedBytes, boolean isCurrent, List<String> warnings) {
+    public record Outcome(long index, long timestampMs, long linkedBytes, boolean isCurrent, List<String> warnings, List<File> files) {
     }
 }
