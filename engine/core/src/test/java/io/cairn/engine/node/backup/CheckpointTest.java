@@ -128,7 +128,9 @@ final class CheckpointTest {
             final Path target = Path.of("/checkpoint-" + first);
             left.set(first + 1);
             rig.io.faults((number, operation, path) -> {
-                final boolean isDue = path.startsWith(target) && operation.isChanging() && left.decrementAndGet() <= 0;
+                // A close waits for a copy of the log that has begun, which it cannot do on the same thread.
+                final boolean isInLog = isClosing && path.startsWith(target.resolve("wal"));
+                final boolean isDue = path.startsWith(target) && !isInLog && operation.isChanging() && left.decrementAndGet() <= 0;
                 if (isDue && isClosing) {
                     rig.stop();
                 }
@@ -138,8 +140,11 @@ final class CheckpointTest {
             try {
                 take.run();
             } catch (final StorageException | WalException | EngineException | SnapshotException full) {
-                assertFalse(isClosing, full::toString);
+                assertTrue(!isClosing || full.getMessage().contains("the log was closed"), full::toString);
                 rig.io.faults(FaultPlan.NONE);
+                if (isClosing) {
+                    rig.launch(DATA);
+                }
                 if (RestoreMarker.exists(rig.io, target) || !rig.io.exists(target.resolve("wal"))) {
                     take.run();
                 }
@@ -208,7 +213,7 @@ final class CheckpointTest {
                 rig.io.delete(newest);
             }
         });
-        assertRefused("the newest readable snapshot of the source ends at", () -> EngineAccess.takeCheckpoint(rig.engine, TARGET, rig::step));
+        assertRefused("the file is missing", () -> EngineAccess.takeCheckpoint(rig.engine, new Checkpoint(TARGET).takeSnapshot(true), rig::step));
         assertRefused("has not finished", () -> rig.digestOf(rig.io, TARGET));
     }
 
@@ -277,6 +282,8 @@ final class CheckpointTest {
         final byte[] key = {1};
         try (Cairn source = openRocksDb(dir, "source")) {
             source.put(key, new byte[] {1});
+            source.engine().takeSnapshot().join();
+            source.put(new byte[] {2}, key);
             assertTrue(source.engine().checkpoint(dir.resolve("copy")).join().linkedBytes() > 0);
             source.put(key, new byte[] {2});
             source.engine().compact().join();
@@ -284,6 +291,7 @@ final class CheckpointTest {
         assertRefused("belongs to the state machine", () -> Cairn.open(dir.resolve("copy")));
         try (Cairn copy = openRocksDb(dir, "copy")) {
             assertEquals(1, copy.get(key)[0]);
+            assertEquals(1, copy.get(new byte[] {2})[0]);
         }
     }
 
