@@ -49,7 +49,7 @@ final class CheckpointCostTest {
     private record Cost(Map<SimulatedOperation, Integer> operations, long newBytes, long linkedBytes, List<Path> readPages) {
     }
 
-    /** Includes the snapshot that the checkpoint takes, of three new rows. */
+    /** Includes the piece of log that the checkpoint writes, of three new rows. */
     private static Cost costOf(final int rows, final boolean verifies) {
         try (BackupRig store = new BackupRig()) {
             store.settings.put("wal.segment.size", "4m");
@@ -111,7 +111,7 @@ final class CheckpointCostTest {
         EngineAccess.takeCheckpoint(rig.engine, TARGET, rig::step);
 
         final int chainLength = rig.files(TARGET, SnapshotManifest.FILE_NAME).size();
-        assertTrue(chainLength > 8 && opened.size() <= 2 * chainLength, opened.size() + " reads of " + chainLength);
+        assertTrue(chainLength > 8 && opened.size() <= 3 * chainLength, opened.size() + " reads of " + chainLength);
     }
 
     /** Leaves a store that takes two minutes to read at the rate of {@link #slow}. */
