@@ -9,7 +9,6 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.disk.DeferredSyncIo;
-import io.cairn.wal.platform.OperatingSystem;
 
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -40,7 +39,7 @@ final class SnapshotLinks {
         this.io = io;
         this.source = source;
         this.target = target;
-        usesTemporaryNames = io.isDurable() && OperatingSystem.CURRENT.syncsDirectories();
+        usesTemporaryNames = io.syncsDirectories();
     }
 
     /**

@@ -4,6 +4,7 @@ import io.cairn.wal.io.MappedRegion;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
@@ -29,8 +30,9 @@ public final class DeferredSyncIo extends ForwardingStorageIo {
         this.isDurable = isDurable;
     }
 
-    public boolean isDurable() {
-        return isDurable;
+    /** Returns false if a flush has no effect, by the caller's choice or on this operating system. */
+    public boolean syncsDirectories() {
+        return isDurable && OperatingSystem.CURRENT.syncsDirectories();
     }
 
     /** Fsyncs the directories that were noted and still exist. */
