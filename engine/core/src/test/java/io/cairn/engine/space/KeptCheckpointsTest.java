@@ -28,7 +28,7 @@ final class KeptCheckpointsTest {
     private static final int KEYS = (int)(VOLUME_BYTES / VolumeRig.VALUE_BYTES / 5);
     private static final Path CHECKPOINTS = Path.of("/checkpoints");
 
-    private final VolumeRig rig = new VolumeRig(1, VOLUME_BYTES);
+    private VolumeRig rig = new VolumeRig(1, VOLUME_BYTES);
     /** The files of the complete checkpoints. */
     private final Map<Path, Long> fingerprints = new HashMap<>();
 
@@ -41,10 +41,10 @@ final class KeptCheckpointsTest {
         return rig.write(count, () -> rig.random.nextInt(KEYS), false);
     }
 
-    private void tryCheckpoint(final Path dir) {
-        final SimulatedStorageIo disk = rig.disks[0];
+    private void tryCheckpoint(final int id, final Path dir) {
+        final SimulatedStorageIo disk = rig.disks[id];
         try {
-            EngineAccess.takeCheckpoint(rig.members[0], dir, rig::cycle);
+            EngineAccess.takeCheckpoint(rig.members[id], dir, rig::cycle);
             disk.files().stream().filter(file -> file.startsWith(dir)).forEach(file -> fingerprints.put(file, disk.fingerprint(file)));
         } catch (final RuntimeException refused) {
             assertTrue(refused.getMessage().matches("(?s).*(space|full|room).*"), refused::toString);
@@ -59,7 +59,7 @@ final class KeptCheckpointsTest {
         int count = 0;
         for (int refusals = 0; refusals < 3; count++) {
             assertTrue(count < 1_000, rig::describe);
-            tryCheckpoint(CHECKPOINTS.resolve("" + count));
+            tryCheckpoint(0, CHECKPOINTS.resolve("" + count));
             final int status = overwrite(writesPerCheckpoint);
             assertTrue(status == ReplyStatus.OK || status == ReplyStatus.NO_SPACE, () -> ReplyStatus.name(status) + rig.describe());
             refusals += status == ReplyStatus.OK ? 0 : 1;
@@ -75,6 +75,23 @@ final class KeptCheckpointsTest {
         DirectoryTree.delete(disk, CHECKPOINTS);
         rig.driveUntil("there is room", () -> !rig.isFull(0));
         rig.overwrite(2 * KEYS, KEYS);
+        rig.verify();
+    }
+
+    @Test
+    void shouldLetAFollowerCatchUpOnceTheyAreDeleted() {
+        rig.close();
+        rig = new VolumeRig(3, VOLUME_BYTES).launch();
+        rig.load(KEYS);
+        final int follower = (rig.leader() + 1) % 3;
+        for (int count = 0; !rig.isFull(follower); count++) {
+            assertTrue(count < 100, rig::describe);
+            tryCheckpoint(follower, CHECKPOINTS.resolve("" + count));
+            rig.overwrite(KEYS / 4, KEYS);
+        }
+        rig.overwrite(KEYS, KEYS);
+
+        DirectoryTree.delete(rig.disks[follower], CHECKPOINTS);
         rig.verify();
     }
 
