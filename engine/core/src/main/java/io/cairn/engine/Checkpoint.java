@@ -76,7 +76,7 @@ public final class Checkpoint {
 
     /**
      * Sets whether the checkpoint is fsynced. The default is true. Without that it survives a kill, but may not open after a power cut, which suits a
-     * caller who ships the files at once.
+     * caller who ships the files at once. {@link #take} still fsyncs the log that it writes.
      */
     public Checkpoint fsync(final boolean value) {
         syncs = value;

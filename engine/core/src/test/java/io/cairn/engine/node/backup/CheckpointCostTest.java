@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,6 +35,7 @@ import static io.cairn.engine.node.backup.BackupRig.DATA;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 /** What a checkpoint reads and writes, and when a copy keeps to {@code snapshot.rate}. */
 @Tag("full")
@@ -112,6 +115,28 @@ final class CheckpointCostTest {
 
         final int chainLength = rig.files(TARGET, SnapshotManifest.FILE_NAME).size();
         assertTrue(chainLength > 8 && opened.size() <= 3 * chainLength, opened.size() + " reads of " + chainLength);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true,12", "false,0"})
+    void shouldFsyncOnlyAFewTimesWhateverTheChainAndTakeNoSnapshot(final boolean syncs, final int fsyncsMax) {
+        rig.launch(DATA);
+        for (int i = 0; i < 12; i++) {
+            rig.put(4, 4_000);
+            rig.snapshot();
+        }
+        rig.put(3);
+        final List<Path> snapshotFiles = rig.files(DATA.resolve("snapshots"), "");
+        final List<Path> synced = new ArrayList<>();
+        rig.io.observer((number, operation, path) -> {
+            if (operation.name().startsWith("FORCE")) {
+                synced.add(path);
+            }
+        });
+        EngineAccess.takeCheckpoint(rig.engine, new Checkpoint(TARGET).fsync(syncs), () -> fail("the checkpoint waited for the engine"));
+
+        assertTrue(synced.size() <= fsyncsMax, synced.toString());
+        assertEquals(snapshotFiles, rig.files(DATA.resolve("snapshots"), ""));
     }
 
     /** Leaves a store that takes two minutes to read at the rate of {@link #slow}. */

@@ -319,7 +319,10 @@ final class CheckpointTest {
             assertFalse(new Checkpoint(dir.resolve("files")).allowStale(true).take(cluster.directory(follower)).isCurrent());
         }
         new Checkpoint(dir.resolve("second")).take(dir.resolve("live"));
-        for (final String name : List.of("live", "stale", "files", "second")) {
+        try (Cairn live = Cairn.open(new EngineContext().dataDirectory(dir.resolve("live")).profile("small"))) {
+            live.engine().checkpoint(dir.resolve("third")).join();
+        }
+        for (final String name : List.of("live", "stale", "files", "second", "third")) {
             for (int start = 0; start < 2; start++) {
                 try (Cairn cairn = Cairn.open(new EngineContext().dataDirectory(dir.resolve(name)).profile("small"))) {
                     final StorageEngine engine = cairn.engine();
@@ -343,6 +346,31 @@ final class CheckpointTest {
 
         assertEquals(1, take(rig.io).warnings().size());
         assertEquals(rig.digests.get(last), rig.digestOf(rig.io, TARGET));
+    }
+
+    @Test
+    void shouldReportDamageInTheLogOfAnEngineWhichThenReplacesIt() {
+        rig.launch(DATA);
+        rig.put(1);
+        final long covered = rig.snapshot().index();
+        final long last = rig.put(6);
+        rig.flip(rig.files(DATA, ".wal").get(0), 10_000);
+
+        assertRefused("the writes after the newest snapshot cannot be copied", () -> EngineAccess.takeCheckpoint(rig.engine, TARGET, rig::step));
+        assertRefused("has not finished", () -> rig.digestOf(rig.io, TARGET));
+        for (int i = 0; i < 10_000 && EngineAccess.snapshots(rig.engine).newestIndex() == covered; i++) {
+            rig.step();
+        }
+        EngineAccess.takeCheckpoint(rig.engine, TARGET, rig::step);
+        assertEquals(rig.digests.get(last), rig.digestOf(rig.io, TARGET));
+    }
+
+    @Test
+    void shouldGiveUpIfNoSnapshotBegins() {
+        fill();
+        final Checkpoint checkpoint = new Checkpoint(TARGET).takeSnapshot(true);
+        assertRefused("no snapshot could begin", () -> EngineAccess.takeCheckpoint(rig.engine, checkpoint, () -> rig.timeMs += 60_000));
+        assertFalse(rig.io.exists(TARGET));
     }
 
     @Test

@@ -1,13 +1,17 @@
 package io.cairn.engine.node.backup.source;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.store.SnapshotHold;
 import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
  * The state of a running node as of one index, for a checkpoint or a backup: a snapshot and the log from there to that index. The node keeps both
@@ -17,6 +21,9 @@ import java.util.concurrent.locks.LockSupport;
  * so a write that begins afterwards gets a higher one.
  */
 public final class FixedState implements AutoCloseable {
+    /** A state machine shows no progress while it writes its own files, so this is long. */
+    private static final long STALL_MINUTES_MAX = 10;
+
     private final NodeSource node;
     private final long index;
     /** Incomplete while a snapshot that was taken for this state is being written. */
@@ -72,14 +79,26 @@ public final class FixedState implements AutoCloseable {
             }
         }).thenApply(manifest -> holdSnapshot(node, frozenIndex.get()));
         try {
-            while (frozenIndex.get() < 0 && !hold.isDone()) {
-                pause.run();
-            }
+            awaitSnapshotter(node, () -> frozenIndex.get() >= 0 || hold.isDone(), pause);
         } catch (final RuntimeException ex) {
             hold.thenAccept(SnapshotHold::close);
             throw ex;
         }
         return new FixedState(node, frozenIndex.get(), hold, currentAtMs);
+    }
+
+    private static void awaitSnapshotter(final NodeSource node, final BooleanSupplier isDone, final Runnable pause) {
+        final NanoClock clock = node.settings().nanoClock();
+        long steps = node.pipeline().positions().snapshotSteps;
+        for (long steppedNs = clock.nanoTime(); !isDone.getAsBoolean(); pause.run()) {
+            if (steps != node.pipeline().positions().snapshotSteps) {
+                steps = node.pipeline().positions().snapshotSteps;
+                steppedNs = clock.nanoTime();
+            } else if (clock.nanoTime() - steppedNs > TimeUnit.MINUTES.toNanos(STALL_MINUTES_MAX)) {
+                throw new EngineException(node.settings().dataDirectory() + ": no snapshot could begin for " + STALL_MINUTES_MAX +
+                    " minutes; check the disk, and that the state machine's last snapshot has ended");
+            }
+        }
     }
 
     private static SnapshotHold holdSnapshot(final NodeSource node, final long index) {
@@ -118,6 +137,14 @@ public final class FixedState implements AutoCloseable {
 
     public NodeSource node() {
         return node;
+    }
+
+    /** Returns the failure of a copy, with its cause in front if the node has deleted this state meanwhile. */
+    public RuntimeException explain(final RuntimeException failure) {
+        final SnapshotManifest top = snapshot().top();
+        final boolean isDeleted = top != null && !node.settings().storageIo().exists(node.storage().snapshotDirectory().resolve(top.name()));
+        return !isDeleted && !snapshot().isRevoked() ? failure : new EngineException(node.settings().dataDirectory() + ": the store deleted its " +
+            "state at entry " + index + " before that was copied (" + failure.getMessage() + "); give its volume more space, and try again", failure);
     }
 
     /** Lets the node close its log. */

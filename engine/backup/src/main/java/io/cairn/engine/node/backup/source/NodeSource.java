@@ -117,12 +117,6 @@ public record NodeSource(NodeSettings settings, Pipeline pipeline, NodeStorage s
         return settings.member() ? (int)Math.max(FeatureLevel.BASE, pipeline.positions().stateFeatureLevel.get()) : storage.singleFeatureLevel();
     }
 
-    /** Returns the error for a copy whose files the node has deleted, because its writers needed the space. */
-    public EngineException revokedError(final long index, final RuntimeException cause) {
-        return new EngineException(settings.dataDirectory() + ": the store needed the disk space of its state at entry " + index +
-            " before that was copied; give its volume more space, and try again", cause);
-    }
-
     public long historyId() {
         return pipeline.positions().historyId();
     }

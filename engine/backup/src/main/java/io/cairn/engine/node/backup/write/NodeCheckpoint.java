@@ -41,7 +41,7 @@ public final class NodeCheckpoint {
         } catch (final RuntimeException ex) {
             // Links that are left behind would keep the source from freeing space.
             target.clear();
-            throw state.snapshot().isRevoked() ? node.revokedError(state.index(), ex) : ex;
+            throw state.snapshot().isRevoked() ? state.explain(ex) : ex;
         }
     }
 
