@@ -85,7 +85,7 @@ public final class Checkpoint {
 
     /**
      * Sets whether {@link StorageEngine#checkpoint} takes a snapshot for the checkpoint, so that its first open replays nothing. The default is
-     * false. The call then waits until the state is frozen, and so for a snapshot in progress. {@link #take} has no engine, and ignores this.
+     * false. The call then waits like {@link StorageEngine#backup(Path)}. {@link #take} has no engine, and ignores this.
      */
     public Checkpoint takeSnapshot(final boolean value) {
         takesSnapshot = value;
@@ -166,13 +166,13 @@ public final class Checkpoint {
      * One file of a checkpoint.
      *
      * @param name the key to ship it under. Among the checkpoints of one {@linkplain StorageEngine#historyId() history} the same name always means
-     *     the same bytes. It is the path, with a suffix if the file belongs to this checkpoint alone.
+     *     the same bytes. It begins with the path.
      * @param path its place within the checkpoint's directory, with {@code /} as the separator.
      */
     public record File(String name, String path, long sizeBytes) {
         /** Returns true if other checkpoints may have a file of this name. */
         public boolean isShared() {
-            return name.equals(path);
+            return !name.startsWith(path + ".");
         }
     }
 }

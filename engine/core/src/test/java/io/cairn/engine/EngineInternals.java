@@ -96,4 +96,9 @@ public final class EngineInternals {
     public static SnapshotCopy.Result take(final Backup backup, final StorageEngine engine, final Runnable pause) {
         return backup.take(engine.backupSource(), pause);
     }
+
+    /** Does the part of {@link StorageEngine#backup} that blocks its caller, and writes no backup. */
+    public static void fixBackup(final Backup backup, final StorageEngine engine, final Runnable pause) {
+        backup.fix(engine.backupSource(), pause).close();
+    }
 }

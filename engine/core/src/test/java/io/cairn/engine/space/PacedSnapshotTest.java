@@ -1,5 +1,6 @@
 package io.cairn.engine.space;
 
+import io.cairn.engine.Backup;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.EngineInternals;
@@ -159,6 +160,26 @@ final class PacedSnapshotTest {
 
         assertTrue(tookMs < UNPACED_MS_MAX, tookMs + " ms");
         assertTrue("checkpoint".equals(call) || rig.snapshots(0).newestIndex() >= index);
+    }
+
+    @Test
+    void shouldGiveUpASlowSnapshotForABackupWhoseCallerIsBlocked() {
+        create(1);
+        rig.set("snapshot.rate", "64k");
+        final StorageEngine engine = beginSnapshot();
+        rig.overwrite(KEYS / 10, KEYS);
+        assertTrue(isWriting(0));
+        final long digest = engine.digest(false).value();
+        final Backup backup = EngineAccess.backup(rig.disks[0], Path.of("/backup"), rig::timeMs, () -> 1);
+
+        final long tookMs = timeMs(() -> EngineInternals.fixBackup(backup, engine, rig::cycle));
+
+        assertTrue(tookMs < 100, tookMs + " ms");
+        assertEquals(0, rig.snapshots(0).newestIndex());
+        awaitPublished();
+        assertEquals(engine.appliedIndex(), rig.snapshots(0).newestIndex());
+        assertEquals(digest, engine.digest(false).value());
+        assertEquals(0, engine.errorCount());
     }
 
     @Test

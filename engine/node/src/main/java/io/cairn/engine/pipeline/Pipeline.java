@@ -374,10 +374,10 @@ public final class Pipeline implements AutoCloseable {
      * @return a future for the manifest of the published snapshot.
      */
     public CompletableFuture<SnapshotManifest> takeSnapshot() {
-        return takeSnapshot(index -> { });
+        return takeSnapshot(null);
     }
 
-    /** Like {@link #takeSnapshot()}. The listener runs on the Snapshotter, and gets the snapshot's index as soon as the state is frozen. */
+    /** Like {@link #takeSnapshot()}. The listener, if any, gets the snapshot's index on the Snapshotter, once the state is frozen. */
     public CompletableFuture<SnapshotManifest> takeSnapshot(final LongConsumer onFrozen) {
         if (hasEnded()) {
             return CompletableFuture.failedFuture(new SnapshotException(

@@ -137,6 +137,16 @@ final class LocalSnapshots {
         }
     }
 
+    /**
+     * Gives up a snapshot that nobody waits for, if a caller is blocked until the next one begins. That one is requested and so is never given up
+     * here, which keeps such callers from starving the node of snapshots.
+     */
+    void yieldToBlockedCaller() {
+        if (writer != null && !isAwaited && !requests.isWaiting() && requests.hasQueuedListener()) {
+            writer.requestCancel();
+        }
+    }
+
     /** Makes the snapshot in progress, if any, run without being paced until it ends. */
     void onAwaited() {
         isAwaited = isActive();
@@ -266,7 +276,7 @@ final class LocalSnapshots {
             if (done.state() == SnapshotWriter.State.PUBLISHED) {
                 completePublication(done.manifest().orElseThrow(), settings.nanoClock().nanoTime());
             } else if (done.state() == SnapshotWriter.State.CANCELLED || store.damage().damagedCount() != damagedBefore) {
-                // A peer's snapshot replaces it, or cleaning found and reported damage. The next snapshot answers the waiting callers.
+                // Another snapshot replaces it, or cleaning found and reported damage. The next snapshot answers the waiting callers.
                 history.onCancelled();
                 finish();
             } else {

@@ -17,7 +17,7 @@ final class PendingRequests<T> {
     private record Request<T>(CompletableFuture<T> future, LongConsumer onIndex) {
     }
 
-    /** Queues a request, whose listener gets the values of {@link #announce}. Any thread may call this. */
+    /** Queues a request, whose listener, if any, gets the values of {@link #announce}. Any thread may call this. */
     CompletableFuture<T> add(final LongConsumer onIndex) {
         final CompletableFuture<T> future = new CompletableFuture<>();
         queued.add(new Request<>(future, onIndex));
@@ -35,6 +35,10 @@ final class PendingRequests<T> {
         return !queued.isEmpty();
     }
 
+    boolean hasQueuedListener() {
+        return hasQueued() && queued.stream().anyMatch(request -> request.onIndex() != null);
+    }
+
     boolean isWaiting() {
         return !waiting.isEmpty();
     }
@@ -42,7 +46,9 @@ final class PendingRequests<T> {
     /** Tells the accepted requests which log index their result is going to have. */
     void announce(final long index) {
         for (int i = 0; i < waiting.size(); i++) {
-            waiting.get(i).onIndex().accept(index);
+            if (waiting.get(i).onIndex() != null) {
+                waiting.get(i).onIndex().accept(index);
+            }
         }
     }
 

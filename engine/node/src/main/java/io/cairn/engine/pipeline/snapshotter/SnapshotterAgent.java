@@ -207,7 +207,7 @@ public final class SnapshotterAgent implements Agent {
     }
 
     private <T> CompletableFuture<T> submit(final PendingRequests<T> requests) {
-        return submit(requests, index -> { });
+        return submit(requests, null);
     }
 
     private <T> CompletableFuture<T> submit(final PendingRequests<T> requests, final LongConsumer onIndex) {
@@ -415,6 +415,8 @@ public final class SnapshotterAgent implements Agent {
             }
         } else if (deletions.isPending() || isAwaitedByPeer()) {
             localSnapshots.onAwaited();
+        } else if (!planner.budget.state().isShort() && !planner.input.lacksPages && !isClosing) {
+            localSnapshots.yieldToBlockedCaller();
         }
         final boolean isFollowing = transfers != null && !transferMailbox.isLeading() && transferMailbox.leaderId() >= 0;
         schedule.replan(nowNs, rebuild.snapshotIndex(), localSnapshots, isClosing, isFollowing, isReceiving());

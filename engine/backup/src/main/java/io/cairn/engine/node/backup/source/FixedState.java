@@ -62,7 +62,7 @@ public final class FixedState implements AutoCloseable {
         return freeze(node, currentAtMs, pause);
     }
 
-    /** Has the node take a snapshot, and returns once its state is frozen. That waits for the end of a snapshot in progress. */
+    /** Has the node take a snapshot, and returns once its state is frozen. A snapshot in progress gives way, or ends first. */
     public static FixedState atNewSnapshot(final NodeSource node, final boolean isStaleAllowed, final EpochClock wallClock, final Runnable pause) {
         final long currentAtMs = node.currentAtMs(isStaleAllowed, wallClock);
         node.awaitCurrent(isStaleAllowed, pause);

@@ -62,6 +62,13 @@ public final class NodeCheckpoint {
             state.index(), log.timestampMs(), linkedBytes + log.linkedBytes(), node.settings().stateMachineName(), true, List.of());
     }
 
+    /** A closing engine waits for the copy of its log, and has no clients left to protect. */
+    private void onLogBytes(final long bytes) {
+        if (node.pipeline().isOpen()) {
+            writer.options.throttle().onRead(bytes);
+        }
+    }
+
     private LogCopy.Result copyLog(final SnapshotManifest snapshot) {
         final LogPoint start = snapshot == null ? LogPoint.ORIGIN : LogPoint.of(snapshot);
         final int level = node.featureLevel();
@@ -69,7 +76,7 @@ public final class NodeCheckpoint {
         // Below that level an older release may still open the source, and would recycle a linked segment.
         final LogCopy copy = new LogCopy(node.storage().log(), target.io(), target.wal())
             .after(start.index(), start.term(), start.chain(), start.timestampMs())
-            .link(level >= FeatureLevel.GUARDED_STATE).sync(writer.syncs).verify(writer.verifies).onBytes(writer.options.throttle()::onRead);
+            .link(level >= FeatureLevel.GUARDED_STATE).sync(writer.syncs).verify(writer.verifies).onBytes(this::onLogBytes);
         final boolean isOfCluster = snapshot != null && ConfigurationCodec.decode(snapshot.configuration()).clusterId() != 0;
         if (node.settings().member() || isOfCluster || node.pipeline().recoveredConfigurationIndex() > start.index()) {
             copy.endWithConfiguration(NewLog.singleNodeConfiguration(level, writer.historyId));
