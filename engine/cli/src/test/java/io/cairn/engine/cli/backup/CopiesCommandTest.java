@@ -59,6 +59,7 @@ final class CopiesCommandTest {
     void shouldCheckpointARunningStoreFromBothSides() {
         try (Cairn cairn = open()) {
             put(cairn, "Turin");
+            cairn.engine().takeSnapshot().join();
             assertTrue(cairn.engine().checkpoint(dir.resolve("first")).join().linkedBytes() > 0);
             final long index = put(cairn, "Ghent");
             final String out = CliRun.success("checkpoint", path("data"), "--to", path("second"), "--profile", "small").out;

@@ -61,7 +61,7 @@ final class BackupSpaceTest {
     @EnumSource(names = {"ENGINE", "SESSION"})
     void shouldStartOverFromANewerSnapshotIfTheNodeTakesItsFilesBack(final Source source) {
         final long before = rig.engine.appliedIndex();
-        rig.take(rig.backup().progress((name, copiedBytes, allBytes) -> {
+        final Runnable take = () -> rig.take(rig.backup().progress((name, copiedBytes, allBytes) -> {
             if (rig.engine.appliedIndex() == before) {
                 for (int i = 0; i < 100 && rig.io.exists(DATA.resolve("snapshots").resolve(name)); i++) {
                     rig.put(1);
@@ -73,6 +73,11 @@ final class BackupSpaceTest {
                 assertEquals(List.of(), holders.holds());
             }
         }), source);
+        if (source == Source.ENGINE) {
+            // Its index is fixed, so only its caller can start over.
+            BackupRig.assertRefused("deleted its state at entry " + before, take);
+        }
+        take.run();
         assertTrue(rig.verified(rig.backup()::restore) > before);
     }
 
