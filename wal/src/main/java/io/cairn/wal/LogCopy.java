@@ -51,6 +51,7 @@ public final class LogCopy {
     private final List<Piece> files = new ArrayList<>();
     /** The last entry that the copy has so far, or the one before its first. */
     private Result end = new Result(0, 0, 0, 0, 0);
+    private boolean mayLink = true;
     private boolean isLinking = true;
     private boolean isSyncing = true;
     private boolean isVerifying = true;
@@ -77,9 +78,9 @@ public final class LogCopy {
         return this;
     }
 
-    /** Sets whether files may be shared. Pass false if a release that recycles shared segments may open either log. */
+    /** Sets whether files may be shared. Releases that recycle shared segments then refuse the copy. Pass false if one may open the source. */
     public LogCopy link(final boolean value) {
-        isLinking = value;
+        mayLink = value;
         return this;
     }
 
@@ -119,7 +120,7 @@ public final class LogCopy {
             try {
                 final List<Segment> segments = pin(lastIndex);
                 pieces.prune(end.index());
-                isLinking = isLinking && areLinksCounted();
+                isLinking = mayLink && areLinksCounted();
                 for (final Segment segment : segments) {
                     add(segment, Math.min(lastIndex, segment.lastIndex()));
                 }
@@ -333,7 +334,7 @@ public final class LogCopy {
         final long idLimit = Math.min(LogPositions.INDEX_MAX / 2, log.metadata().segmentIdLimit() + io.randomId() % ID_GAP_MAX);
         StableFile.format(io, dir, configuration == null ? StableStore.newRecord() : StableStore.recordOf(end.term() + 1, 0),
             LogMetadata.closedRecord(files.get(0).baseIndex, last.lastIndex, last.baseIndex, last.id, idLimit));
-        new LogIdentity(log.clusterId(), System.currentTimeMillis(), io.randomId()).publish(io, dir);
+        new LogIdentity(log.clusterId(), System.currentTimeMillis(), io.randomId(), mayLink).publish(io, dir);
     }
 
     /** Adds a segment that is not shared. It holds the configuration, or else only tells where the log continues. */

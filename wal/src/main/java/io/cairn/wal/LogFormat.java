@@ -64,7 +64,7 @@ public final class LogFormat {
         storageIo.forceDirectory(dir);
         final long wanted = context.clusterId() != 0 ? context.clusterId() : context.newClusterId();
         final LogIdentity created = new LogIdentity(
-            wanted != 0 ? wanted : context.storageIo().randomId(), context.epochClockMs().getAsLong(), context.storageIo().randomId());
+            wanted != 0 ? wanted : context.storageIo().randomId(), context.epochClockMs().getAsLong(), context.storageIo().randomId(), false);
         created.publish(storageIo, dir);
         report.formatted(true);
         return created;

@@ -21,11 +21,13 @@ import java.nio.file.Path;
  *
  * @param clusterId the id that ties the directory's files together; never 0.
  * @param incarnation the random incarnation id; 0 only in a version 1 directory, which has none.
+ * @param mayShare true for a copy that may share its segments with another log. Its version keeps out the releases that would recycle them.
  */
-record LogIdentity(long clusterId, long createdMs, long incarnation) {
+record LogIdentity(long clusterId, long createdMs, long incarnation, boolean mayShare) {
     static final String FILE_NAME = "identity";
     static final String TEMPORARY_NAME = "identity.tmp";
-    static final int VERSION = 2;
+    static final int VERSION = 3;
+    static final int VERSION_WITHOUT_SHARING = 2;
     static final int FILE_LENGTH = SegmentDescriptor.PAGE_LENGTH;
 
     /** The first bytes of the file: {@code CAIRNIDN}. */
@@ -38,7 +40,7 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
 
     /** Chooses a new incarnation and stores it durably. */
     LogIdentity renew(final StorageIo storageIo, final Path dir) {
-        final LogIdentity renewed = new LogIdentity(clusterId, createdMs, storageIo.randomId());
+        final LogIdentity renewed = new LogIdentity(clusterId, createdMs, storageIo.randomId(), mayShare);
         renewed.publish(storageIo, dir);
         return renewed;
     }
@@ -51,7 +53,7 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
         }
         final UnsafeBuffer page = page();
         page.putLong(0, MAGIC);
-        page.putInt(SegmentDescriptor.VERSION_OFFSET, VERSION);
+        page.putInt(SegmentDescriptor.VERSION_OFFSET, mayShare ? VERSION : VERSION_WITHOUT_SHARING);
         page.putLong(CLUSTER_ID_OFFSET, clusterId);
         page.putLong(CREATED_OFFSET, createdMs);
         page.putLong(INCARNATION_OFFSET, incarnation);
@@ -119,7 +121,8 @@ record LogIdentity(long clusterId, long createdMs, long incarnation) {
                 WalException.Kind.NEWER_VERSION,
                 path + ": the directory has format version " + version + ", this program knows " + VERSION + "; use a newer program");
         }
-        return new LogIdentity(page.getLong(CLUSTER_ID_OFFSET), page.getLong(CREATED_OFFSET), version < 2 ? 0 : page.getLong(INCARNATION_OFFSET));
+        final long incarnation = version < 2 ? 0 : page.getLong(INCARNATION_OFFSET);
+        return new LogIdentity(page.getLong(CLUSTER_ID_OFFSET), page.getLong(CREATED_OFFSET), incarnation, version > VERSION_WITHOUT_SHARING);
     }
 
     static boolean isUnusedZero(final UnsafeBuffer page) {

@@ -343,6 +343,16 @@ class LogCopyTest {
     }
 
     @Test
+    void shouldKeepReleasesThatRecycleSharedSegmentsOutOfACopyThatMayHaveAny() {
+        openSource();
+        append(source, 10, 1);
+        final Path shared = copy(0, 10);
+        LogIdentity.read(io, shared).renew(io, shared);
+        assertEquals(List.of(2, 3, 2), List.of(source.dir, shared, copy(0, 10, copy -> copy.link(false))).stream()
+            .map(dir -> (int)disk.byteAt(dir.resolve(LogIdentity.FILE_NAME), SegmentDescriptor.VERSION_OFFSET)).toList());
+    }
+
+    @Test
     void shouldKeepReadingSegmentsThatAreCompactedMeanwhile() {
         openSource();
         append(source, 1_000, 1);

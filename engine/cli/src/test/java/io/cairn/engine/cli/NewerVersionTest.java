@@ -139,7 +139,7 @@ final class NewerVersionTest {
             assertTrue(members.engine(0).takeSnapshot().get(60, TimeUnit.SECONDS).index() > 0);
             endpoint = members.endpoint(0);
         }
-        refused(data, endpoint, "wal/identity", 3, 2, NewerVersionTest::newerSector);
+        refused(data, endpoint, "wal/identity", 4, 3, bytes -> newerSector(newerSector(bytes)));
         refused(data, endpoint, "wal/\\d+-\\d+\\.wal", 0, 0, NewerVersionTest::newerSector);
         refused(data, endpoint, "wal/spare-\\d+\\.wal", 0, 0, NewerVersionTest::newerSector);
         refused(data, endpoint, "wal/stable", 0, 0, NewerVersionTest::newerPages);
