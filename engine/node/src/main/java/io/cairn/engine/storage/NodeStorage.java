@@ -139,6 +139,7 @@ public final class NodeStorage implements AutoCloseable {
         logLocation = new LogLocation(storageIo, dir, walDirectory(settings));
         logLocation.check(snapshotDirectory(), settings.member());
         StoreDirectories.of(settings).check();
+        UnsyncedCopy.sync(settings);
         PageRoom.deleteLeftover(settings);
         return recovery.open(mayTakeBack);
     }
