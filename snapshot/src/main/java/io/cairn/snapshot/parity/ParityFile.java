@@ -31,6 +31,7 @@ public final class ParityFile implements AutoCloseable {
     private final List<Group> groups = new ArrayList<>();
     private ParityLayout layout;
     private int manifestChecksum;
+    private int directoryChecksum;
 
     /** A protected file, whose groups follow each other from {@code firstGroup} on. */
     record Entry(long lengthBytes, int firstGroup) {
@@ -78,7 +79,8 @@ public final class ParityFile implements AutoCloseable {
         if (length < 0 || length > Math.min(end, DIRECTORY_LENGTH_MAX)) {
             return null;
         }
-        final UnsafeBuffer bytes = readChecked(end - length, length, trailer.getInt(Integer.BYTES, LITTLE_ENDIAN));
+        directoryChecksum = trailer.getInt(Integer.BYTES, LITTLE_ENDIAN);
+        final UnsafeBuffer bytes = readChecked(end - length, length, directoryChecksum);
         return bytes == null ? null : ByteBuffer.wrap(bytes.byteArray()).order(LITTLE_ENDIAN);
     }
 
@@ -116,6 +118,11 @@ public final class ParityFile implements AutoCloseable {
     /** Returns the checksum in the last line of the manifest whose files are protected. */
     public int manifestChecksum() {
         return manifestChecksum;
+    }
+
+    /** Returns a checksum that depends on every byte of the intact file, because the directory has the position and checksums of each record. */
+    public int directoryChecksum() {
+        return directoryChecksum;
     }
 
     /** Returns the number of groups of all files. */

@@ -2,7 +2,9 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.Checkpoint;
 import io.cairn.engine.EngineAccess;
+import io.cairn.engine.fixture.Parity;
 import io.cairn.snapshot.format.FileBytes;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -72,6 +74,46 @@ final class CheckpointShippingTest {
         }
         reports.forEach(report -> assertEquals(rig.digests.floorEntry(report.index()).getValue(), digestOf(report.files())));
         assertTrue(shipped.size() < reports.stream().mapToInt(report -> report.files().size()).sum());
+    }
+
+    @Test
+    void shouldGiveParityThatWasWrittenAgainANameOfItsOwn() {
+        rig.launch(DATA);
+        rig.put(20);
+        final Path snapshot = DATA.resolve("snapshots").resolve(rig.snapshot().name());
+        ship();
+        ship();
+        rig.stop();
+        // With other rows, the new parity is sure to differ.
+        rig.io.damageRunBytes(rig.io.damageRunBytes() / 2);
+        Parity.delete(rig.io, snapshot);
+        rig.launch(DATA);
+        for (int steps = 0; !rig.io.exists(snapshot.resolve(ParityLayout.FILE_NAME)); steps++) {
+            assertTrue(steps < 100_000);
+            rig.timeMs += 10;
+            rig.step();
+        }
+        ship();
+        final long names = shipped.keySet().stream().filter(name -> name.contains(ParityLayout.FILE_NAME)).count();
+        assertEquals(2, names, shipped.keySet()::toString);
+    }
+
+    @Test
+    void shouldKeepTheWritesToAnUnsyncedCheckpointThroughAPowerCut() {
+        rig.io.linksSupported(false);
+        rig.launch(DATA);
+        rig.put(20);
+        rig.snapshot();
+        rig.put(20);
+        final Path dir = Path.of("/new/parent/checkpoint");
+        EngineAccess.takeCheckpoint(rig.engine, new Checkpoint(dir).fsync(false), rig::step);
+        rig.launch(dir);
+        final long digest = rig.digests.get(rig.put(1));
+        for (int seed = 0; seed < 5; seed++) {
+            try (SimulatedStorageIo disk = rig.io.afterPowerLoss(seed)) {
+                assertEquals(digest, rig.digestOf(disk, dir));
+            }
+        }
     }
 
     @Test

@@ -11,6 +11,8 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.snapshot.parity.ParityFile;
+import io.cairn.snapshot.parity.ParityLayout;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
@@ -131,8 +133,23 @@ public final class CheckpointWriter {
             final boolean isOfSnapshot = dir.startsWith(target.snapshots()) && !dir.equals(target.snapshots());
             final boolean isShared = isOfSnapshot && !isSnapshotDivided || hasPieces && name.endsWith(".wal");
             try (StorageFile file = io.open(path, OpenMode.READ)) {
-                files.add(new File(prefix + name + (isShared ? "" : "." + History.name(historyId)), prefix + name, file.size()));
+                files.add(new File(prefix + name + (isShared ? sharedSuffix(path) : ownSuffix()), prefix + name, file.size()));
             }
+        }
+    }
+
+    private String ownSuffix() {
+        return "." + History.name(historyId);
+    }
+
+    /** A snapshot's parity can be written again with its records in another order, so its name tells which one it is. */
+    private String sharedSuffix(final Path file) {
+        final Path snapshot = file.getParent();
+        if (!file.endsWith(ParityLayout.FILE_NAME) || !target.snapshots().equals(snapshot.getParent())) {
+            return "";
+        }
+        try (ParityFile parity = ParityFile.open(options.io(), snapshot, snapshot.getFileName().toString())) {
+            return parity == null ? ownSuffix() : "-" + Integer.toHexString(parity.directoryChecksum());
         }
     }
 
