@@ -78,7 +78,9 @@ final class CheckpointTest {
         assertTrue(report.isCurrent() && report.index() >= last, report.toString());
         assertEquals(hasLinks, report.linkedBytes() > 0);
         rig.files(TARGET, "pages.dat").forEach(file -> assertEquals(!hasLinks, rig.io.isUnshared(file), file.toString()));
-        rig.files(TARGET.resolve("wal"), "").forEach(file -> assertTrue(rig.io.isUnshared(file), file.toString()));
+        final boolean sharesPieces = hasLinks && source.equals("engine");
+        rig.files(TARGET.resolve("wal"), "")
+            .forEach(file -> assertEquals(sharesPieces && file.toString().endsWith(".wal"), !rig.io.isUnshared(file), file.toString()));
 
         rig.settings.put("snapshot.incremental", "false");
         for (final Path changed : List.of(DATA, TARGET)) {
