@@ -59,7 +59,8 @@ final class BackgroundCopies implements AutoCloseable {
         try {
             final FixedState fixed = fix.get().onLogReleased(reader::unlock);
             state = fixed;
-            return CompletableFuture.supplyAsync(() -> run(fixed, write), threads);
+            // If the caller could cancel the task's own future, the task might never run, and so never close the state.
+            return CompletableFuture.supplyAsync(() -> run(fixed, write), threads).copy();
         } catch (final RuntimeException | Error ex) {
             if (state == null) {
                 reader.unlock();

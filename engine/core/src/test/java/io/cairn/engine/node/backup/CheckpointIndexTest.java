@@ -5,6 +5,8 @@ import io.cairn.engine.Cairn;
 import io.cairn.engine.Checkpoint;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.storage.History;
+import io.cairn.engine.storage.RestoreMarker;
 import io.cairn.snapshot.SnapshotManifest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,11 +16,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -83,6 +88,20 @@ final class CheckpointIndexTest {
                 assertEquals(count, countIn("backup"));
             }
         }
+    }
+
+    @Test
+    void shouldCompleteACheckpointWhoseFutureIsCancelledAtOnce() throws InterruptedException {
+        final List<Path> copies = IntStream.range(0, 12).mapToObj(number -> dir.resolve("copy-" + number)).toList();
+        final Cairn cairn = Cairn.open(context("source"));
+        cairn.increment(KEY, 1);
+        copies.forEach(copy -> cairn.engine().checkpoint(new Checkpoint(copy).fsync(false)).cancel(false));
+        // A close waits for every checkpoint that still needs the log.
+        CompletableFuture.runAsync(cairn::close).orTimeout(60, TimeUnit.SECONDS).join();
+        while (copies.stream().anyMatch(copy -> Files.exists(copy.resolve(RestoreMarker.FILE_NAME)))) {
+            Thread.sleep(10);
+        }
+        copies.forEach(copy -> assertTrue(Files.exists(copy.resolve(History.FILE_NAME)), copy::toString));
     }
 
     @Test
