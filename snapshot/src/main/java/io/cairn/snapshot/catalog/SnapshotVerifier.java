@@ -71,6 +71,21 @@ public final class SnapshotVerifier {
     }
 
     /**
+     * Returns what tells a snapshot's file from another intact one at the same path. That is empty except for the parity, which can be written again
+     * with its records in another order. Returns null for parity that cannot be used.
+     *
+     * @hidden
+     */
+    public String variantOf(final Path snapshot, final String file) {
+        if (!file.equals(ParityLayout.FILE_NAME)) {
+            return "";
+        }
+        try (ParityFile parity = ParityFile.open(io, snapshot, snapshot.getFileName().toString())) {
+            return parity == null ? null : "-" + Integer.toHexString(parity.directoryChecksum());
+        }
+    }
+
+    /**
      * Determines from the manifests alone which snapshots in a directory can be restored. A snapshot that is absent from the result has an unreadable
      * manifest or a missing base.
      */

@@ -11,8 +11,7 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
-import io.cairn.snapshot.parity.ParityFile;
-import io.cairn.snapshot.parity.ParityLayout;
+import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
@@ -142,15 +141,11 @@ public final class CheckpointWriter {
         return "." + History.name(historyId);
     }
 
-    /** A snapshot's parity can be written again with its records in another order, so its name tells which one it is. */
     private String sharedSuffix(final Path file) {
-        final Path snapshot = file.getParent();
-        if (!file.endsWith(ParityLayout.FILE_NAME) || !target.snapshots().equals(snapshot.getParent())) {
-            return "";
-        }
-        try (ParityFile parity = ParityFile.open(options.io(), snapshot, snapshot.getFileName().toString())) {
-            return parity == null ? ownSuffix() : "-" + Integer.toHexString(parity.directoryChecksum());
-        }
+        final Path dir = file.getParent();
+        final boolean isOfSnapshot = target.snapshots().equals(dir.getParent());
+        final String variant = isOfSnapshot ? new SnapshotVerifier(options.io()).variantOf(dir, file.getFileName().toString()) : "";
+        return variant == null ? ownSuffix() : variant;
     }
 
     /**
