@@ -353,6 +353,19 @@ class LogCopyTest {
     }
 
     @Test
+    void shouldNotRelyOnAPieceThatAnEarlierCopyDidNotFsync() {
+        openSource();
+        append(source, 10, 1);
+        copy(0, 10, copy -> copy.sync(false));
+        final Path synced = copy(0, 10);
+        for (int seed = 0; seed < 10; seed++) {
+            try (SimulatedStorageIo after = disk.afterPowerLoss(seed)) {
+                check(after, synced, 0, 10);
+            }
+        }
+    }
+
+    @Test
     void shouldKeepReadingSegmentsThatAreCompactedMeanwhile() {
         openSource();
         append(source, 1_000, 1);
