@@ -21,7 +21,7 @@ final class BaselinesTest {
     private static final String PARITY = "io.cairn.snapshot.parity";
     /** The methods that the javadoc hides because they take or return an internal type. */
     private static final String HIDDEN =
-        ".*\\.(SnapshotManifest(.layout|.Builder.header)|SnapshotFile.(stored|unshared)|SnapshotCopy.(repair|mend))\\(.*";
+        ".*\\.(SnapshotManifest(.layout|.Builder.header)|SnapshotFile.(stored|unshared)|SnapshotCopy.(repair|mend|verified))\\(.*";
 
     private BaselinesTest() {
     }
