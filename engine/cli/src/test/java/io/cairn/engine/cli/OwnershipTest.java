@@ -81,6 +81,18 @@ final class OwnershipTest {
     }
 
     @Test
+    void shouldNoticeThatADirectoryOfRootWasGivenAway() throws IOException {
+        final Path parent = Files.createDirectory(dir.resolve("parent"));
+        run("kv", "put", "a", "1", "--data-dir", parent.resolve("first").toString());
+        Files.setAttribute(parent, "unix:uid", SERVICE);
+        Files.setAttribute(parent, "unix:gid", SERVICE);
+
+        run("kv", "put", "a", "1", "--data-dir", parent.resolve("second").toString());
+
+        assertOwned(SERVICE, parent.resolve("second"));
+    }
+
+    @Test
     void shouldGiveEachCopyToTheOwnerOfItsTarget() throws IOException {
         final Path data = directoryOf(SERVICE, "data");
         final Path copies = directoryOf(OPERATOR, "copies");
