@@ -85,7 +85,7 @@ final class OwnershipTest {
         final Path parent = Files.createDirectory(dir.resolve("parent"));
         run("kv", "put", "a", "1", "--data-dir", parent.resolve("first").toString());
         Files.setAttribute(parent, "unix:uid", SERVICE);
-        Files.setAttribute(parent, "unix:gid", SERVICE);
+        Files.setAttribute(parent, "unix:gid", SERVICE + 1);
 
         run("kv", "put", "a", "1", "--data-dir", parent.resolve("second").toString());
 
