@@ -1,7 +1,6 @@
 package io.cairn.engine;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.config.ThreadingMode;
 import io.cairn.engine.node.backup.source.FixedState;
 import io.cairn.engine.node.backup.source.NodeSource;
 import io.cairn.engine.pipeline.Pipeline;
@@ -86,7 +85,7 @@ final class BackgroundCopies implements AutoCloseable {
         if (pipeline.isOnAgentsThread()) {
             throw new EngineException("this call waits for the engine, so a thread of the engine cannot make it; make it on another thread");
         }
-        if (pipeline.threadingMode() != ThreadingMode.INVOKER || pipeline.doWork() == 0) {
+        if (!pipeline.isOnInvokersThread() || pipeline.doWork() == 0) {
             NodeSource.park();
         }
     }

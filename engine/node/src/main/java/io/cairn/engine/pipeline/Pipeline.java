@@ -91,6 +91,8 @@ public final class Pipeline implements AutoCloseable {
     private volatile boolean isStarted;
     /** True once all agents have stopped; {@link #isOpen} is then false. It is set before the memory of the rings is freed. */
     private volatile boolean hasEnded;
+    /** In invoker mode, the thread that last ran the engine, or else the one that launched it. */
+    private volatile Thread invoker = Thread.currentThread();
 
     /**
      * Creates the agents without starting them.
@@ -239,12 +241,20 @@ public final class Pipeline implements AutoCloseable {
         if (invokerAgent == null || hasEnded()) {
             return 0;
         }
+        if (!isOnInvokersThread()) {
+            invoker = Thread.currentThread();
+        }
         final int work = arbiter.run(invokerAgent);
         if (failure.isFailed()) {
             // Fail the pending control requests.
             control().end();
         }
         return work;
+    }
+
+    /** Returns true in invoker mode on the thread that drives the engine. A call that other threads may make too runs the engine only then. */
+    public boolean isOnInvokersThread() {
+        return invokerAgent != null && invoker == Thread.currentThread();
     }
 
     /** Returns true if waiting callers run the engine themselves, through {@link #runOnCaller()}. */

@@ -27,6 +27,7 @@ import java.util.stream.IntStream;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -87,6 +88,26 @@ final class CheckpointIndexTest {
                 assertEquals(writeUntil(cairn, taken).index(), backup.report().index());
                 assertEquals(count, countIn("backup"));
             }
+        }
+    }
+
+    @Test
+    void shouldLeaveAnInvokersEngineToItsOwnThread() throws InterruptedException {
+        try (Cairn cairn = Cairn.open(context("source").set("threading.mode", "invoker"))) {
+            cairn.increment(KEY, 1);
+            final CompletableFuture<CompletableFuture<SnapshotManifest>> called = new CompletableFuture<>();
+            final Thread other = new Thread(() -> called.complete(cairn.engine().backup(dir.resolve("backup"))));
+            other.start();
+            other.join(500);
+            assertFalse(called.isDone(), "the other thread has run the engine");
+
+            final CompletableFuture<SnapshotManifest> taken = called.thenCompose(backup -> backup);
+            while (!taken.isDone()) {
+                cairn.engine().doWork();
+                Thread.sleep(1);
+            }
+            taken.join();
+            assertEquals(1, countIn("backup"));
         }
     }
 
