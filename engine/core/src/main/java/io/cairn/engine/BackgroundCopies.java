@@ -83,7 +83,8 @@ final class BackgroundCopies implements AutoCloseable {
     private void pause() {
         pipeline.checkRunning();
         if (pipeline.isOnAgentsThread()) {
-            throw new EngineException("this call waits for the engine, so a thread of the engine cannot make it; make it on another thread");
+            throw new EngineException("this call waits for the engine, so a thread of the engine cannot make it; make it on another thread, " +
+                "or in invoker mode after doWork() has returned");
         }
         if (!pipeline.isOnInvokersThread() || pipeline.doWork() == 0) {
             NodeSource.park();
