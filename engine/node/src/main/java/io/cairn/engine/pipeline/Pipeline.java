@@ -158,7 +158,7 @@ public final class Pipeline implements AutoCloseable {
             new LocalWrites(),
             member.remoteClients() == null ? null : member.remoteClients().open(clients, reports.counts()),
             RingRewind.newRing(newRingMemory(ingressBytes), true),
-            new PendingCommands(pendingMax),
+            new PendingCommands(pendingMax, positions.applied::get),
             new StateAdmission(arena, StateAdmission.headroomFor(admittedPages), arena.pagesMax() - admittedPages),
             clients,
             positions);
@@ -211,11 +211,12 @@ public final class Pipeline implements AutoCloseable {
     }
 
     private void awaitServing() {
+        final long startNs = System.nanoTime();
         while (path.positions().servingIndex.get() == 0 || path.positions().applied.get() < path.positions().servingIndex.get()) {
             if (invokerAgent == null) {
                 // A replay can take seconds, and frequent polling would take processor time from it.
                 checkRunning();
-                LockSupport.parkNanos(SERVING_WAIT_NS);
+                LockSupport.parkNanos(Math.min(SERVING_WAIT_NS, WAIT_NS + (System.nanoTime() - startNs) / 16));
             } else {
                 awaitStep();
             }
