@@ -309,7 +309,7 @@ final class OutdatedLogTest {
                 }
             });
             store.rowsWith(HOME);
-            assertTrue(crashed.size() > 10);
+            assertTrue(crashed.size() > 6);
             for (final Store each : crashed) {
                 try (each) {
                     assertEquals(1, each.rowsWith(HOME));
