@@ -127,7 +127,7 @@ public final class LogFormat {
         return LogMetadata.read(storageIo, dir).segmentIdLimit();
     }
 
-    /** Durably raises the {@link #serial} of an open log above that of its earlier copies, and returns it. A clean close will raise it again. */
+    /** Returns the {@link #serial} of an open log, which its open has raised above that of its earlier copies. Makes a clean close raise it again. */
     public static long raiseSerial(final WriteAheadLog log) {
         return log.metadata().raiseSerial();
     }

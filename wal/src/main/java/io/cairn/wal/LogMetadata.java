@@ -56,6 +56,8 @@ final class LogMetadata {
     private final UnsafeBuffer record = new UnsafeBuffer(BufferUtil.allocateDirectAligned(StableFile.COPY_LENGTH, 64));
     /** No file has had this id or a higher one. Never above the stored {@code segmentIdLimit}. */
     private long nextSegmentId;
+    /** True once this run has raised the stored {@code segmentIdLimit}. */
+    private boolean hasReservedIds;
     /** True once {@link #raiseSerial} has been called. */
     private boolean raisesSerialAtClose;
     /** The {@code segmentIdLimit} that the clean close has made durable, or 0 before that. */
@@ -197,7 +199,7 @@ final class LogMetadata {
         return length < 0 || length > BOOT_ID_LENGTH_MAX ? "?" : record.getStringWithoutLengthUtf8(BOOT_ID_OFFSET + 4, length);
     }
 
-    /** Durably marks the log as in use, replacing the record of a clean close. */
+    /** Durably marks the log as in use, replacing the record of a clean close. The same write reserves this run's first segment ids. */
     synchronized void recordOpen(final long durable, final String bootId, final boolean acknowledgesUnforced, final boolean usesEndMarks) {
         if (acknowledgedBeforeSync()) {
             record.putInt(UNVERIFIED_OFFSET, 1);
@@ -206,7 +208,11 @@ final class LogMetadata {
         record.putInt(OPEN_STATE_OFFSET, acknowledgesUnforced ? IN_USE_UNSYNCED : usesEndMarks ? IN_USE_WITH_END_MARKS : IN_USE);
         record.setMemory(BOOT_ID_OFFSET, 4 + BOOT_ID_LENGTH_MAX, (byte)0);
         record.putStringUtf8(BOOT_ID_OFFSET, truncateBootId(bootId));
-        file.store(RECORD, record);
+        if (hasReservedIds) {
+            file.store(RECORD, record);
+        } else {
+            reserveSegmentIds();
+        }
     }
 
     synchronized void recordCleanClose(final long durable) {
@@ -383,21 +389,21 @@ final class LogMetadata {
         return nextSegmentId++;
     }
 
-    /** Durably raises the limit of segment ids, and returns it. A clean close will raise it again. */
+    /** Returns the limit of segment ids, which the open has durably raised. A clean close will raise it again. */
     synchronized long raiseSerial() {
         raisesSerialAtClose = true;
-        return reserveSegmentIds();
+        return segmentIdLimit();
     }
 
     synchronized long serialAtClose() {
         return serialAtClose;
     }
 
-    /** Durably reserves another block of segment ids, and returns the new limit. */
-    private long reserveSegmentIds() {
+    /** Durably reserves another block of segment ids. */
+    private void reserveSegmentIds() {
         record.putLong(SEGMENT_ID_LIMIT_OFFSET, segmentIdLimit() + SEGMENT_ID_BLOCK);
         file.store(RECORD, record);
-        return segmentIdLimit();
+        hasReservedIds = true;
     }
 
     synchronized long segmentIdLimit() {

@@ -140,15 +140,17 @@ final class StableFile implements AutoCloseable {
         }
     }
 
-    /** Reads the newest version of a record into {@code dst}. A writer then rewrites all its copies and fsyncs them. */
+    /** Reads the newest version of a record into {@code dst}. A writer then rewrites all its copies, which the next fsync covers. */
     synchronized void load(final int record, final UnsafeBuffer dst) {
         recover(record, dst, "the latest term and vote");
-        if (health != null) {
-            file.force();
-        }
     }
 
-    /** Like {@link #load}, for all records and with one fsync. */
+    /** Makes the records that were loaded durable. */
+    synchronized void force() {
+        file.force();
+    }
+
+    /** Like {@link #load}, for all records, which a writer then fsyncs. */
     synchronized void loadAll(final UnsafeBuffer[] records) {
         for (int record = 0; record < records.length; record++) {
             recover(record, records[record], "its latest value");

@@ -135,10 +135,16 @@ public final class WriteAheadLog implements AutoCloseable {
         final SegmentDirectory directory = new SegmentDirectory(storageIo, dir, clusterId);
         final String bootId = storageIo.bootId();
         report.recordShutdown(!metadata.isClean(), !bootId.equals(metadata.bootId()), metadata.acknowledgedBeforeSync());
+        // After a clean close every stored record was durable, but for that of the close, which states only what is. Then recordOpen fsyncs them.
+        if (!metadata.isClean()) {
+            stableFile.force();
+        }
         directory.unshare(isMember() || metadata.truncateFromIndex() != LogMetadata.NONE);
         LogFormat.makePrivate(storageIo, dir);
         // A killed process may have left renames and deletes that are not durable yet. Fsync them, because recovery treats file names as evidence.
-        storageIo.forceDirectory(dir);
+        if (!report.isFormatted()) {
+            storageIo.forceDirectory(dir);
+        }
         final RecoveredLog recovered = new RecoveredLog(metadata, directory);
         new WalRecovery(context, metadata, allocator, directory, report, faultyRanges, recovered).run(storageIo.list(dir));
         final long generation = metadata.generation();

@@ -24,6 +24,8 @@ import java.util.regex.Pattern;
 record LogSerial(long fingerprint, long serial) {
     static final String NAME = "cairn.serial";
 
+    /** The serial number is padded to this length, so that the file keeps its length and is overwritten in place. */
+    private static final int DIGITS = 10;
     private static final Pattern TEXT = Pattern.compile("(\\p{XDigit}{1,16}) (\\d{1,18})");
 
     /** Returns the file in a data directory, or null if it is missing or damaged. */
@@ -33,10 +35,14 @@ record LogSerial(long fingerprint, long serial) {
         return fields.matches() ? new LogSerial(Long.parseUnsignedLong(fields.group(1), 16), Long.parseLong(fields.group(2))) : null;
     }
 
-    /** Raises and records the serial number of a log that has just been opened. Returns the step that records it again once the log is closed. */
-    static Runnable recordStart(final StorageIo io, final Path dir, final Path wal, final WriteAheadLog log) {
+    /**
+     * Records the serial number of a log that has just been opened. Returns the step that records it again once the log is closed.
+     *
+     * @param startIo the file system for the first write. It may leave the directory's fsync to the caller.
+     */
+    static Runnable recordStart(final StorageIo io, final StorageIo startIo, final Path dir, final Path wal, final WriteAheadLog log) {
         final long fingerprint = LogFormat.fingerprint(io, wal);
-        new LogSerial(fingerprint, LogFormat.raiseSerial(log)).write(io, dir);
+        new LogSerial(fingerprint, LogFormat.raiseSerial(log)).write(startIo, dir);
         final String started = line(io, dir).read();
         return () -> {
             try {
@@ -51,7 +57,8 @@ record LogSerial(long fingerprint, long serial) {
     }
 
     private void write(final StorageIo io, final Path dir) {
-        line(io, dir).writeEvenIfFull(Long.toHexString(fingerprint) + ' ' + serial);
+        final String digits = Long.toString(serial);
+        line(io, dir).writeEvenIfFull(Long.toHexString(fingerprint) + ' ' + "0".repeat(Math.max(0, DIGITS - digits.length())) + digits);
     }
 
     private static CheckedLine line(final StorageIo io, final Path dir) {

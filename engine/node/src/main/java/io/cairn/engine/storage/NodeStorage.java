@@ -25,6 +25,7 @@ import io.cairn.wal.io.DirectoryLock;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.DeferredSyncIo;
 import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
@@ -57,6 +58,8 @@ public final class NodeStorage implements AutoCloseable {
     private final NodeSettings settings;
     private final EffectiveConfiguration configuration;
     private final StorageIo storageIo;
+    /** For the small files that a start writes, which share one fsync of the data directory. */
+    private final DeferredSyncIo startIo;
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private final NodeRecovery recovery;
     private WriteAheadLog log;
@@ -78,6 +81,7 @@ public final class NodeStorage implements AutoCloseable {
         this.settings = settings;
         this.configuration = settings.configuration();
         this.storageIo = settings.storageIo();
+        this.startIo = new DeferredSyncIo(storageIo, true);
         this.states = new StateFactory(settings);
         snapshotRemoval = new GradualRemoval(storageIo, snapshotDirectory(settings));
         resources.push(snapshotRemoval);
@@ -136,7 +140,7 @@ public final class NodeStorage implements AutoCloseable {
         MachineIdentity.check(storageIo, dir, settings.stateMachineName());
         bootstrapFile().refuseNewer();
         singleHistoryId = settings.member() ? 0 : History.read(storageIo, dir);
-        logLocation = new LogLocation(storageIo, dir, walDirectory(settings));
+        logLocation = new LogLocation(startIo, dir, walDirectory(settings));
         logLocation.check(snapshotDirectory(), settings.member());
         StoreDirectories.of(settings).check();
         UnsyncedCopy.sync(settings);
@@ -154,11 +158,15 @@ public final class NodeStorage implements AutoCloseable {
             openMachine();
         }
         positionCursor();
-        MachineIdentity.claim(storageIo, dir, settings.stateMachineName());
-        StoreDirectories.of(settings).bind();
+        // These files need not be durable in any order, only before the first append.
+        MachineIdentity.claim(startIo, dir, settings.stateMachineName());
+        StoreDirectories.of(settings).bind(startIo::flush);
         snapshotLocation = new SnapshotLocation(settings);
         singleFeatureLevel = logLocation.recordLocation(log.clusterId(), settings.member() ? FeatureLevel.BASE : FeatureLevel.CURRENT);
-        afterLogClosed = LogSerial.recordStart(storageIo, dir, walDirectory(settings), log);
+        afterLogClosed = LogSerial.recordStart(storageIo, startIo, dir, walDirectory(settings), log);
+        // Also if nothing was renamed, because a killed start may have done so.
+        startIo.forceDirectory(dir);
+        startIo.flush();
         if (singleHistoryId == 0) {
             singleHistoryId = state().manifest() == null ? log.clusterId() : History.of(state().manifest());
         }

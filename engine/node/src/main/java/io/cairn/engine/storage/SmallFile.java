@@ -20,6 +20,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * unchanged.
  */
 record SmallFile(StorageIo io, Path dir, String name) {
+    private static final int SECTOR_LENGTH = 512;
+
     Path path() {
         return dir.resolve(name);
     }
@@ -62,10 +64,15 @@ record SmallFile(StorageIo io, Path dir, String name) {
     }
 
     /**
-     * Like {@link #write}, for a checksummed file that the node can do without. On a full disk it overwrites the existing file, which a crash may
-     * leave damaged. If there is no room for that either, it gives up.
+     * Like {@link #write}, for a checksummed file that the node can do without. A file of the same length within one sector is
+     * overwritten, which is atomic too. On a full disk any existing file is, and a crash may leave it damaged. Without room for that, it gives up.
      */
     void writeEvenIfFull(final UnsafeBuffer content) {
+        final UnsafeBuffer old = read(SECTOR_LENGTH);
+        if (old != null && old.capacity() == content.capacity() && old.capacity() < SECTOR_LENGTH && !io.hasOtherLinks(path())) {
+            overwrite(content);
+            return;
+        }
         try {
             write(content);
         } catch (final StorageException failure) {

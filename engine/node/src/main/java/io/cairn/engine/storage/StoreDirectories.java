@@ -266,11 +266,16 @@ public final class StoreDirectories {
         }
     }
 
-    /** Records the owner and the present paths and mounts, once the store has been checked and opened. */
-    void bind() {
+    /**
+     * Records the owner and the present paths and mounts, once the store has been checked and opened.
+     *
+     * @param syncStore makes the file {@code machine} durable, without which the data directory would not count as that owner.
+     */
+    void bind(final Runnable syncStore) {
         final boolean isMarked = io.exists(dir.resolve(OwnerFile.NAME)) || io.exists(dir.resolve(History.FILE_NAME));
         final String mounts = mounts().describe();
         if (isMarked || !mounts.isEmpty() || isElsewhere(wal, NodeStorage.WAL_DIRECTORY) || isElsewhere(snapshots, NodeStorage.SNAPSHOT_DIRECTORY)) {
+            syncStore.run();
             try {
                 storeId(dir).ifPresent(this::bind);
                 mounts().write(mounts);
