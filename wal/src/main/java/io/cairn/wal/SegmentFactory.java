@@ -10,6 +10,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.io.disk.FileRefusal;
+import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.CloseHelper;
 
 import java.nio.file.Path;
@@ -32,6 +33,8 @@ import static io.cairn.wal.PreparationThrottle.SLICE_LENGTH;
  *
  * <p><b>Recycled segments</b> get a new id and are zeroed through the mapping. The zeros need no fsync for safety. The blocks are already written,
  * and if a crash brings old records back, their checksums depend on the old id and never verify. Recovery zeroes everything after the end of the log.
+ * A file of an earlier run is read first, and the end of it that holds only zeros is not written again. Its header and mark page always are, so that
+ * the fsync which names the segment writes them.
  *
  * <p>If the appender stores through the mapping, a prepared segment is left dirty, because a store to a clean page would fault. Write-back eventually
  * cleans the pages again, which is why {@link PreTouch} touches them ahead of the appender.
@@ -44,6 +47,8 @@ import static io.cairn.wal.PreparationThrottle.SLICE_LENGTH;
  * directory can be fsynced through the descriptor that its lock holds, so no fsync is skipped or repeated.
  */
 final class SegmentFactory {
+    private static final int UNREADABLE = -1;
+
     private final WalContext context;
     private final StorageIo storageIo;
     private final Path dir;
@@ -247,7 +252,8 @@ final class SegmentFactory {
         Path current = path;
         boolean isDiskFull = false;
         try {
-            if (isOld && !(isReadable(file, segmentBytes) && tryAllocate(file, segmentBytes))) {
+            final int usedBytes = isOld ? readUsedBytes(file, segmentBytes) : segmentBytes;
+            if (isOld && !(usedBytes != UNREADABLE && tryAllocate(file, segmentBytes))) {
                 storageIo.delete(path);
                 diskBytes.addAndGet(-segmentBytes);
                 return null;
@@ -256,8 +262,8 @@ final class SegmentFactory {
             final Path temporary = dir.resolve(SegmentNames.temporary(id));
             storageIo.rename(path, temporary);
             current = temporary;
-            for (int at = 0; at < segmentBytes; at += SLICE_LENGTH) {
-                final int length = Math.min(SLICE_LENGTH, segmentBytes - at);
+            for (int at = 0; at < usedBytes; at += SLICE_LENGTH) {
+                final int length = Math.min(SLICE_LENGTH, usedBytes - at);
                 if (!writeZeros(file, region, at, length)) {
                     region.prefetch(at, 2 * SLICE_LENGTH);
                     Segment.zero(file, region, at, at + length);
@@ -299,16 +305,22 @@ final class SegmentFactory {
         }
     }
 
-    /** Returns true if every sector of the file is readable. Otherwise it must not be recycled: a store to a bad page would crash the process. */
-    private boolean isReadable(final StorageFile file, final int segmentBytes) {
+    /**
+     * Returns an offset after the mark page from which the file holds only zeros, or {@link #UNREADABLE} if a sector is. Such a file must not be
+     * recycled: a store to a bad page would crash the process.
+     */
+    private int readUsedBytes(final StorageFile file, final int segmentBytes) {
         bytes.open(file, segmentBytes);
         boolean isReadable = true;
+        int usedBytes = SegmentDescriptor.RECORDS_OFFSET;
         for (int at = 0; isReadable && at < segmentBytes; at += SLICE_LENGTH) {
-            isReadable = bytes.isReadable(at, Math.min(SLICE_LENGTH, segmentBytes - at));
+            final int until = Math.min(at + SLICE_LENGTH, segmentBytes);
+            isReadable = bytes.isReadable(at, until - at);
+            usedBytes = bytes.firstNonZero(Math.max(at, usedBytes), until) < until ? until : usedBytes;
             throttle.pause();
         }
         bytes.freeBuffer();
-        return isReadable;
+        return isReadable ? usedBytes : UNREADABLE;
     }
 
     /**

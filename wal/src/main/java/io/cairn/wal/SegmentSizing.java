@@ -40,6 +40,8 @@ final class SegmentSizing {
     private long appendedBytes;
     /** The bytes appended since the log was opened, plus as many as its last segment then stood for. */
     private long loggedBytes;
+    /** The value of {@link #appendedBytes} when the log was opened. */
+    private long appendedAtStartBytes;
     /** The appended bytes, decayed with the time constant {@link #RECENT_MS}. */
     private double recentBytes;
     /** The peak of {@link #recentBytes}, decayed with the time constant {@link #PEAK_MS}. At most twice the longest segment. */
@@ -63,6 +65,7 @@ final class SegmentSizing {
     void start(final long nowMs, final long appended, final int tailLength) {
         lastMs = nowMs;
         appendedBytes = appended;
+        appendedAtStartBytes = appended;
         peakBytes = tailLength > lengthMin ? tailLength : 0;
         loggedBytes = (long)LOGGED_DIVISOR * tailLength;
     }
@@ -117,6 +120,19 @@ final class SegmentSizing {
      */
     boolean mayCreate(final int length) {
         return reservedBytes == 0 && quotaRoomBytes >= length || availableBytes() >= length;
+    }
+
+    /**
+     * Returns how many segments to keep prepared. A log that has one short segment, and has not written half of one since it was opened, keeps one:
+     * with that it can roll, and so be compacted, on a full disk.
+     */
+    int segmentsAhead() {
+        final boolean isUsed = logBytes > lengthMin || appendedBytes - appendedAtStartBytes >= lengthMin / 2;
+        return isUsed || isFixed() || isSpaceShort() ? context.segmentsAhead() : 1;
+    }
+
+    private boolean isSpaceShort() {
+        return availableBytes() < (long)FREE_SPACE_DIVISOR * lengthMin;
     }
 
     int nextLength() {
@@ -175,8 +191,7 @@ final class SegmentSizing {
             return false;
         }
         final boolean isLoaded = peakBytes >= (recyclesOnlyWhenFast ? lengthMax : lengthMin) / 2.0;
-        final boolean isSpaceShort = availableBytes() < (long)FREE_SPACE_DIVISOR * lengthMin;
-        if (isFixed() || isSpaceShort) {
+        if (isFixed() || isSpaceShort()) {
             return true;
         }
         return isLoaded && length >= nextLength() && !(recyclesOnlyWhenFast && isMemoryShort);

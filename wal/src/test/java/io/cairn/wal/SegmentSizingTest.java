@@ -9,6 +9,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -183,6 +185,47 @@ final class SegmentSizingTest {
         assertTrue(keptBytes >= trailingBytes && keptBytes <= MAX, keptBytes + " bytes");
         releaseAll();
         assertEquals(firstKept, log.firstIndex());
+    }
+
+    @Test
+    void shouldPrepareOneSpareUntilItIsUsedOrSpaceIsShort() {
+        open(true);
+        assertTrue(write(2, 0));
+        assertEquals(1, log.allocator().readyCount());
+        log.close();
+        open(true);
+        assertEquals(1, log.allocator().readyCount());
+        log.allocator().leaveFree(disk.usableSpaceBytes(DIR) - 8 * MIN);
+        settle();
+        assertEquals(2, log.allocator().readyCount());
+
+        log.close();
+        open(true);
+        assertEquals(1, log.allocator().readyCount());
+        assertTrue(write(9, 0));
+        assertEquals(2, log.allocator().readyCount());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldTakeOverItsSpareAtAReopenAndClearWhatItHolds(final boolean isUnforced) {
+        open(isUnforced);
+        log.close();
+        disk.damage(spare(), MIN / 2, (byte)1);
+        final List<SimulatedOperation> operations = new ArrayList<>();
+        disk.observer((number, operation, path) -> operations.add(operation));
+        open(isUnforced);
+
+        assertFalse(operations.contains(SimulatedOperation.CREATE));
+        assertEquals(1, Collections.frequency(operations, SimulatedOperation.FORCE), "only the open is recorded");
+        assertEquals(0, disk.byteAt(spare(), MIN / 2));
+        log.close();
+        open(isUnforced);
+        assertTrue(write(40, 0));
+    }
+
+    private Path spare() {
+        return disk.files().stream().filter(file -> SegmentNames.isSpare(file.getFileName().toString())).findAny().orElseThrow();
     }
 
     @Test

@@ -83,7 +83,7 @@ public final class ConfigKeys {
 
     /** The number of log segments to preallocate. */
     public static final ConfigKey WAL_SEGMENTS_AHEAD = register(ConfigKey.integer("wal.segments.ahead", "2").between("1", "64")
-        .doc("Number of log segments to preallocate.")
+        .doc("Number of log segments to preallocate. A small log keeps one until half a segment has been written.")
         .cost("Each takes up to wal.segment.size of disk; too few, and a long burst waits for one to be written."));
 
     /** The system call that makes log records durable; see {@link ForceChoice}. */

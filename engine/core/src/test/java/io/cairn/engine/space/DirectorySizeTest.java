@@ -32,7 +32,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @Tag("full")
 final class DirectorySizeTest {
     private static final int VALUE_BYTES = 32 << 10;
-    private static final int SEGMENTS_AHEAD = 2;
     private static final int ROWS = 1_500;
     private static final long DATA_BYTES = (long)ROWS * VALUE_BYTES;
     /** The newest 16 MiB, and the rest of the segments at both ends. */
@@ -154,7 +153,7 @@ final class DirectorySizeTest {
         store.put(key(1), key(1));
         // A segment that is still being prepared would stop the node first, with an error of its own.
         final long openedNs = System.nanoTime();
-        while (EngineAccess.log(store.engine()).allocator().readyCount() < SEGMENTS_AHEAD) {
+        while (EngineAccess.log(store.engine()).allocator().readyCount() == 0) {
             assertTrue(System.nanoTime() - openedNs < WAIT_NS);
             LockSupport.parkNanos(1_000_000);
         }
