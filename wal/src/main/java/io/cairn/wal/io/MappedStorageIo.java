@@ -144,9 +144,9 @@ public final class MappedStorageIo extends ForwardingStorageIo {
     @Override
     public boolean isSameFile(final Path one, final Path other) {
         try {
-            return super.isSameFile(one, other) || Files.isSameFile(one, other);
+            return Files.isSameFile(one, other);
         } catch (final IOException missing) {
-            return false;
+            return super.isSameFile(one, other);
         }
     }
 

@@ -8,6 +8,13 @@ import static io.cairn.wal.platform.KernelFiles.NONE;
 
 /** A control group that contains this process. The JDK reports neither {@code memory.high} nor throttling, nor which group sets a limit. */
 public record ControlGroup(Path directory, boolean isVersion2) {
+    private static final Path ROOT = Path.of("/");
+
+    /** The table when it was first needed. A process may move to another group, but the hierarchies stay where they are mounted. */
+    private static final class OwnMounts {
+        static final List<MountEntry> TABLE = MountEntry.table(ROOT);
+    }
+
     /** The processes of a group may together run for {@code quotaUs} in each {@code periodUs}. */
     public record CpuQuota(long quotaUs, long periodUs) {
         public double cores() {
@@ -21,7 +28,7 @@ public record ControlGroup(Path directory, boolean isVersion2) {
      */
     public static List<ControlGroup> of(final Path system, final String controller) {
         final List<String> memberships = KernelFiles.lines(system.resolve("proc/self/cgroup"));
-        final List<MountEntry> mounts = MountEntry.table(system);
+        final List<MountEntry> mounts = ROOT.equals(system) ? OwnMounts.TABLE : MountEntry.table(system);
         final List<ControlGroup> groups = new ArrayList<>();
         for (final boolean isVersion2 : new boolean[] {false, true}) {
             final String path = ownPath(memberships, isVersion2 ? "" : controller);

@@ -2,11 +2,15 @@ package io.cairn.wal.platform;
 
 import java.io.IOException;
 import java.nio.file.FileStore;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Tells whether two paths draw on the same free space. */
 public final class Volumes {
+    /** See makedev(3). */
+    private static final long MAJOR_DEVICE_BITS = 0xFFFF_F000_000F_FF00L;
+
     private Volumes() {
     }
 
@@ -18,6 +22,14 @@ public final class Volumes {
         } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
             return false;
         }
+    }
+
+    /** Btrfs gives its files device numbers whose major part is 0, so for any other number the table of mounts need not be read. */
+    public static boolean isBtrfs(final Path path) throws IOException {
+        if (!OperatingSystem.CURRENT.hasLinuxInterfaces() || path.getFileSystem() != FileSystems.getDefault()) {
+            return false;
+        }
+        return ((long)Files.getAttribute(path, "unix:dev") & MAJOR_DEVICE_BITS) == 0 && "btrfs".equals(Mount.of(path).type());
     }
 
     /** @param source the device or data set, as the table of mounts names it. */

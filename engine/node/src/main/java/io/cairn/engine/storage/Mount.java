@@ -5,6 +5,7 @@ import io.cairn.wal.platform.MountEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * The mount that holds a path of the operating system, or would hold it if it were created. Device numbers alone cannot tell: a bind mount has that
@@ -20,9 +21,17 @@ record Mount(String point, String root, String device) {
     private static final Mount UNKNOWN = new Mount("/", "/", "");
 
     static Mount of(final Path path) {
+        return of(path, table());
+    }
+
+    static List<MountEntry> table() {
+        return MountEntry.table(Path.of("/"));
+    }
+
+    static Mount of(final Path path, final List<MountEntry> table) {
         try {
             final Path existing = nearestExisting(path);
-            final Mount listed = find(RecordedPath.textOf(existing));
+            final Mount listed = find(RecordedPath.textOf(existing), table);
             return listed != null ? listed : ofDevice(existing);
         } catch (final IOException | UnsupportedOperationException unknown) {
             return UNKNOWN;
@@ -46,7 +55,7 @@ record Mount(String point, String root, String device) {
     }
 
     /** Also follows the symbolic links whose target is missing. */
-    private static Path nearestExisting(final Path path) throws IOException {
+    static Path nearestExisting(final Path path) throws IOException {
         Path at = path.toAbsolutePath();
         int links = 0;
         while (at.getParent() != null && !Files.exists(at)) {
@@ -56,10 +65,10 @@ record Mount(String point, String root, String device) {
     }
 
     /** Returns the last of the deepest mounts at or above a real path, or null if the table has none. */
-    private static Mount find(final String path) {
+    private static Mount find(final String path, final List<MountEntry> table) {
         final String below = escape(path).concat("/");
         Mount found = null;
-        for (final MountEntry entry : MountEntry.table(Path.of("/"))) {
+        for (final MountEntry entry : table) {
             final boolean isAbove = "/".equals(entry.point()) || below.startsWith(entry.point().concat("/"));
             if (isAbove && (found == null || entry.point().length() >= found.point.length())) {
                 found = new Mount(entry.point(), entry.root(), entry.device());

@@ -1,6 +1,7 @@
 package io.cairn.engine.storage;
 
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.platform.MountEntry;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,7 +19,7 @@ import java.util.function.Consumer;
  * on its own mount passes. A check usually costs one {@code stat}. Thread-safe.
  */
 final class MountGuard implements Consumer<Path> {
-    private static final Object MISSING = new Object();
+    private static final Object UNKNOWN = new Object();
 
     private final Directory snapshots;
     private final List<Directory> directories;
@@ -26,6 +27,14 @@ final class MountGuard implements Consumer<Path> {
     MountGuard(final NodeSettings settings) {
         snapshots = new Directory(NodeStorage.snapshotDirectory(settings));
         directories = List.of(snapshots, new Directory(NodeStorage.walDirectory(settings)), new Directory(settings.dataDirectory()));
+        if (settings.storageIo().isSystem()) {
+            // The keys are read before the table, as in a check.
+            final List<Object> keys = directories.stream().map(directory -> directory.readKey(null)).toList();
+            final List<MountEntry> table = Mount.table();
+            for (int i = 0; i < keys.size(); i++) {
+                directories.get(i).check(null, keys.get(i), table);
+            }
+        }
     }
 
     /** Accepts another device in the place of the snapshots' volume if it passes this test. The other directories are locked, and cannot move. */
@@ -47,8 +56,12 @@ final class MountGuard implements Consumer<Path> {
         }
     }
 
-    /** @param key the device and inode that a directory had on this mount, null if the system has none, or {@link #MISSING}. */
+    /** @param key the device and inode that a directory had on this mount, null if the system has none, a {@link Missing}, or {@link #UNKNOWN}. */
     private record Location(Mount mount, Object key) {
+    }
+
+    /** The key of a directory that does not exist: that of its nearest ancestor that does. */
+    private record Missing(Object ancestorKey) {
     }
 
     private static final class Directory {
@@ -64,16 +77,19 @@ final class MountGuard implements Consumer<Path> {
         void check() {
             final Location last = accepted;
             final Object key = readKey(last);
-            if (last != null && key != MISSING && Objects.equals(key, last.key)) {
-                return;
+            if (last == null || key == UNKNOWN || !Objects.equals(key, last.key)) {
+                check(last, key, Mount.table());
             }
-            final Mount mount = Mount.of(path);
+        }
+
+        void check(final Location last, final Object key, final List<MountEntry> table) {
+            final Mount mount = Mount.of(path, table);
             if (last != null && !continues(last.mount, mount)) {
                 throw new StorageException(StorageException.Kind.IO, path,
                     "its volume, which was mounted at " + last.mount.point() + ", is detached or replaced; mount it again");
             }
             // If the volume came back between the two readings, the key is that of the bare mount point.
-            accepted = new Location(mount, Objects.equals(key, readKey(last)) ? key : MISSING);
+            accepted = new Location(mount, Objects.equals(key, readKey(last)) ? key : UNKNOWN);
         }
 
         private boolean continues(final Mount last, final Mount mount) {
@@ -85,9 +101,18 @@ final class MountGuard implements Consumer<Path> {
             try {
                 return Files.readAttributes(path.resolve("."), BasicFileAttributes.class).fileKey();
             } catch (final NoSuchFileException missing) {
-                return MISSING;
+                return readMissingKey();
             } catch (final IOException unknown) {
-                return last == null ? MISSING : last.key;
+                return last == null ? UNKNOWN : last.key;
+            }
+        }
+
+        private Object readMissingKey() {
+            try {
+                final Object key = Files.readAttributes(Mount.nearestExisting(path), BasicFileAttributes.class).fileKey();
+                return key == null ? UNKNOWN : new Missing(key);
+            } catch (final IOException unknown) {
+                return UNKNOWN;
             }
         }
     }

@@ -3,6 +3,7 @@ package io.cairn.engine.storage;
 import io.cairn.engine.client.EngineException;
 import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.platform.MountEntry;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -48,10 +49,11 @@ record MountsFile(StorageIo io, Path dir, Path wal, Path snapshots) {
         if (!io.isSystem()) {
             return "";
         }
-        final Mount ofLog = Mount.of(wal);
+        final List<MountEntry> table = Mount.table();
+        final Mount ofLog = Mount.of(wal, table);
         final List<String> fields = new ArrayList<>();
         for (final Path place : List.of(dir, snapshots)) {
-            final Mount mount = Mount.of(place);
+            final Mount mount = Mount.of(place, table);
             if (!mount.isInPlaceOf(ofLog)) {
                 fields.addAll(List.of(RecordedPath.textOf(place.toAbsolutePath().normalize()), mount.point(), mount.root()));
             }

@@ -9,6 +9,7 @@ import io.cairn.wal.io.system.Platform;
 import io.cairn.wal.platform.KernelFiles;
 import io.cairn.wal.platform.OperatingSystem;
 import io.cairn.wal.platform.PrivateFiles;
+import io.cairn.wal.platform.Volumes;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -96,7 +97,7 @@ public final class SystemStorageIo implements StorageIo {
     /** Does nothing unless the first path is on Btrfs. */
     private static void changeBtrfsAttribute(final String change, final List<Path> paths) {
         try {
-            if (!paths.isEmpty() && "btrfs".equals(Files.getFileStore(paths.get(0)).type())) {
+            if (!paths.isEmpty() && Volumes.isBtrfs(paths.get(0))) {
                 final List<String> command = new ArrayList<>(List.of("chattr", change));
                 for (final Path path : paths) {
                     // The command refuses a symbolic link.
