@@ -104,6 +104,12 @@ public final class SharedTask implements AutoCloseable {
         }
     }
 
+    /** Returns the step that the current thread runs, or null. */
+    public static Step currentStep() {
+        final SharedTask task = SharedThreads.currentTask();
+        return task == null ? null : task.step;
+    }
+
     /** Returns true if the caller is this task's step. */
     public boolean isCurrent() {
         return runner == Thread.currentThread();

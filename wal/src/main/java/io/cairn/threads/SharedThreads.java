@@ -148,13 +148,27 @@ final class SharedThreads {
             while (root.getParent() != null) {
                 root = root.getParent();
             }
-            final Thread thread = new Thread(root, body, name, 0, false);
+            final Thread thread = new SharedThread(root, body, name);
             thread.setContextClassLoader(SharedThreads.class.getClassLoader());
             thread.setDaemon(true);
             thread.setPriority(priority);
             return thread;
         };
         return Runtime.version().feature() < JDK_WITHOUT_ACCESS_CONTEXT ? java.security.AccessController.doPrivileged(creation) : creation.run();
+    }
+
+    /** Returns the task that the current thread runs, or null. */
+    static SharedTask currentTask() {
+        return Thread.currentThread() instanceof SharedThread thread && thread.body instanceof Worker worker ? worker.task : null;
+    }
+
+    private static final class SharedThread extends Thread {
+        private final Runnable body;
+
+        SharedThread(final ThreadGroup group, final Runnable body, final String name) {
+            super(group, body, name, 0, false);
+            this.body = body;
+        }
     }
 
     /** The due tasks of one priority, oldest first, and the rule for giving them workers. */

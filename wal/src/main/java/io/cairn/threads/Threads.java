@@ -12,6 +12,12 @@ public final class Threads {
         return thread;
     }
 
+    /** Passes an error that has no other recipient to the current thread's handler for uncaught exceptions. */
+    public static void reportUncaught(final Throwable error) {
+        final Thread thread = Thread.currentThread();
+        thread.getUncaughtExceptionHandler().uncaughtException(thread, error);
+    }
+
     /** Waits until the thread ends, the timeout passes or the caller is interrupted. The interrupt status stays set. */
     public static void join(final Thread thread, final long timeoutMs) {
         try {
