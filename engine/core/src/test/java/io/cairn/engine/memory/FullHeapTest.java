@@ -7,6 +7,7 @@ import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.status.EngineCounter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,7 +85,9 @@ final class FullHeapTest {
             final StorageEngine engine = launch(args);
             final KeyValueStore store = engine.keyValueStore();
             writeWhileTheHeapFills(store, engine::isServing);
-            assertTrue(Thread.getAllStackTraces().keySet().stream().anyMatch(thread -> "cairn-monitor".equals(thread.getName())), "no monitor");
+            final long index = store.put(new byte[] {'m'}, new byte[1]);
+            Members.await(() -> engine.status().counters().stream()
+                .anyMatch(sample -> sample.counter() == EngineCounter.APPLIED_INDEX && sample.value() >= index));
             awaitEnd(start(store::close));
             awaitEnd(start(engine::close));
             try (StorageEngine again = launch(args); KeyValueStore reopened = again.keyValueStore()) {

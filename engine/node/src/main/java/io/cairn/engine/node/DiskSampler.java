@@ -7,16 +7,16 @@ import io.cairn.engine.storage.DirectoryWatch;
 import io.cairn.engine.storage.MachineDirectory;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.threads.SharedTask;
 import io.cairn.threads.Threads;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures the node's {@link DiskUsage} on a dedicated thread, so that a hung disk does not block the counters and health checks that would report
+ * Measures the node's {@link DiskUsage} in a task of its own, so that a hung disk does not block the counters and health checks that would report
  * it. Before the first measurement, and with simulated storage, it returns the sizes that the log and the snapshot store track themselves. It also
  * stops the node if its directory disappears.
  *
@@ -26,8 +26,11 @@ final class DiskSampler {
     private static final String LOG_IDENTITY_FILE = "identity";
     private static final long CHANGING_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long STEADY_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** A node counts as idle after this time without activity. */
+    private static final long ACTIVE_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long IDLE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
     /**
-     * The pause after a measurement, per {@code stat} call. A call takes a few microseconds, so the thread uses less than 1% of a core however many
+     * The pause after a measurement, per {@code stat} call. A call takes a few microseconds, so the task uses less than 1% of a core however many
      * files there are.
      */
     private static final long PAUSE_PER_STAT_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -38,8 +41,11 @@ final class DiskSampler {
     private final DiskHolders holders;
     private final EngineFailure failure;
     private DiskUsage usage;
-    private Thread thread;
-    private volatile boolean isRunning;
+    private boolean hasBegun;
+    private SharedTask task;
+    private volatile long activeNs = System.nanoTime();
+    /** True if the task has to be woken by the next activity. */
+    private volatile boolean isIdle;
     private volatile boolean isMeasured;
     private volatile long snapshotBytes;
     private volatile long logBytes;
@@ -57,23 +63,39 @@ final class DiskSampler {
 
     void start() {
         if (settings.storageIo().isSystem()) {
-            isRunning = true;
             final Path log = NodeStorage.walDirectory(settings);
             final List<DirectoryWatch> watches =
                 List.of(new DirectoryWatch(settings.dataDirectory(), log), new DirectoryWatch(log, log.resolve(LOG_IDENTITY_FILE)));
-            thread = Threads.daemon(() -> run(watches), "cairn-disk-usage");
-            thread.start();
+            // The application's failure handler inherits the class loader.
+            task = new SharedTask("cairn-disk-usage", () -> run(watches), Threads::reportUncaught).keepContextClassLoader();
+            task.start();
         }
     }
 
-    /** Takes a final measurement and waits for the sampling thread to exit. */
-    void stop() {
-        if (thread != null) {
-            isRunning = false;
-            LockSupport.unpark(thread);
-            Threads.joinUninterruptibly(thread);
-            thread = null;
+    /** Ends an idle pause. It does not block. */
+    void onActivity(final long nowNs) {
+        activeNs = nowNs;
+        if (isIdle) {
+            task.wake();
         }
+    }
+
+    /** Waits for the task, and takes a final measurement. */
+    void stop() {
+        if (task != null) {
+            task.close();
+            task = null;
+            try {
+                measure();
+            } catch (final RuntimeException | OutOfMemoryError ex) {
+                // The counters keep the last measurement.
+            }
+        }
+    }
+
+    /** Returns the total of the last measurement, or 0 before the first. */
+    long measuredBytes() {
+        return totalBytes;
     }
 
     long snapshotBytes() {
@@ -88,27 +110,31 @@ final class DiskSampler {
         return isMeasured ? totalBytes : snapshotBytes() + logBytes();
     }
 
-    private void run(final List<DirectoryWatch> watches) {
-        long pauseNs = CHANGING_INTERVAL_NS;
-        boolean isLast = false;
-        while (!isLast) {
-            LockSupport.parkNanos(isRunning ? pauseNs : 0);
-            isLast = !isRunning;
-            try {
-                final long before = totalBytes;
-                for (int i = 0; i < watches.size() && !isLast; i++) {
-                    final EngineException gone = watches.get(i).check();
-                    if (gone != null) {
-                        failure.report(gone);
-                    }
-                }
-                measure();
-                pauseNs = Math.max(totalBytes == before ? STEADY_INTERVAL_NS : CHANGING_INTERVAL_NS, usage.statCount() * PAUSE_PER_STAT_NS);
-            } catch (final OutOfMemoryError ex) {
-                // The cached directory tree may be half updated, so the next measurement rebuilds it.
-                usage = null;
-            }
+    private long run(final List<DirectoryWatch> watches) {
+        // The launch needs the processor and the disk more.
+        if (!hasBegun) {
+            hasBegun = true;
+            return CHANGING_INTERVAL_NS;
         }
+        final long before = totalBytes;
+        try {
+            for (int i = 0; i < watches.size(); i++) {
+                final EngineException gone = watches.get(i).check();
+                if (gone != null) {
+                    failure.report(gone);
+                }
+            }
+            measure();
+        } catch (final OutOfMemoryError ex) {
+            // The cached directory tree may be half updated, so the next measurement rebuilds it.
+            usage = null;
+            return STEADY_INTERVAL_NS;
+        }
+        // Set before activeNs is read: either this run sees new activity, or onActivity sees the flag.
+        isIdle = true;
+        isIdle = totalBytes == before && System.nanoTime() - activeNs >= ACTIVE_NS;
+        final long pauseNs = isIdle ? IDLE_INTERVAL_NS : totalBytes == before ? STEADY_INTERVAL_NS : CHANGING_INTERVAL_NS;
+        return Math.max(pauseNs, usage.statCount() * PAUSE_PER_STAT_NS);
     }
 
     private void measure() {

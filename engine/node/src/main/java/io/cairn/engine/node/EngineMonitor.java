@@ -38,7 +38,7 @@ import io.cairn.snapshot.store.SnapshotUpkeep;
 import io.cairn.telemetry.FlightRecording;
 import io.cairn.telemetry.LatencyHistogram;
 import io.cairn.telemetry.MissTimes;
-import io.cairn.threads.Threads;
+import io.cairn.threads.SharedTask;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.system.Fallbacks;
 import org.agrona.CloseHelper;
@@ -50,14 +50,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
- * Keeps the node's counters file up to date. The agents count occurrences, such as fsyncs, as they happen. A monitor thread samples positions and
- * sizes ten times a second, so that monitoring costs the data path nothing. The same thread detects changes that should be logged as events.
+ * Keeps the node's counters file up to date. The agents count occurrences, such as fsyncs, as they happen. The monitor's task samples positions and
+ * sizes, so that monitoring costs the data path nothing, and detects changes that should be logged as events.
+ *
+ * <p>The {@link ActivityScan} wakes that task ten times a second while the node is active. After that the pauses double, up to
+ * {@link #IDLE_INTERVAL_NS}. The task is the node's own, because a store into the mapped file can block on the disk.
  */
 public final class EngineMonitor implements AutoCloseable {
-    private static final long SAMPLE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    /** The pause between the samples of an idle node. They find what changes without it, such as the volume's free space. */
+    private static final long IDLE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final NodeSettings settings;
     private final EngineCounters counters;
@@ -70,7 +73,12 @@ public final class EngineMonitor implements AutoCloseable {
     private final VolumeWatch volumeWatch;
     private int fallbacksLogged;
     private NodeWatch nodeWatch;
-    private Thread sampler;
+    private SharedTask sampler;
+    private ActivityScan.Node scanned;
+    /** When the scan last found the node active. */
+    private volatile long activeNs;
+    /** True if the last sample needs another soon, even if the node stays idle. */
+    private volatile boolean isSampleDue;
     private Pipeline pipeline;
     private NodeStorage storage;
     private DiskSampler disk;
@@ -79,7 +87,6 @@ public final class EngineMonitor implements AutoCloseable {
     private boolean isFailureRecorded;
     private long unrepairableRecorded;
     private boolean isClockFar;
-    private volatile boolean isRunning;
     private MemberTls tls = MemberTls.disabled();
     /**
      * Guarded by this object's monitor. Threads that are not joined before the counters are unmapped must also hold that lock whenever they use the
@@ -177,20 +184,47 @@ public final class EngineMonitor implements AutoCloseable {
         pipeline = observedPipeline;
         storage = observedStorage;
         failure = observedFailure;
-        isRunning = settings.backgroundThreads();
         statistics.maintenance = storage.snapshots().upkeep();
         set(EngineCounter.THREADING, pipeline.threadingMode().ordinal());
         set(EngineCounter.CORES, Runtime.getRuntime().availableProcessors());
-        if (!isRunning) {
+        if (!settings.backgroundThreads()) {
             return;
         }
         LibraryVersions.warnings().forEach(new LifecycleEvents(events)::onDegraded);
         nodeWatch = new NodeWatch(events, pipeline, storage, memberId, System.nanoTime());
         disk = new DiskSampler(settings, storage, NodeStorage.countersFile(settings), pipeline.positions().space.holders, failure);
         storageMetrics = new StorageMetrics(counters, storage, pipeline.positions(), disk, events);
-        sampler = Threads.daemon(this::sample, "cairn-monitor");
+        activeNs = System.nanoTime();
+        scanned = new Scanned(new NodeActivity(pipeline, storage, disk::measuredBytes));
+        sampler = new SharedTask("cairn-monitor", this::sample, this::onError);
         sampler.start();
         disk.start();
+        ActivityScan.add(scanned);
+    }
+
+    private final class Scanned implements ActivityScan.Node {
+        private final NodeActivity activity;
+
+        Scanned(final NodeActivity activity) {
+            this.activity = activity;
+        }
+
+        @Override
+        public void scan() {
+            final boolean isActive = activity.hasChanged();
+            if (isActive) {
+                activeNs = System.nanoTime();
+                disk.onActivity(activeNs);
+            }
+            if (isActive || isSampleDue || errorWatch.hasErrors()) {
+                sampler.wake();
+            }
+        }
+
+        @Override
+        public void onError(final Throwable error) {
+            EngineMonitor.this.onError(error);
+        }
     }
 
     /** Records in the counters that the node failed during startup, before sampling began. */
@@ -200,17 +234,17 @@ public final class EngineMonitor implements AutoCloseable {
         set(EngineCounter.NODE_STATE, EngineCounter.STATE_FAILED);
     }
 
-    private void sample() {
-        while (isRunning) {
-            try {
-                sampleOnce();
-                pollEvents();
-                pollRecording(counters, errorWatch);
-            } catch (final OutOfMemoryError ex) {
-                // Survive a temporary lack of heap. The next sample tries again.
-            }
-            LockSupport.parkNanos(SAMPLE_INTERVAL_NS);
+    private long sample() {
+        try {
+            sampleOnce();
+            pollEvents();
+            isSampleDue = nodeWatch != null && nodeWatch.needsEveryTick();
+        } catch (final OutOfMemoryError ex) {
+            // Survive a temporary lack of heap. The next sample tries again.
+            isSampleDue = true;
         }
+        // Longer than the scan's interval, so that an active node is not sampled twice in one.
+        return Math.max(2 * ActivityScan.INTERVAL_NS, Math.min(IDLE_INTERVAL_NS, System.nanoTime() - activeNs));
     }
 
     private void pollEvents() {
@@ -415,12 +449,11 @@ public final class EngineMonitor implements AutoCloseable {
     }
 
     private void set(final EngineCounter counter, final long value) {
-        counters.counter(counter).setRelease(value);
+        counters.publish(counter, value);
     }
 
     @Override
     public void close() {
-        isRunning = false;
         try {
             stopSampler();
         } finally {
@@ -430,10 +463,9 @@ public final class EngineMonitor implements AutoCloseable {
 
     private void stopSampler() {
         if (sampler != null) {
-            LockSupport.unpark(sampler);
-            Threads.joinUninterruptibly(sampler);
-            // Drop the reference, because a terminated thread still retains its context class loader. This also keeps a second close from writing to
-            // the unmapped counters.
+            ActivityScan.remove(scanned);
+            sampler.close();
+            // This keeps a second close from writing to the unmapped counters.
             sampler = null;
             disk.stop();
             sampleOnce();

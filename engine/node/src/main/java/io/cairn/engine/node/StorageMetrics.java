@@ -112,6 +112,6 @@ final class StorageMetrics {
     }
 
     private void set(final EngineCounter counter, final long value) {
-        counters.counter(counter).setRelease(value);
+        counters.publish(counter, value);
     }
 }

@@ -144,6 +144,14 @@ public final class EngineCounters implements AutoCloseable {
         return found;
     }
 
+    /** Sets a sampled counter. An unchanged value is not stored, so that an idle node gives the system no page to write back. */
+    public void publish(final EngineCounter counter, final long value) {
+        final AtomicCounter published = counter(counter);
+        if (published.getPlain() != value) {
+            published.setRelease(value);
+        }
+    }
+
     /** Returns the counter of an agent's longest duty cycle, in nanoseconds. The agent updates it with {@code proposeMaxRelease}. */
     public AtomicCounter dutyCycleMax(final AgentKind agent) {
         return dutyCycles.get(agent);

@@ -29,6 +29,11 @@ public final class ErrorWatch {
         errors.offer(error);
     }
 
+    /** Returns true if errors wait for {@link #tick}. May be called from any thread. */
+    public boolean hasErrors() {
+        return !errors.isEmpty();
+    }
+
     /** Logs the queued errors. Called by the monitor thread. */
     public void tick(final long nowNs) {
         if (!errors.isEmpty()) {

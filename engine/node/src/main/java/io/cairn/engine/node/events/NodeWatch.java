@@ -42,7 +42,12 @@ public final class NodeWatch {
         startNs = nowNs;
     }
 
-    /** Checks for changes to log. Called about ten times a second while the node runs. */
+    /** Returns true if {@link #tick} is due ten times a second even on an idle node. A member's health changes with time alone. */
+    public boolean needsEveryTick() {
+        return members != null || notice.isAwaitingAnswer();
+    }
+
+    /** Checks for changes to log. Called about ten times a second while the node is active. */
     public void tick(final long nowNs) {
         if (members != null && !isReplayed && pipeline.appliedIndex() >= replayTo) {
             isReplayed = true;

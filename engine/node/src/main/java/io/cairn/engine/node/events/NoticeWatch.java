@@ -49,6 +49,10 @@ final class NoticeWatch {
         }
     }
 
+    boolean isAwaitingAnswer() {
+        return pendingNotice != null;
+    }
+
     private void logNotice(final String notice) {
         // A closed pipeline only answers that it has stopped, which is not worth a warning.
         if (notice.equals(loggedNotice) || !pipeline.isOpen()) {

@@ -39,6 +39,8 @@ public final class ClientRegistry {
     private int generation;
     /** The back-pressured requests of the clients that have unregistered. Guarded by the monitor. */
     private long formerBackPressured;
+    /** Changed under the monitor. */
+    private volatile int count;
 
     /**
      * Creates an empty registry.
@@ -110,6 +112,7 @@ public final class ClientRegistry {
                 final ClientChannel channel = new ClientChannel(generation << SLOT_BITS | slot, replies, (int)reserved, transportBytesMax);
                 channel.registry(this);
                 channels.setRelease(slot, channel);
+                count++;
                 return channel;
             }
         }
@@ -122,6 +125,7 @@ public final class ClientRegistry {
         if (channels.get(slot) == channel) {
             formerBackPressured += channel.backPressuredCount();
             channels.setRelease(slot, null);
+            count--;
             if (listeningChannels.length > 0) {
                 listeningChannels = Arrays.stream(listeningChannels).filter(other -> other != channel).toArray(ClientChannel[]::new);
             }
@@ -131,10 +135,6 @@ public final class ClientRegistry {
 
     /** Returns the number of connected clients. Any thread may call this. */
     public int count() {
-        int count = 0;
-        for (int slot = 0; slot < channels.length(); slot++) {
-            count += channels.getAcquire(slot) == null ? 0 : 1;
-        }
         return count;
     }
 
@@ -150,12 +150,12 @@ public final class ClientRegistry {
 
     /** Returns how many requests of current and former clients were back-pressured. Any thread may call this. */
     public synchronized long backPressuredCount() {
-        long count = formerBackPressured;
+        long sum = formerBackPressured;
         for (int slot = 0; slot < channels.length(); slot++) {
             final ClientChannel channel = channels.getAcquire(slot);
-            count += channel == null ? 0 : channel.backPressuredCount();
+            sum += channel == null ? 0 : channel.backPressuredCount();
         }
-        return count;
+        return sum;
     }
 
     /** Returns a number below {@link #SLOTS} that no other connected client has. */

@@ -59,9 +59,15 @@ public final class HistogramRegion {
 
     public void write(final int id, final LatencyHistogram histogram) {
         for (int bucket = 0; bucket < LatencyHistogram.BUCKETS; bucket++) {
-            header.putLongRelease(countOffset(id, bucket), histogram.count(bucket));
+            writeIfChanged(countOffset(id, bucket), histogram.count(bucket));
         }
-        header.putLongRelease(sumOffset(id), Double.doubleToRawLongBits(histogram.sumNs()));
+        writeIfChanged(sumOffset(id), Double.doubleToRawLongBits(histogram.sumNs()));
+    }
+
+    private void writeIfChanged(final int offset, final long value) {
+        if (header.getLong(offset) != value) {
+            header.putLongRelease(offset, value);
+        }
     }
 
     public long count(final int id, final int bucket) {
