@@ -25,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -174,17 +175,14 @@ final class EventsTest {
     /** As in a simulation: no thread is started, so none is there to say anything. */
     @Test
     void shouldBeSilentWhereNoThreadMayBeStarted() {
-        final long before = eventThreads();
+        final Set<Thread> before = Thread.getAllStackTraces().keySet();
         try (StorageEngine engine = StorageEngine.launch(context().set("threading.mode", "invoker").handDriven(1))) {
             final var taken = engine.takeSnapshot();
             await(() -> engine.doWork() >= 0 && taken.isDone());
-            assertEquals(before, eventThreads());
+            assertEquals(List.of(), Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> !before.contains(thread) && thread.getName().startsWith("cairn-")).toList());
         }
         assertEquals(List.of(), CollectedEvents.lines(""));
-    }
-
-    private static long eventThreads() {
-        return Thread.getAllStackTraces().keySet().stream().filter(thread -> "cairn-events".equals(thread.getName())).count();
     }
 
     @Test

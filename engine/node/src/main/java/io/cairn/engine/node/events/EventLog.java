@@ -1,5 +1,6 @@
 package io.cairn.engine.node.events;
 
+import io.cairn.threads.SharedTask;
 import io.cairn.threads.Threads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -8,12 +9,12 @@ import org.slf4j.helpers.NOPLoggerFactory;
 
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 
 /**
- * Passes one node's events to SLF4J, in order, on a dedicated thread, so that a logger that blocks or throws affects no other thread. If the queue is
- * full, events are dropped and their number is logged later. The thread exits immediately if there is no SLF4J provider on the class path.
+ * Passes one node's events to SLF4J, in order, in a task of their own, so that a logger that blocks or throws affects nothing else. If the queue is
+ * full, events are dropped and their number is logged later. The task ends at once if there is no SLF4J provider on the class path.
  *
  * <p>Any thread may log events, except on the data path, because logging allocates and takes a lock.
  */
@@ -22,36 +23,36 @@ public final class EventLog implements AutoCloseable {
     public static final int NO_MEMBER = -1;
 
     private static final int QUEUE_MAX = 1024;
-    private static final long CLOSE_TIMEOUT_MS = 1000;
+    private static final long CLOSE_TIMEOUT_NS = 1_000_000_000;
     private static final long FULL_HEAP_PAUSE_NS = 10_000_000;
-    private static final Event END = new Event(EventTopic.NODE, Level.DEBUG, "", null);
 
     private final String prefix;
     private final BlockingQueue<Event> queue = new ArrayBlockingQueue<>(QUEUE_MAX);
     private final AtomicLong droppedCount = new AtomicLong();
-    /** The logging thread, or null if this log is silent. */
-    private final Thread thread;
+    /** Null if this log is silent. */
+    private final SharedTask task;
     private volatile boolean isClosed;
+    /** True once the last event is logged. Guarded by this object's monitor, on which a wait needs no heap. */
+    private boolean hasEnded;
 
     private EventLog(final String prefix, final boolean isHeard) {
         this.prefix = prefix;
         isClosed = !isHeard;
-        thread = isHeard ? Threads.daemon(this::run, "cairn-events") : null;
+        task = isHeard ? new SharedTask("cairn-events", this::run, Threads::reportUncaught).keepContextClassLoader().lowPriority() : null;
     }
 
     /**
-     * Creates an event log and starts its thread.
+     * Creates an event log and starts its task.
      *
      * @param memberId the member id that prefixes every event, or {@link #NO_MEMBER} for a single node.
      */
     public static EventLog open(final int memberId) {
         final EventLog log = new EventLog(memberId == NO_MEMBER ? "" : "member " + memberId + ": ", true);
-        log.thread.setPriority(Thread.MIN_PRIORITY);
-        log.thread.start();
+        log.task.start();
         return log;
     }
 
-    /** Returns an event log that discards all events and has no thread. */
+    /** Returns an event log that discards all events and has no task. */
     public static EventLog silent() {
         return new EventLog("", false);
     }
@@ -67,30 +68,43 @@ public final class EventLog implements AutoCloseable {
 
     /** Queues an event with an optional cause, whose stack trace is shown only if the logger is at DEBUG level. */
     public void emit(final EventTopic topic, final Level level, final String text, final Throwable cause) {
-        if (!isClosed && !queue.offer(new Event(topic, level, prefix + EventText.oneLine(text), cause))) {
+        if (isClosed) {
+            return;
+        }
+        if (!queue.offer(new Event(topic, level, prefix + EventText.oneLine(text), cause))) {
             droppedCount.incrementAndGet();
+        }
+        task.wake();
+    }
+
+    private long run() {
+        try {
+            if (hasNoLogger()) {
+                isClosed = true;
+                queue.clear();
+            }
+            // Read before the queue is drained, so that no event from before the close is left in it.
+            final boolean isLast = isClosed;
+            drain();
+            if (isLast) {
+                end();
+            }
+            return SharedTask.NEVER;
+        } catch (final OutOfMemoryError ex) {
+            return FULL_HEAP_PAUSE_NS;
         }
     }
 
-    private void run() {
-        while (true) {
-            try {
-                drain();
-                return;
-            } catch (final OutOfMemoryError ex) {
-                // Pause and retry when the heap is full, because even waiting on the queue allocates.
-                LockSupport.parkNanos(FULL_HEAP_PAUSE_NS);
-            }
+    private void end() {
+        synchronized (this) {
+            hasEnded = true;
+            notifyAll();
         }
+        task.close();
     }
 
     private void drain() {
-        if (hasNoLogger()) {
-            isClosed = true;
-            queue.clear();
-            return;
-        }
-        for (Event event = next(); event != null && event != END; event = next()) {
+        for (Event event = queue.poll(); event != null; event = queue.poll()) {
             final long lost = droppedCount.getAndSet(0);
             if (lost > 0) {
                 log(new Event(EventTopic.WARNING, Level.WARN, prefix + lost + " events were dropped: the logger was too slow", null));
@@ -105,17 +119,6 @@ public final class EventLog implements AutoCloseable {
         } catch (final RuntimeException | LinkageError ex) {
             // Treat a broken SLF4J provider as if there were none.
             return true;
-        }
-    }
-
-    private Event next() {
-        while (true) {
-            try {
-                // Do not block after close, because the END marker is dropped if the queue was full.
-                return isClosed ? queue.poll() : queue.take();
-            } catch (final InterruptedException ex) {
-                // Ignore the interrupt, which can only come from a logger. This thread is stopped by close().
-            }
         }
     }
 
@@ -137,14 +140,26 @@ public final class EventLog implements AutoCloseable {
     /** Waits up to one second for the queued events to be logged. Any remaining events are logged in the background. */
     @Override
     public void close() {
-        if (thread == null) {
+        if (task == null) {
             return;
         }
         isClosed = true;
-        queue.offer(END);
-        if (thread != Thread.currentThread()) {
-            Threads.join(thread, CLOSE_TIMEOUT_MS);
+        task.wake();
+        if (!task.isCurrent() && awaitEnd()) {
+            task.close();
         }
+    }
+
+    private synchronized boolean awaitEnd() {
+        final long endNs = System.nanoTime() + CLOSE_TIMEOUT_NS;
+        try {
+            for (long leftNs = CLOSE_TIMEOUT_NS; !hasEnded && leftNs > 0; leftNs = endNs - System.nanoTime()) {
+                TimeUnit.NANOSECONDS.timedWait(this, leftNs);
+            }
+        } catch (final InterruptedException ex) {
+            Thread.currentThread().interrupt();
+        }
+        return hasEnded;
     }
 
     private record Event(EventTopic topic, Level level, String text, Throwable cause) {

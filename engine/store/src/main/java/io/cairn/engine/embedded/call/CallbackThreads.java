@@ -1,5 +1,7 @@
 package io.cairn.engine.embedded.call;
 
+import io.cairn.threads.SharedTask;
+import io.cairn.threads.Threads;
 import io.cairn.threads.VirtualThreads;
 
 import java.util.concurrent.CompletableFuture;
@@ -12,15 +14,15 @@ import java.util.function.BiConsumer;
  * Completes the futures that Cairn returns, so that application callbacks never run on an engine thread or inside another caller's call.
  * Thread-safe.
  *
- * <p>A worker thread runs the tasks in order. While tasks are queued, a watcher thread monitors the worker and replaces it if a callback blocks,
+ * <p>A worker runs the tasks in order. While tasks are queued, a watcher monitors the worker and replaces it if a callback blocks,
  * because that callback may be waiting for a future later in the queue. Tasks that originate in callbacks have a separate queue, and the worker
  * alternates between the two. Otherwise a backlog of blocking callbacks could exhaust the threads before any of them got its result.
  *
- * <p>No task is lost if the heap is full. The worker is started before a future is returned ({@link #reserve}). Queuing and waiting do not allocate,
+ * <p>No task is lost if the heap is full. The worker is created before a future is returned ({@link #reserve}). Queuing and waiting do not allocate,
  * which is why the lock is a monitor and not a {@code ReentrantLock}. A task that runs out of memory is retried.
  *
- * <p>Threads start on demand, and exit when idle or closed. The lock is never held while a task runs. The engine needs it too, so
- * a virtual thread enters it pinned.
+ * <p>Worker and watcher are {@link SharedTask}s, which give up their threads when idle, and end when this is closed. The lock is never held while a
+ * task runs. The engine needs it too, so a virtual thread enters it pinned.
  */
 public final class CallbackThreads implements AutoCloseable {
     /** The blocker of a thread that parks until its asynchronous call is accepted. That needs no callback, so the worker counts as running. */
@@ -31,7 +33,8 @@ public final class CallbackThreads implements AutoCloseable {
     private static final long CHECK_NS = TimeUnit.MILLISECONDS.toNanos(1);
     /** A callback blocked in native code appears runnable, so the watcher also replaces a worker that made no progress for this many checks. */
     private static final int RUNNABLE_CHECKS_MAX = 50;
-    private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(5);
+    /** A thread is kept this long after its last task, so that a steady caller's results need not wait for a shared thread. */
+    private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long FULL_HEAP_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     static {
@@ -40,12 +43,11 @@ public final class CallbackThreads implements AutoCloseable {
     }
 
     private final Object lock = new Object();
-    private final Runnable threadBody = this::run;
     private final Callback.Queue tasks = new Callback.Queue();
     private final Callback.Queue nestedTasks = new Callback.Queue();
     private final AtomicInteger reservations = new AtomicInteger();
-    private volatile Thread worker;
-    private volatile Thread watcher;
+    private volatile Runner worker;
+    private volatile Runner watcher;
     private boolean isWorkerBusy;
     private boolean isWatching;
     private volatile boolean isClosed;
@@ -53,11 +55,23 @@ public final class CallbackThreads implements AutoCloseable {
     private int threadCount;
     private volatile int backlog;
 
-    private static final class CallbackThread extends Thread {
-        CallbackThread(final Runnable task) {
-            super(null, task, "cairn-callbacks", 0, false);
-            setDaemon(true);
-            setPriority(NORM_PRIORITY);
+    /** The worker, the watcher, or a former worker that ends after its blocked callback. */
+    private final class Runner implements SharedTask.Step {
+        private final SharedTask task = new SharedTask("cairn-callbacks", this, Threads::reportUncaught).keepContextClassLoader();
+        /** Null between runs. */
+        private volatile Thread thread;
+
+        @Override
+        public long run() {
+            thread = Thread.currentThread();
+            while (isWorkerOrWatcher(this)) {
+                if (!(worker == this ? runWorker(this) : watch(this))) {
+                    thread = null;
+                    return SharedTask.NEVER;
+                }
+            }
+            task.close();
+            return SharedTask.NEVER;
         }
     }
 
@@ -108,7 +122,7 @@ public final class CallbackThreads implements AutoCloseable {
     }
 
     static boolean isCallbackThread() {
-        return Thread.currentThread() instanceof CallbackThread;
+        return SharedTask.currentStep() instanceof Runner;
     }
 
     /** Delays a caller that submits faster than callbacks complete. It never blocks indefinitely, because it may hold a lock that they need. */
@@ -146,7 +160,7 @@ public final class CallbackThreads implements AutoCloseable {
     /** Ends a reservation, once its task has been queued or is no longer needed. */
     void release() {
         if (reservations.decrementAndGet() == 0 && isClosed) {
-            LockSupport.unpark(worker);
+            wake(worker);
         }
     }
 
@@ -164,7 +178,7 @@ public final class CallbackThreads implements AutoCloseable {
     }
 
     private void enqueue(final Callback task) {
-        Thread toWake = null;
+        Runner toWake = null;
         synchronized (lock) {
             if ((task.isNested ? nestedTasks : tasks).add(task)) {
                 backlog++;
@@ -177,7 +191,13 @@ public final class CallbackThreads implements AutoCloseable {
                 toWake = worker;
             }
         }
-        LockSupport.unpark(toWake);
+        wake(toWake);
+    }
+
+    private static void wake(final Runner runner) {
+        if (runner != null) {
+            runner.task.wake();
+        }
     }
 
     private void wakeWatcher() {
@@ -185,12 +205,12 @@ public final class CallbackThreads implements AutoCloseable {
             watcher = tryStart();
         } else if (!isWatching) {
             isWatching = true;
-            LockSupport.unpark(watcher);
+            wake(watcher);
         }
     }
 
-    /** Starts a thread, or returns null if that is not possible now. The next task tries again. */
-    private Thread tryStart() {
+    /** Starts a runner, or returns null if that is not possible now. The next task tries again. */
+    private Runner tryStart() {
         try {
             return start();
         } catch (final OutOfMemoryError ex) {
@@ -198,29 +218,18 @@ public final class CallbackThreads implements AutoCloseable {
         }
     }
 
-    /** Starts a thread, or returns null at the thread limit. The next thread to finish a callback then takes the vacant role. */
-    private Thread start() {
+    /** Starts a runner, or returns null at the thread limit. The next thread to finish a callback then takes the vacant role. */
+    private Runner start() {
         if (threadCount == THREADS_MAX) {
             return null;
         }
-        final Thread thread = new CallbackThread(threadBody);
-        thread.start();
+        final Runner runner = new Runner();
+        runner.task.start();
         threadCount++;
-        return thread;
+        return runner;
     }
 
-    private void run() {
-        final Thread self = Thread.currentThread();
-        while (isWorkerOrWatcher(self)) {
-            if (worker == self) {
-                runWorker(self);
-            } else {
-                watch(self);
-            }
-        }
-    }
-
-    private boolean isWorkerOrWatcher(final Thread self) {
+    private boolean isWorkerOrWatcher(final Runner self) {
         synchronized (lock) {
             final boolean hasRole = worker == self || watcher == self;
             threadCount -= hasRole ? 0 : 1;
@@ -228,7 +237,8 @@ public final class CallbackThreads implements AutoCloseable {
         }
     }
 
-    private void runWorker(final Thread self) {
+    /** Returns false if the worker is idle, and can give up its thread. */
+    private boolean runWorker(final Runner self) {
         Callback task = takeTask(self);
         while (task != null) {
             runRetryingOnFullHeap(task);
@@ -236,21 +246,22 @@ public final class CallbackThreads implements AutoCloseable {
             task = takeTask(self);
         }
         if (worker != self) {
-            return;
+            return true;
         }
-        final boolean isFinished = isClosed && reservations.get() == 0;
-        if (isFinished || parkIdle()) {
-            synchronized (lock) {
-                worker = null;
-                if (backlog > 0 || reservations.get() > 0) {
-                    worker = self;
-                }
+        if (!isClosed || reservations.get() > 0) {
+            return !parkIdle();
+        }
+        synchronized (lock) {
+            worker = null;
+            if (backlog > 0 || reservations.get() > 0) {
+                worker = self;
             }
         }
+        return true;
     }
 
     /** Returns the next task; null if there is none, or if this thread was replaced as the worker during its last task. */
-    private Callback takeTask(final Thread self) {
+    private Callback takeTask(final Runner self) {
         synchronized (lock) {
             if (worker == null) {
                 worker = self;
@@ -279,14 +290,14 @@ public final class CallbackThreads implements AutoCloseable {
             } catch (final OutOfMemoryError ex) {
                 LockSupport.parkNanos(FULL_HEAP_PAUSE_NS);
             } catch (final RuntimeException | Error ex) {
-                final Thread self = Thread.currentThread();
-                self.getUncaughtExceptionHandler().uncaughtException(self, ex);
+                Threads.reportUncaught(ex);
                 return;
             }
         }
     }
 
-    private void watch(final Thread self) {
+    /** Returns false if the watcher is idle, and can give up its thread. */
+    private boolean watch(final Runner self) {
         final long seenCount;
         synchronized (lock) {
             isWatching = backlog > 0;
@@ -297,14 +308,17 @@ public final class CallbackThreads implements AutoCloseable {
             do {
                 park(CHECK_NS);
             } while (isStillWatching(self, seenCount, ++checks));
-        } else if (isClosed || parkIdle()) {
+        } else if (isClosed) {
             synchronized (lock) {
                 watcher = backlog == 0 ? null : self;
             }
+        } else {
+            return !parkIdle();
         }
+        return true;
     }
 
-    private boolean isStillWatching(final Thread self, final long seenCount, final int checks) {
+    private boolean isStillWatching(final Runner self, final long seenCount, final int checks) {
         synchronized (lock) {
             if (startedCount != seenCount || backlog == 0) {
                 return false;
@@ -320,8 +334,11 @@ public final class CallbackThreads implements AutoCloseable {
 
     /** The caller holds the lock. */
     private boolean isWorkerBlocked(final int checks) {
-        final boolean isRunning = worker.getState() == Thread.State.RUNNABLE || LockSupport.getBlocker(worker) == SUBMITTING;
-        return isWorkerBusy && (checks >= RUNNABLE_CHECKS_MAX || !isRunning);
+        final Thread thread = worker.thread;
+        if (!isWorkerBusy || thread == null) {
+            return false;
+        }
+        return checks >= RUNNABLE_CHECKS_MAX || thread.getState() != Thread.State.RUNNABLE && LockSupport.getBlocker(thread) != SUBMITTING;
     }
 
     /** Parks this thread. Returns true if the full idle timeout passed without a wake-up. */
@@ -337,13 +354,13 @@ public final class CallbackThreads implements AutoCloseable {
         LockSupport.parkNanos(this, timeoutNs);
     }
 
-    /** Makes the threads exit as soon as they are idle. Queued tasks, and tasks submitted later, still run. */
+    /** Makes worker and watcher end as soon as they are idle. Queued tasks, and tasks submitted later, still run. */
     @Override
     public void close() {
         synchronized (lock) {
             isClosed = true;
-            LockSupport.unpark(worker);
-            LockSupport.unpark(watcher);
+            wake(worker);
+            wake(watcher);
         }
     }
 }

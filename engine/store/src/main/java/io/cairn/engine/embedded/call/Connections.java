@@ -146,9 +146,12 @@ public final class Connections implements AutoCloseable {
             localCommands.slots.clear();
         }
         keyCalls.clear();
-        CloseHelper.close(commands);
-        CloseHelper.close(queries);
-        queries = commands;
-        callbacks.close();
+        try {
+            CloseHelper.close(commands);
+            CloseHelper.close(queries);
+            queries = commands;
+        } finally {
+            callbacks.close();
+        }
     }
 }
