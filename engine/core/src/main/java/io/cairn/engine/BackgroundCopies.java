@@ -6,13 +6,12 @@ import io.cairn.engine.node.backup.source.NodeSource;
 import io.cairn.engine.pipeline.Pipeline;
 import io.cairn.engine.pipeline.report.HeapWait;
 import io.cairn.snapshot.SnapshotManifest;
+import io.cairn.threads.SharedTask;
 import io.cairn.threads.Threads;
 import io.cairn.wal.io.IoBudget;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.Function;
@@ -20,14 +19,11 @@ import java.util.function.Supplier;
 
 /** Runs an engine's checkpoints and backups: fixes the index of each on its caller's thread, and writes it on another. Thread-safe. */
 final class BackgroundCopies implements AutoCloseable {
-    /** A thread outlasts the usual interval between checkpoints, so that their caller need not start one. */
-    private static final long KEEP_ALIVE_S = 5;
+    private static final Executor THREADS = task -> SharedTask.runOnce("cairn-backup", task, Threads::reportUncaught);
 
     private final NodeSource node;
     private final Pipeline pipeline;
     private final HeapWait heapWait;
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-        0, Integer.MAX_VALUE, KEEP_ALIVE_S, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> Threads.daemon(task, "cairn-backup"));
     /** Read-locked for each copy until it no longer needs the open log, and write-locked for good by {@link #close}. */
     private final StampedLock openLog = new StampedLock();
 
@@ -59,7 +55,7 @@ final class BackgroundCopies implements AutoCloseable {
             final FixedState fixed = fix.get().onLogReleased(reader::unlock);
             state = fixed;
             // If the caller could cancel the task's own future, the task might never run, and so never close the state.
-            return CompletableFuture.supplyAsync(() -> run(fixed, write), threads).copy();
+            return CompletableFuture.supplyAsync(() -> run(fixed, write), THREADS).copy();
         } catch (final RuntimeException | Error ex) {
             if (state == null) {
                 reader.unlock();
@@ -95,6 +91,5 @@ final class BackgroundCopies implements AutoCloseable {
     @Override
     public void close() {
         openLog.writeLock();
-        threads.shutdown();
     }
 }

@@ -163,22 +163,17 @@ final class ThreadLimitTest {
     }
 
     @Test
-    void shouldForgetALeaseAndAListenerThatFoundNoThread() throws InterruptedException {
+    void shouldKeepALeaseAndTellItsListenerWithoutAThreadOfTheirOwn() throws InterruptedException {
         final BlockingQueue<String> calls = new LinkedBlockingQueue<>();
         try (Leases leases = Leases.of(members.engine(0))) {
             isAtLimit = true;
-            assertThrows(OutOfMemoryError.class, () -> leases.grant(Duration.ofSeconds(2)));
-            isAtLimit = false;
             final Lease lease = leases.grant(Duration.ofHours(1));
-            isAtLimit = true;
-            assertThrows(OutOfMemoryError.class, () -> lease.onStateChange(state -> calls.add("refused")));
-            isAtLimit = false;
             lease.onStateChange(state -> calls.add("accepted"));
 
-            Members.await(() -> leases.list().size() == 1);
             leases.revoke(lease.id());
             assertThrows(LeaseLostException.class, () -> lease.lock("any"));
             assertEquals("accepted", calls.take());
+            assertEquals(0, refusals.get());
         }
     }
 }

@@ -1,10 +1,14 @@
 package io.cairn.engine.embedded;
 
 import io.cairn.engine.transaction.port.Scheduler;
+import io.cairn.threads.SharedTask;
+import io.cairn.threads.TaskSchedule;
+import io.cairn.threads.Threads;
 
 import java.security.SecureRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -60,6 +64,16 @@ final class ThreadScheduler implements Scheduler {
 
     @Override
     public void completeAfter(final CompletableFuture<Void> future, final long delayNs) {
-        future.completeOnTimeout(null, delayNs, TimeUnit.NANOSECONDS);
+        final Future<?> timer = TaskSchedule.TIMEOUTS.schedule(() -> completeAside(future), delayNs);
+        future.whenComplete((result, failure) -> timer.cancel(false));
+    }
+
+    /** The future's stages may wait for their store, which must not delay the timeouts of others. */
+    private static void completeAside(final CompletableFuture<Void> future) {
+        try {
+            SharedTask.runOnce("cairn-timeouts", () -> future.complete(null), Threads::reportUncaught);
+        } catch (final OutOfMemoryError fullHeap) {
+            future.complete(null);
+        }
     }
 }

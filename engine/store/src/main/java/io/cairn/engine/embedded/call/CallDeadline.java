@@ -4,8 +4,10 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.local.LocalWrite;
 import io.cairn.engine.versions.WaitLimit;
+import io.cairn.threads.TaskSchedule;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -39,18 +41,15 @@ public record CallDeadline(long startNs, long timeoutNs) implements LocalWrite.D
             ReplyStatus.UNKNOWN, "no reply within the timeout of " + TimeUnit.NANOSECONDS.toMillis(timeoutNs) + " ms; a write may still take effect");
     }
 
-    /** Fails a future at this deadline. Its callbacks then run on the executor, so that they cannot block the JDK's timer thread. */
+    /** Fails a future at this deadline. Its callbacks then run on the executor, so that they cannot block the timeouts of other calls. */
     void limit(final CompletableFuture<?> future, final CallbackThreads callbacks) {
-        final CompletableFuture<Void> timer = new CompletableFuture<Void>().orTimeout(leftNs(), TimeUnit.NANOSECONDS);
-        timer.exceptionally(timeout -> {
-            callbacks.execute(new Callback(true) {
-                @Override
-                void run() {
-                    future.completeExceptionally(failure());
-                }
-            });
-            return null;
-        });
-        future.whenComplete((result, failure) -> timer.complete(null));
+        final Callback failing = new Callback(true) {
+            @Override
+            void run() {
+                future.completeExceptionally(failure());
+            }
+        };
+        final Future<?> timer = TaskSchedule.TIMEOUTS.schedule(() -> callbacks.execute(failing), leftNs());
+        future.whenComplete((result, failure) -> timer.cancel(false));
     }
 }
