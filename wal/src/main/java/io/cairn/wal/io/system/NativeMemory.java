@@ -1,5 +1,6 @@
 package io.cairn.wal.io.system;
 
+import io.cairn.threads.TransientCleaner;
 import io.cairn.wal.io.Advice;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.BitUtil;
@@ -33,8 +34,7 @@ public final class NativeMemory {
     /** Buffers use huge pages only up to this page size, because larger ones would waste too much memory. */
     private static final int HUGE_PAGE_BYTES_MAX = 2 << 20;
 
-    /** Its thread refers to no class loader, and ends when this class is unloaded. A failure to start it must not fail the class for good. */
-    private static Cleaner cleaner;
+    private static final TransientCleaner CLEANER = new TransientCleaner(Cleaner::create);
 
     private NativeMemory() {
     }
@@ -46,12 +46,9 @@ public final class NativeMemory {
      */
     public static ByteBuffer allocate(final int length) {
         if (length >= MAPPED_LENGTH_MIN && PosixMemory.isAvailable()) {
-            final Cleaner started = cleaner();
             final long address = PosixMemory.mapAnonymous(length);
             if (address != 0) {
-                final ByteBuffer buffer = PosixMemory.wrap(address, length);
-                started.register(buffer, () -> PosixMemory.unmap(address, length));
-                return buffer;
+                return wrapMapping(address, length);
             }
             Fallbacks.report(
                 "anonymous-memory",
@@ -60,6 +57,17 @@ public final class NativeMemory {
         }
         final ByteBuffer lazy = length >= LAZY_LENGTH_MIN && OperatingSystem.CURRENT == OperatingSystem.MACOS ? mapSparseFile(length) : null;
         return lazy != null ? lazy : BufferUtil.allocateDirectAligned(length, ALIGNMENT);
+    }
+
+    private static ByteBuffer wrapMapping(final long address, final int length) {
+        try {
+            final ByteBuffer buffer = PosixMemory.wrap(address, length);
+            CLEANER.register(buffer, () -> PosixMemory.unmap(address, length));
+            return buffer;
+        } catch (final OutOfMemoryError ex) {
+            PosixMemory.unmap(address, length);
+            throw ex;
+        }
     }
 
     /**
@@ -127,13 +135,6 @@ public final class NativeMemory {
 
     /** Runs an action, such as unmapping memory, after {@code owner} has become unreachable. The action must not refer to the owner. */
     public static void whenUnreachable(final Object owner, final Runnable action) {
-        cleaner().register(owner, action);
-    }
-
-    private static synchronized Cleaner cleaner() {
-        if (cleaner == null) {
-            cleaner = Cleaner.create();
-        }
-        return cleaner;
+        CLEANER.register(owner, action);
     }
 }

@@ -1,5 +1,7 @@
 package io.cairn.engine.embedded.pinned;
 
+import io.cairn.threads.TransientCleaner;
+
 import java.lang.ref.Cleaner;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -11,32 +13,23 @@ import java.util.function.Supplier;
 final class LeakCleaner {
     static final LeakCleaner SHARED = new LeakCleaner(Cleaner::create);
 
-    private final Supplier<Cleaner> factory;
-    private volatile Cleaner cleaner;
+    private final TransientCleaner cleaner;
 
     LeakCleaner(final Supplier<Cleaner> factory) {
-        this.factory = factory;
+        cleaner = new TransientCleaner(factory);
     }
 
     /** Has the contract of {@link Cleaner#register}. */
     Cleaner.Cleanable register(final Object owner, final Runnable action) {
-        if (cleaner != null || tryStart()) {
-            return cleaner.register(owner, action);
-        }
-        final AtomicBoolean hasRun = new AtomicBoolean();
-        return () -> {
-            if (!hasRun.getAndSet(true)) {
-                action.run();
-            }
-        };
-    }
-
-    private synchronized boolean tryStart() {
         try {
-            cleaner = cleaner == null ? factory.get() : cleaner;
-            return true;
+            return cleaner.register(owner, action);
         } catch (final OutOfMemoryError noThread) {
-            return false;
+            final AtomicBoolean hasRun = new AtomicBoolean();
+            return () -> {
+                if (!hasRun.getAndSet(true)) {
+                    action.run();
+                }
+            };
         }
     }
 }

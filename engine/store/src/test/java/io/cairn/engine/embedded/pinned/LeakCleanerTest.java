@@ -12,11 +12,12 @@ final class LeakCleanerTest {
     void shouldWorkWithoutAThreadAndStartOneLater() {
         final AtomicInteger starts = new AtomicInteger();
         final AtomicInteger releases = new AtomicInteger();
+        final Cleaner started = Cleaner.create();
         final LeakCleaner cleaner = new LeakCleaner(() -> {
             if (starts.incrementAndGet() == 1) {
                 throw new OutOfMemoryError("unable to create native thread");
             }
-            return Cleaner.create();
+            return started;
         });
 
         final Cleaner.Cleanable first = cleaner.register(this, releases::incrementAndGet);
