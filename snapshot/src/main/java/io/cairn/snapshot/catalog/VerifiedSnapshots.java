@@ -35,7 +35,9 @@ public final class VerifiedSnapshots {
     }
 
     public boolean contains(final Version version) {
-        return version.equals(versionsByName.get(version.name()));
+        // Not the record's equals, after which JDK 17 keeps this class loader alive.
+        final Version known = versionsByName.get(version.name());
+        return known != null && known.modifiedMs().equals(version.modifiedMs());
     }
 
     /** @param version as it was before the snapshot was read. */

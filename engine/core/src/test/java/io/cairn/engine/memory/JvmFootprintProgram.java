@@ -1,10 +1,14 @@
 package io.cairn.engine.memory;
 
+import io.cairn.engine.Cairn;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
+import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.fixture.Members;
+import io.cairn.engine.lease.Leases;
 import io.cairn.engine.status.FlightEventsTest;
+import io.cairn.wal.LogStore;
 import io.cairn.wal.WalInspector;
 import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.system.Fallbacks;
@@ -20,9 +24,12 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The applications that {@link JvmFootprintTest} starts. Each prints its results as properties. */
@@ -36,6 +43,10 @@ public final class JvmFootprintProgram {
         final Path dir = Path.of(arguments[1]);
         if ("redeploy".equals(arguments[0])) {
             System.out.println("collected=" + (isCollected(deploy(dir)) && isCollected(deploy(dir))));
+            return;
+        }
+        if ("leftovers".equals(arguments[0])) {
+            findLeftovers(dir);
             return;
         }
         if ("record-later".equals(arguments[0])) {
@@ -73,6 +84,41 @@ public final class JvmFootprintProgram {
         System.out.println("buffersKib=" + (pools.stream().mapToLong(BufferPoolMXBean::getMemoryUsed).sum() >> 10));
     }
 
+    /** Here Cairn stays loaded, as in a server's shared libraries, and only the loader of the application that used it is discarded. */
+    private static void findLeftovers(final Path dir) throws IOException, InterruptedException {
+        final Set<Thread> before = Thread.getAllStackTraces().keySet();
+        Thread.currentThread().setContextClassLoader(new URLClassLoader(new URL[0]));
+        final WeakReference<ClassLoader> application = new WeakReference<>(Thread.currentThread().getContextClassLoader());
+        useSideThreads(dir);
+        Thread.currentThread().setContextClassLoader(ClassLoader.getSystemClassLoader());
+        System.out.println("collected=" + isCollected(application));
+        final Supplier<List<String>> added =
+            () -> Thread.getAllStackTraces().keySet().stream().filter(thread -> !before.contains(thread)).map(Thread::getName).toList();
+        for (int i = 0; i < COLLECTIONS_MAX && !added.get().isEmpty(); i++) {
+            System.gc();
+            Thread.sleep(100);
+        }
+        System.out.println("threads=" + added.get());
+    }
+
+    /** Uses what has background work of its own, with timeouts that outlast the program. */
+    public static void useSideThreads(final Path dir) {
+        final byte[] key = {1};
+        try (Cairn store = Cairn.open(new EngineContext().dataDirectory(dir.resolve("data")).profile("small"));
+            Leases leases = Leases.of(store.engine())) {
+            store.withTimeout(Duration.ofHours(1)).putAsync(key, key).join();
+            store.countAsync().join();
+            store.iterate(KeyRange.all()).close();
+            leases.grant(Duration.ofHours(1)).onStateChange(state -> { });
+            store.engine().takeSnapshot().join();
+            store.engine().checkpoint(dir.resolve("checkpoint")).join();
+            Cairn.openReadOnly(dir.resolve("data")).close();
+        }
+        try (LogStore log = LogStore.open(dir.resolve("log"))) {
+            log.append(key);
+        }
+    }
+
     private static void recordLater(final Path dir) throws IOException {
         try (StorageEngine engine = StorageEngine.launch(new EngineContext().dataDirectory(dir.resolve("data")).profile("small"))) {
             engine.keyValueStore().put(new byte[1], new byte[1]);
@@ -106,6 +152,8 @@ public final class JvmFootprintProgram {
         try (URLClassLoader loader = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
             Thread.currentThread().setContextClassLoader(loader);
             loader.loadClass(JvmFootprintProgram.class.getName()).getMethod("run", Path.class, int.class, int.class).invoke(null, dir, 1, 10);
+            loader.loadClass(JvmFootprintProgram.class.getName()).getMethod("useSideThreads", Path.class)
+                .invoke(null, Files.createTempDirectory(dir, "side"));
             return new WeakReference<>(loader);
         } finally {
             Thread.currentThread().setContextClassLoader(ClassLoader.getSystemClassLoader());

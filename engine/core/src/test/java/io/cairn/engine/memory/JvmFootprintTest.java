@@ -36,6 +36,13 @@ final class JvmFootprintTest {
     }
 
     @Test
+    void shouldLeaveNoThreadAndNoClassLoaderOfAnApplicationAfterTheLastClose() throws IOException, InterruptedException {
+        final Properties results = run("leftovers", "-XX:-DisableExplicitGC");
+        assertEquals("true", results.getProperty("collected"));
+        assertEquals("[]", results.getProperty("threads"));
+    }
+
+    @Test
     void shouldLetADiscardedClassLoaderBeCollectedDuringARecording() throws IOException, InterruptedException {
         final Properties results = run("redeploy", "-XX:StartFlightRecording");
         assertEquals("0", results.getProperty("errors"));
