@@ -57,7 +57,9 @@ public final class Call<T> implements CycleArbiter.Request {
         @Override
         default long send(final CallWindow to) {
             encode(to.encoder());
-            return to.requests().command(to.encoder().buffer(), 0, to.encoder().length());
+            final long result = to.requests().command(to.encoder().buffer(), 0, to.encoder().length());
+            to.encoder().release();
+            return result;
         }
     }
 

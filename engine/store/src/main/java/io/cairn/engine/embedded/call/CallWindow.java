@@ -20,7 +20,6 @@ import java.util.Iterator;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -87,13 +86,13 @@ public final class CallWindow implements ReplyHandler {
         this.client = client;
         this.silence = silence;
         deadlines = client.channel().deadlines();
-        encoder = new CommandEncoder(client.requestBytesMax(), new AtomicReference<>());
+        encoder = new CommandEncoder(client.requestBytesMax());
         final long timeoutMs = TimeUnit.NANOSECONDS.toMillis(sessionTimeoutNs);
         sessionOpening = new Call<>(Call.Kind.OPEN_SESSION, out -> client.openSession(timeoutMs), null, null);
         sessionClosing = new Call<>(Call.Kind.CLOSE_SESSION, out -> client.closeSession(), null, null);
         inFlight = new Call<?>[client.inFlightMax()];
-        commandRetries = new PriorityQueue<>(inFlight.length, Comparator.comparingLong(call -> call.order));
-        queryRetries = new ArrayDeque<>(inFlight.length);
+        commandRetries = new PriorityQueue<>(Comparator.comparingLong(call -> call.order));
+        queryRetries = new ArrayDeque<>();
     }
 
     /** Closes the client, and frees what is sized for a full window. No call may be in flight or await a retry. Later ones fail with CLOSED. */

@@ -8,8 +8,6 @@ import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.util.concurrent.atomic.AtomicReference;
-
 /**
  * Encodes one command of a store at a time, from the caller's arrays into a reusable buffer. A command beyond the limit is refused with
  * {@code TOO_LARGE} before the buffer grows. Not thread-safe.
@@ -17,10 +15,8 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class CommandEncoder {
     private static final byte[] EMPTY = new byte[0];
     private static final int PRIVATE_BYTES_MIN = 512;
-    /** An engine has an encoder for each writing thread, so longer commands use one array that they all share. */
+    /** An engine has an encoder for each writing thread, so longer commands use the {@link CommandArrays}. */
     private static final int PRIVATE_BYTES_MAX = 16 << 10;
-    /** A longer array is left to the garbage collector. Only a large batch needs one. */
-    private static final int SHARED_BYTES_MAX = 20 << 20;
 
     private final KeyValueCommands commands = new KeyValueCommands();
     private final UnsafeBuffer key = new UnsafeBuffer(EMPTY);
@@ -29,16 +25,13 @@ public final class CommandEncoder {
     private final Bytes keyBytes = new Bytes();
     private final Bytes valueBytes = new Bytes();
     private final Bytes expectedBytes = new Bytes();
-    private final AtomicReference<byte[]> sharedArray;
     private final int bytesMax;
     private byte[] privateArray = new byte[PRIVATE_BYTES_MIN];
     private final UnsafeBuffer buffer = new UnsafeBuffer(privateArray);
     private int length;
 
-    /** @param sharedArray holds the array for long commands while no encoder uses it. */
-    CommandEncoder(final int bytesMax, final AtomicReference<byte[]> sharedArray) {
+    CommandEncoder(final int bytesMax) {
         this.bytesMax = bytesMax;
-        this.sharedArray = sharedArray;
     }
 
     /** Returns the buffer that holds the last command, from offset 0. It is always the same object. */
@@ -135,8 +128,7 @@ public final class CommandEncoder {
             privateArray = new byte[BitUtil.findNextPositivePowerOfTwo(needed)];
             buffer.wrap(privateArray);
         } else {
-            final byte[] shared = sharedArray.getAndSet(null);
-            buffer.wrap(shared != null && shared.length >= needed ? shared : new byte[needed + needed / 8]);
+            buffer.wrap(CommandArrays.OF_PROCESS.take(needed));
         }
     }
 
@@ -145,7 +137,7 @@ public final class CommandEncoder {
         if (buffer.byteArray() != privateArray) {
             final byte[] shared = buffer.byteArray();
             buffer.wrap(privateArray);
-            sharedArray.set(shared.length > SHARED_BYTES_MAX ? null : shared);
+            CommandArrays.OF_PROCESS.give(shared);
             key.wrap(EMPTY);
             value.wrap(EMPTY);
             expected.wrap(EMPTY);

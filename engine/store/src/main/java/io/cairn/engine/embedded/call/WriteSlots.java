@@ -3,7 +3,6 @@ package io.cairn.engine.embedded.call;
 import io.cairn.engine.pipeline.local.LocalWrite;
 
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
@@ -19,12 +18,11 @@ final class WriteSlots {
     private static final int PROBES_MAX = 32;
 
     private final AtomicReferenceArray<Slot> slots = new AtomicReferenceArray<>(CAPACITY);
-    private final AtomicReference<byte[]> sharedArray = new AtomicReference<>();
     private final int commandBytesMax;
 
     /** Belongs to the thread that took it, until it is closed. */
     final class Slot implements AutoCloseable {
-        final CommandEncoder encoder = new CommandEncoder(commandBytesMax, sharedArray);
+        final CommandEncoder encoder = new CommandEncoder(commandBytesMax);
         final LocalWrite write = new LocalWrite(encoder.buffer());
         private final AtomicBoolean isInUse = new AtomicBoolean(true);
         private final int position;
@@ -54,9 +52,9 @@ final class WriteSlots {
         this.commandBytesMax = commandBytesMax;
     }
 
-    /** Empties the pool. Slots that are in use stay valid. */
+    /** Empties the pool, and the shared arrays, so that the last store leaves none behind. Slots that are in use stay valid. */
     void clear() {
-        sharedArray.set(null);
+        CommandArrays.OF_PROCESS.clear();
         for (int i = 0; i < CAPACITY; i++) {
             slots.set(i, null);
         }
