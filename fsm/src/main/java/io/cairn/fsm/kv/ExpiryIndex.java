@@ -42,7 +42,7 @@ public final class ExpiryIndex {
     private final ExpiredKeys expired;
     private final ValueView view = new ValueView();
     private final UnsafeBuffer rowKey = new UnsafeBuffer(new byte[ROW_KEY_LENGTH]);
-    private final UnsafeBuffer row = new UnsafeBuffer(new byte[Integer.BYTES + Limits.KEY_BYTES_MAX]);
+    private final UnsafeBuffer row = new UnsafeBuffer(0, 0);
     /** A lower bound on the earliest expiry time in the index. */
     private long nextMs;
     /** The key of the row that was added last. No row with that time has a higher id. Only saves a lookup. */
@@ -123,7 +123,7 @@ public final class ExpiryIndex {
     void add(final long expiryMs, final long expiryId, final int tableId, final Bytes key) {
         sweep.beforeAdd();
         wrapRowKey(expiryMs, expiryId);
-        row.putInt(0, tableId, LITTLE_ENDIAN);
+        row().putInt(0, tableId, LITTLE_ENDIAN);
         row.putBytes(Integer.BYTES, key.buffer(), key.offset(), key.length());
         rows.put(rowKey, 0, ROW_KEY_LENGTH, row, 0, Integer.BYTES + key.length());
         nextMs = Math.min(nextMs, expiryMs);
@@ -148,7 +148,7 @@ public final class ExpiryIndex {
                 return;
             }
             final long expiryId = cursor.key().getLong(Long.BYTES, BIG_ENDIAN);
-            final int length = cursor.copyValue(row, 0, row.capacity());
+            final int length = cursor.copyValue(row(), 0, row.capacity());
             evictKey(nextMs, userTables, length - Integer.BYTES, entry.details());
             remove(nextMs, expiryId);
             keyBytes += length - Integer.BYTES;
@@ -169,7 +169,7 @@ public final class ExpiryIndex {
         int count = 0;
         for (; count < limit && mayEvictMore(entry) && seekAt(leaseId); count++) {
             final long expiryId = cursor.key().getLong(Long.BYTES, BIG_ENDIAN);
-            evictKey(leaseId, userTables, cursor.copyValue(row, 0, row.capacity()) - Integer.BYTES, entry.details());
+            evictKey(leaseId, userTables, cursor.copyValue(row(), 0, row.capacity()) - Integer.BYTES, entry.details());
             remove(leaseId, expiryId);
         }
         return count;
@@ -221,5 +221,13 @@ public final class ExpiryIndex {
         }
         final boolean isSweep = new UnsafeBuffer(key).getLong(0, BIG_ENDIAN) == Long.MAX_VALUE;
         return isSweep || Integer.toUnsignedLong(new UnsafeBuffer(value).getInt(0, LITTLE_ENDIAN)) < nextTableId;
+    }
+
+    /** Allocates the buffer at its first use, which a store without expiries never makes. */
+    private UnsafeBuffer row() {
+        if (row.capacity() == 0) {
+            row.wrap(new byte[Integer.BYTES + Limits.KEY_BYTES_MAX]);
+        }
+        return row;
     }
 }

@@ -38,7 +38,7 @@ public final class ExpirySweep {
     private final ValueView view = new ValueView();
     private final UnsafeBuffer progressKey = new UnsafeBuffer(new byte[KEY_LENGTH]);
     private final UnsafeBuffer progress = new UnsafeBuffer(new byte[POSITION_OFFSET + KEY_LENGTH]);
-    private final UnsafeBuffer row = new UnsafeBuffer(new byte[Integer.BYTES + Limits.KEY_BYTES_MAX]);
+    private final UnsafeBuffer row = new UnsafeBuffer(0, 0);
     private boolean hasProgressRow;
     private boolean isInPass;
     private long staleRowsMax;
@@ -109,7 +109,7 @@ public final class ExpirySweep {
             isInPass = cursor.seekBefore(progress, POSITION_OFFSET, KEY_LENGTH);
             if (isInPass) {
                 cursor.copyKey(progress, POSITION_OFFSET);
-                final int keyLength = cursor.copyValue(row, 0, row.capacity()) - Integer.BYTES;
+                final int keyLength = cursor.copyValue(row(), 0, row.capacity()) - Integer.BYTES;
                 keyBytes += keyLength;
                 if (isStale(tables, keyLength)) {
                     rows.remove(progress, POSITION_OFFSET, KEY_LENGTH);
@@ -131,5 +131,13 @@ public final class ExpirySweep {
         progress.putLong(0, staleRowsMax, LITTLE_ENDIAN);
         rows.put(progressKey, 0, KEY_LENGTH, progress, 0, isInPass ? progress.capacity() : POSITION_OFFSET);
         hasProgressRow = true;
+    }
+
+    /** Allocates the buffer at its first use, which a store without expiries never makes. */
+    private UnsafeBuffer row() {
+        if (row.capacity() == 0) {
+            row.wrap(new byte[Integer.BYTES + Limits.KEY_BYTES_MAX]);
+        }
+        return row;
     }
 }

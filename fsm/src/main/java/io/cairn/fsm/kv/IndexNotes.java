@@ -35,7 +35,7 @@ public final class IndexNotes {
     private final IndexedTables tables;
     private final IndexGuard guard;
     /** Starts with a table's id and zeros, and so also holds the keys of its certificate and its header. */
-    private final UnsafeBuffer noteKey = new UnsafeBuffer(new byte[Limits.KEY_BYTES_MAX]);
+    private final UnsafeBuffer noteKey = new UnsafeBuffer(0, 0);
     /** The stored value of a confirmed header. Its first byte alone is the empty value of a note. */
     private final UnsafeBuffer confirmed = new UnsafeBuffer(new byte[] {StoredValue.PLAIN, IndexKeys.CONFIRMED});
     private final UnsafeBuffer stamp = new UnsafeBuffer(new byte[STORED_STAMP_BYTES]);
@@ -180,7 +180,7 @@ public final class IndexNotes {
         final boolean isMarked = table.markedAt == entry.index() && table.markedAfterRefreshes == tables.refreshCount();
         if (!isMarked && ReplayRules.notesUnindexedWrites(entry.featureLevel())) {
             final int length = Math.min(key.length(), IndexKeys.NOTED_KEY_BYTES_MAX);
-            noteKey.putInt(0, tableId, BIG_ENDIAN);
+            noteKey().putInt(0, tableId, BIG_ENDIAN);
             noteKey.putBytes(IndexKeys.HEADER_BYTES, key.buffer(), key.offset(), length);
             tables.indexes().put(noteKey, 0, IndexKeys.HEADER_BYTES + length, confirmed, 0, StoredValue.PLAIN_HEADER);
         }
@@ -237,7 +237,7 @@ public final class IndexNotes {
     /** @param table may be null. */
     private void deleteCertificate(final IndexedTable table, final LogEntry entry) {
         if (table != null && ReplayRules.guardsIndexCertificates(entry.featureLevel())) {
-            noteKey.putInt(0, table.id, BIG_ENDIAN);
+            noteKey().putInt(0, table.id, BIG_ENDIAN);
             tables.indexes().remove(noteKey, 0, IndexKeys.CERTIFICATE_BYTES);
             // The batch's other writes need not look for it again.
             table.exactMarkerPass = pass;
@@ -268,5 +268,13 @@ public final class IndexNotes {
             isSo = key.buffer().getByte(key.offset() + i) == 0;
         }
         return isSo;
+    }
+
+    /** Allocates the buffer at its first use, which a store without indexes never makes. */
+    private UnsafeBuffer noteKey() {
+        if (noteKey.capacity() == 0) {
+            noteKey.wrap(new byte[Limits.KEY_BYTES_MAX]);
+        }
+        return noteKey;
     }
 }

@@ -21,7 +21,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * evicted yet. While the expiry index is empty, a delete or a put without a TTL is a single B-tree operation. Owned by the Applier thread.
  */
 public final class KeyValueOperations {
-    private static final int SCRATCH_BYTES_MIN = 64 * 1024;
+    private static final int SCRATCH_BYTES_MIN = 4 * 1024;
 
     private final PageArena arena;
     private final UserTables tables;
