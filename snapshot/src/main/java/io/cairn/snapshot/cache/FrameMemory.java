@@ -125,6 +125,10 @@ final class FrameMemory {
             return false;
         }
         final int count = extents.length;
+        if (count == 0 && hugePages) {
+            // A small state would take, and zero, a whole huge page.
+            advise(address, SystemPages.CURRENT.hugeSizeBytes(), Advice.NO_HUGE_PAGE);
+        }
         final int at = extentOf(address) + 1;
         extents = Arrays.copyOf(extents, count + 1);
         releasedCounts = Arrays.copyOf(releasedCounts, count + 1);
