@@ -12,6 +12,9 @@ import java.util.Queue;
  * segment is opened and scanned only once, even if both a {@link LogJudgement} and member recovery examine it. It changes no file.
  */
 final class RecoveredLog {
+    /** Each page of the buffer costs a fault at every open, and longer reads are no faster. */
+    private static final int CHUNK_LENGTH = 128 << 10;
+
     /** The file names of the named segments, in index order. */
     final List<String> namedFiles = new ArrayList<>();
     /** The file names of the spares that have not been recycled yet. */
@@ -39,7 +42,7 @@ final class RecoveredLog {
     RecoveredLog(final LogMetadata metadata, final SegmentDirectory directory) {
         this.metadata = metadata;
         this.directory = directory;
-        bytes = directory.newReader(ChunkedFileReader.CHUNK_LENGTH);
+        bytes = directory.newReader(CHUNK_LENGTH);
     }
 
     /** @param names the sorted names of the files in the log directory. */
