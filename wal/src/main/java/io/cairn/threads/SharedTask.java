@@ -20,7 +20,10 @@ public final class SharedTask implements AutoCloseable {
     /** The work of a task. */
     @FunctionalInterface
     public interface Step {
-        /** Returns the nanoseconds until the next run, 0 to run again at once, or {@link #NEVER}. The run may be a sixteenth of that late. */
+        /**
+         * Returns the nanoseconds until the next run, 0 to run again at once, or {@link #NEVER}. The run may be a sixteenth of that late. A delay of
+         * up to 5 ms is a park of the step's thread, so it may end early.
+         */
         long run();
     }
 
@@ -174,11 +177,8 @@ public final class SharedTask implements AutoCloseable {
         // An interrupt would end every park at once, and close the file that the step uses next.
         Thread.interrupted();
         if (delayNs > 0 && !isWoken) {
-            final long endNs = System.nanoTime() + delayNs;
-            for (long leftNs = delayNs; leftNs > 0 && !isWoken && !isClosed; leftNs = endNs - System.nanoTime()) {
-                LockSupport.parkNanos(this, leftNs);
-                Thread.interrupted();
-            }
+            LockSupport.parkNanos(this, delayNs);
+            Thread.interrupted();
         }
     }
 

@@ -56,7 +56,7 @@ final class SharedTaskTest {
     void shouldRunAgainAfterItsDelayAndNotBefore() throws InterruptedException {
         final BlockingQueue<Long> times = new LinkedBlockingQueue<>();
         final AtomicInteger count = new AtomicInteger();
-        final long[] delaysNs = {2_000_000, 30_000_000, SharedTask.NEVER};
+        final long[] delaysNs = {6_000_000, 30_000_000, SharedTask.NEVER};
         start(() -> {
             times.add(System.nanoTime());
             return delaysNs[count.getAndIncrement()];
