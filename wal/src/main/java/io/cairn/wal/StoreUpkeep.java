@@ -1,19 +1,21 @@
 package io.cairn.wal;
 
-import java.util.concurrent.locks.LockSupport;
+import io.cairn.threads.SharedTask;
 
 /**
- * Runs the background work of a {@link LogStore} on request, on a thread that sleeps without a timeout once the store is idle. An append that needs a
- * segment never depends on this thread: it prepares the segment itself, or meets the error that stopped the thread from doing so.
+ * Runs the background work of a {@link LogStore} on request, as a task that has no timer once the store is idle. An append that needs a segment
+ * never depends on this task: it prepares the segment itself, or meets the error that stopped the task from doing so.
  */
 final class StoreUpkeep implements AutoCloseable {
     private final long idleNs;
     private final Runnable work;
     private final Runnable onIdle;
     /** Null on a simulated disk, which is not thread-safe and whose runs must repeat. The work is then done by the caller. */
-    private final Thread thread;
+    private final SharedTask task;
+    /** This field and the next belong to the task. */
+    private long workedNs;
+    private boolean isIdle = true;
     private volatile boolean isDue;
-    private volatile boolean isStopping;
     private volatile WalException failure;
 
     /** @param onIdle runs once when there has been no request for {@code idleNs}. */
@@ -21,24 +23,23 @@ final class StoreUpkeep implements AutoCloseable {
         this.idleNs = idleNs;
         this.work = work;
         this.onIdle = onIdle;
-        thread = hasThread ? new Thread(this::run, "cairn-log-store") : null;
+        task = hasThread ? new SharedTask("cairn-log-store", this::step, StoreUpkeep::reportUncaught) : null;
     }
 
     void start() {
-        if (thread != null) {
-            thread.setDaemon(true);
-            thread.start();
+        if (task != null) {
+            task.start();
         }
         request();
     }
 
     /** The caller must hold none of the store's locks. */
     void request() {
-        if (thread == null) {
+        if (task == null) {
             attempt(work);
         } else if (!isDue) {
             isDue = true;
-            LockSupport.unpark(thread);
+            task.wake();
         }
     }
 
@@ -47,26 +48,23 @@ final class StoreUpkeep implements AutoCloseable {
         return failure;
     }
 
-    private void run() {
-        long workedNs = 0;
-        boolean isIdle = true;
-        while (!isStopping) {
-            // A pending interrupt would end every park at once.
-            Thread.interrupted();
-            if (isDue) {
-                isDue = false;
-                attempt(work);
-                workedNs = System.nanoTime();
-                isIdle = false;
-            } else if (isIdle) {
-                LockSupport.park();
-            } else if (System.nanoTime() - workedNs < idleNs) {
-                LockSupport.parkNanos(workedNs + idleNs - System.nanoTime());
-            } else {
-                attempt(onIdle);
-                isIdle = true;
-            }
+    private long step() {
+        if (isDue) {
+            isDue = false;
+            attempt(work);
+            workedNs = System.nanoTime();
+            isIdle = false;
         }
+        final long leftNs = workedNs + idleNs - System.nanoTime();
+        if (!isIdle && leftNs <= 0) {
+            attempt(onIdle);
+            isIdle = true;
+        }
+        return isIdle ? SharedTask.NEVER : leftNs;
+    }
+
+    private static void reportUncaught(final Throwable error) {
+        Thread.currentThread().getUncaughtExceptionHandler().uncaughtException(Thread.currentThread(), error);
     }
 
     private void attempt(final Runnable action) {
@@ -79,21 +77,11 @@ final class StoreUpkeep implements AutoCloseable {
         }
     }
 
-    /** Waits for the work in progress, and ends the thread. */
+    /** Waits for the work in progress. */
     @Override
     public void close() {
-        isStopping = true;
-        LockSupport.unpark(thread);
-        boolean isInterrupted = false;
-        while (thread != null && thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (final InterruptedException interrupt) {
-                isInterrupted = true;
-            }
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
+        if (task != null) {
+            task.close();
         }
     }
 }

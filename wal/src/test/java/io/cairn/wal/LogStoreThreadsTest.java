@@ -165,9 +165,9 @@ final class LogStoreThreadsTest {
         final Thread upkeep;
         try (LogStore store = LogStore.open(dir, new LogStore.Options().idleNs(1_000_000))) {
             store.append(filled(1));
-            upkeep = Thread.getAllStackTraces().keySet().stream().filter(thread -> "cairn-log-store".equals(thread.getName())).findAny()
+            upkeep = Thread.getAllStackTraces().keySet().stream().filter(thread -> "cairn-timer".equals(thread.getName())).findAny()
                 .orElseThrow();
-            // Only the wait for the next request has no timeout.
+            // The timer waits without a timeout only if no task has asked to run again.
             while (upkeep.getState() != Thread.State.WAITING) {
                 upkeep.join(50);
             }
