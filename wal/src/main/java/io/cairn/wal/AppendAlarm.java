@@ -1,5 +1,7 @@
 package io.cairn.wal;
 
+import io.cairn.threads.SharedTask;
+
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -17,8 +19,15 @@ public final class AppendAlarm {
     private volatile Thread waiter;
     /** The index whose publication unparks {@link #waiter}, or {@link #OFF}. */
     private volatile long index = OFF;
+    /** If not null, this is woken instead of {@link #waiter}. */
+    private volatile SharedTask task;
 
     AppendAlarm() {
+    }
+
+    /** Makes the alarm wake this task, because the waiter gives up its thread instead of parking it. */
+    public void wakes(final SharedTask value) {
+        task = value;
     }
 
     /**
@@ -46,7 +55,11 @@ public final class AppendAlarm {
     void wakeWaiter() {
         if (index != OFF) {
             index = OFF;
-            LockSupport.unpark(waiter);
+            if (task == null) {
+                LockSupport.unpark(waiter);
+            } else {
+                task.wake();
+            }
         }
     }
 }

@@ -42,7 +42,7 @@ public final class EngineContext {
     private EpochClock epochClock = SystemEpochClock.INSTANCE;
     private NanoClock nanoClock = SystemNanoClock.INSTANCE;
     private SimulationHooks hooks = SimulationHooks.NONE;
-    private ThreadFactory threadFactory = EngineContext::newThread;
+    private ThreadFactory threadFactory = NodeSettings.DAEMON_THREADS;
     private Consumer<Throwable> failureHandler = cause -> { };
     private boolean backgroundThreads = true;
     private long scheduleSeed;
@@ -53,12 +53,6 @@ public final class EngineContext {
 
     /** Creates a context with the {@code balanced} profile and the key-value state machine. */
     public EngineContext() {
-    }
-
-    private static Thread newThread(final Runnable task) {
-        final Thread thread = new Thread(task);
-        thread.setDaemon(true);
-        return thread;
     }
 
     NodeSettings conclude() {
@@ -230,6 +224,7 @@ public final class EngineContext {
     /**
      * Sets the factory for the engine's threads; the default creates daemon threads. The engine names the threads, and gives minimum priority to
      * those that preallocate segments and write snapshots. Priorities matter only if the JVM passes them to the OS (docs/decisions/pipeline.md).
+     * With a factory, this background work has threads of its own, instead of those that the stores of a process share.
      */
     public EngineContext threadFactory(final ThreadFactory value) {
         threadFactory = value;

@@ -62,6 +62,11 @@ public final class Planner {
         return logBytes >= limits.unitBytes() || dirtyBytes >= limits.unitBytes() || replayNs >= Math.max(limits.unitNs(), worthNs);
     }
 
+    /** Returns the time from the last plan until a snapshot is due by its age, or {@link Long#MAX_VALUE} if waiting makes none due. */
+    public long untilIntervalNs() {
+        return input.ageNs < limits.intervalNs() ? limits.intervalNs() - input.ageNs : Long.MAX_VALUE;
+    }
+
     /** Completes the measurements, and computes the plan and the budget. {@code index} is the one that a snapshot would have now. */
     public void plan(final long index, final long logPosition, final long nowNs) {
         history.measure(index, logPosition, nowNs, budget.state().refusesGrowth(), use.usableBytes(plan.excessBytes) >= use.snapshotBytes());

@@ -19,10 +19,11 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>Owner: the thread that starts and closes the engine.
  */
-final class AgentThread implements Runnable {
+final class AgentThread implements RunningAgent, Runnable {
     private final Agent agent;
     private final IdleStrategy idleStrategy;
     private final EngineFailure failure;
+    private final ThreadFactory threadFactory;
     private final int priority;
     /** The clients to wake after each duty cycle; null if the agent writes no replies. */
     private final ClientRegistry clients;
@@ -32,7 +33,10 @@ final class AgentThread implements Runnable {
     private volatile boolean isStopping;
 
     /** @param priority a {@link Thread} priority. It has an effect only if the JVM passes priorities to the OS (docs/decisions/pipeline.md). */
-    AgentThread(final Agent agent, final IdleStrategy idleStrategy, final EngineFailure failure, final int priority, final ClientRegistry clients) {
+    AgentThread(
+        final Agent agent, final IdleStrategy idleStrategy, final EngineFailure failure, final ThreadFactory threadFactory, final int priority,
+        final ClientRegistry clients) {
+        this.threadFactory = threadFactory;
         this.clients = clients;
         this.agent = agent;
         this.idleStrategy = idleStrategy;
@@ -40,7 +44,8 @@ final class AgentThread implements Runnable {
         this.priority = priority;
     }
 
-    void start(final ThreadFactory threadFactory) {
+    @Override
+    public void start() {
         thread = threadFactory.newThread(this);
         thread.setName(agent.roleName());
         thread.setPriority(priority);
@@ -86,14 +91,15 @@ final class AgentThread implements Runnable {
         }
     }
 
-    /** Stops the agent after its current duty cycle, and waits for the thread to end. */
-    void stop() {
+    @Override
+    public void stop() {
         isStopping = true;
         LockSupport.unpark(thread);
         Threads.joinUninterruptibly(thread);
     }
 
-    boolean isCurrent() {
+    @Override
+    public boolean isCurrent() {
         return Thread.currentThread() == thread;
     }
 }

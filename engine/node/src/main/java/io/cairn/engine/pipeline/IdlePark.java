@@ -4,15 +4,17 @@ import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.pipeline.link.CommandPath;
 import io.cairn.engine.pipeline.link.PipelinePositions;
 import io.cairn.engine.pipeline.report.PipelineCounts;
+import io.cairn.engine.pipeline.signal.Sleep;
 import io.cairn.engine.storage.NodeSettings;
-import org.agrona.concurrent.EpochClock;
+import org.agrona.concurrent.NanoClock;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
  * Computes the park timeout of the Sequencer's or the Applier's thread. On an active node it is one millisecond, because some work arrives without a
- * signal. On an idle single node it grows with each park, up to a limit and never past the next timer. Owner: the parking thread.
+ * signal. On an idle single node it grows with each park, up to a limit and never past the next timer. During a {@link Sleep}, the
+ * limit is the next tick. Owner: the parking thread.
  */
 final class IdlePark implements LongSupplier {
     private static final long PARK_MIN_MS = 1;
@@ -21,7 +23,8 @@ final class IdlePark implements LongSupplier {
 
     private final CommandPath path;
     private final PipelineCounts counts;
-    private final EpochClock clock;
+    private final NanoClock clock;
+    private final long tickMs;
     private final long limitMs;
     /** The last timeout; at least {@link #PARK_MIN_MS}. It grows only while the node stays idle. */
     private long parkMs = PARK_MIN_MS;
@@ -31,8 +34,8 @@ final class IdlePark implements LongSupplier {
     IdlePark(final NodeSettings settings, final CommandPath path, final PipelineCounts counts) {
         this.path = path;
         this.counts = counts;
-        clock = settings.epochClock();
-        final long tickMs = TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL));
+        clock = settings.nanoClock();
+        tickMs = TimeUnit.NANOSECONDS.toMillis(settings.configuration().durationNs(ConfigKeys.LOG_TICK_INTERVAL));
         // A cluster member must wake up for heartbeats and election timeouts.
         limitMs = settings.member() ? PARK_MIN_MS : Math.min(PARK_MAX_MS, tickMs / 8);
     }
@@ -44,10 +47,22 @@ final class IdlePark implements LongSupplier {
         final long requests = path.ingress().producerPosition() + path.localWrites().finishedCount();
         final boolean isIdle = requests == seenRequests && isDrained(positions);
         seenRequests = requests;
-        final long logTimeMs = Math.max(0, clock.time() + counts.clockOffsetMs.get());
+        final long logTimeMs = Math.max(0, TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() + counts.sleptNs.get()) + counts.monotonicOffsetMs.get());
+        final long maxMs = positions.sleep.isAsleep() ? sleepMs(positions, logTimeMs) : Math.min(GROWTH_FACTOR * parkMs, limitMs);
         final long untilTimerMs = Math.max(logTimeMs, positions.nextTimerMs.get()) - logTimeMs;
-        parkMs = isIdle ? Math.max(PARK_MIN_MS, Math.min(Math.min(GROWTH_FACTOR * parkMs, limitMs), untilTimerMs)) : PARK_MIN_MS;
+        parkMs = isIdle ? Math.max(PARK_MIN_MS, Math.min(maxMs, untilTimerMs)) : PARK_MIN_MS;
         return TimeUnit.MILLISECONDS.toNanos(parkMs);
+    }
+
+    /** While a timer is set, a tick is due one interval after the last entry. A custom machine's unknown timers have a schedule of their own. */
+    private long sleepMs(final PipelinePositions positions, final long logTimeMs) {
+        final long maxMs = TimeUnit.NANOSECONDS.toMillis(Sleep.PARK_MAX_NS);
+        if (positions.nextTimerMs.get() == PipelinePositions.NO_TIMER) {
+            return maxMs;
+        }
+        final long untilTickMs = positions.lastEntryMs.get() + tickMs - logTimeMs;
+        final boolean isKnown = untilTickMs >= 0 && positions.customTimerMs.get() != PipelinePositions.UNKNOWN_TIMER;
+        return isKnown ? Math.min(maxMs, untilTickMs) : limitMs;
     }
 
     private boolean isDrained(final PipelinePositions positions) {

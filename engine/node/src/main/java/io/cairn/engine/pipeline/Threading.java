@@ -15,15 +15,18 @@ import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.sequencer.SequencerAgent;
 import io.cairn.engine.pipeline.signal.LoadGauge;
+import io.cairn.engine.pipeline.signal.Sleep;
 import io.cairn.engine.pipeline.signal.Wakeup;
 import io.cairn.engine.pipeline.signal.WakeupIdleStrategy;
 import io.cairn.engine.pipeline.snapshotter.SnapshotterAgent;
 import io.cairn.engine.pipeline.syncer.SyncerAgent;
 import io.cairn.engine.status.AgentKind;
 import io.cairn.engine.storage.NodeSettings;
+import io.cairn.threads.SharedTask;
 import io.cairn.wal.SegmentAllocator;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.IdleStrategy;
+import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 
 import java.util.ArrayList;
@@ -31,8 +34,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Builds, starts and stops the threads that {@link ThreadChoice} has selected: which agents run on each thread, and how it waits for work. Owner: the
- * thread that starts and closes the engine.
+ * Builds, starts and stops the threads that {@link ThreadChoice} has selected: which agents run on each thread, and how it waits for work. An agent
+ * for which no command waits runs on the process's shared threads, unless the settings ask for more. Owner: the thread that starts and closes the
+ * engine.
  */
 final class Threading {
     private static final int INVOKED_TIMED_EVERY = 16;
@@ -48,7 +52,7 @@ final class Threading {
     private final ThreadChoice threadChoice;
     private final Durability durability;
     private final LoadGauge loadGauge = new LoadGauge();
-    private final List<AgentThread> threads = new ArrayList<>();
+    private final List<RunningAgent> threads = new ArrayList<>();
     /** The first this many {@link #threads} have been started and not yet joined. */
     private int startedCount;
 
@@ -107,13 +111,7 @@ final class Threading {
             return invokerAgent(
                 new HandDrivenAgents(settings, path.localWrites(), cycle.turns(), sequencer, applier, syncer, allocator, snapshotter));
         }
-        addThread(Thread.MIN_PRIORITY, failStop(allocator, AgentKind.ALLOCATOR),
-            new WakeupIdleStrategy(new Wakeup(true), IdleKind.PARK, allocator::parkNs));
-        addThread(Thread.MIN_PRIORITY, failStop(snapshotter, AgentKind.SNAPSHOTTER), new WakeupIdleStrategy(
-            snapshotter.wakeup(), configuration.choice(ConfigKeys.IDLE_SNAPSHOTTER, IdleKind.class), snapshotter::parkNs));
-        if (isSyncerThreaded()) {
-            addThread(Thread.NORM_PRIORITY, failStop(syncer, AgentKind.SYNCER), syncerIdle(syncer));
-        }
+        addBackgroundAgents(path.positions().sleep, syncer, snapshotter, allocator);
         final IdlePark idlePark = new IdlePark(settings, path, reports.counts());
         final LongSupplier park = mode == ThreadingMode.CALLERS ? () -> arbiter.parkNs(idlePark) : idlePark;
         final WakeupIdleStrategy sequencerIdle = new WakeupIdleStrategy(
@@ -138,6 +136,54 @@ final class Threading {
         return mode == ThreadingMode.INVOKER ? invokerAgent(cycle) : null;
     }
 
+    private void addBackgroundAgents(
+        final Sleep sleep, final SyncerAgent syncer, final SnapshotterAgent snapshotter, final SegmentAllocator allocator) {
+        final Wakeup allocatorWakeup = new Wakeup(true);
+        if (maySleep()) {
+            sleep.allow(snapshotter.wakeup(), allocatorWakeup, syncerWakeup, sequencerWakeup);
+        }
+        final boolean mayShare = mode != ThreadingMode.DEDICATED && settings.threadFactory() == NodeSettings.DAEMON_THREADS;
+
+        final Agent allocating = failStop(allocator, AgentKind.ALLOCATOR);
+        final LongSupplier allocatorPark = () -> sleep.lengthen(allocator.parkNs());
+        if (mayShare) {
+            allocator.alarm().wakes(addTask(allocating, allocatorWakeup, allocatorPark, sleep).lowPriority());
+        } else {
+            addThread(Thread.MIN_PRIORITY, allocating, new WakeupIdleStrategy(allocatorWakeup, IdleKind.PARK, allocatorPark));
+        }
+
+        final Agent snapshotting = failStop(snapshotter, AgentKind.SNAPSHOTTER);
+        final IdleKind snapshotterIdle = configuration.choice(ConfigKeys.IDLE_SNAPSHOTTER, IdleKind.class);
+        if (mayShare && snapshotterIdle == IdleKind.PARK) {
+            addTask(snapshotting, snapshotter.wakeup(), snapshotter::parkNs, sleep).lowPriority();
+        } else {
+            addThread(Thread.MIN_PRIORITY, snapshotting, new WakeupIdleStrategy(snapshotter.wakeup(), snapshotterIdle, snapshotter::parkNs));
+        }
+
+        if (isSyncerThreaded()) {
+            final Agent syncing = failStop(syncer, AgentKind.SYNCER);
+            final LongSupplier syncerPark = () -> sleep.lengthen(syncer.parkNs());
+            if (mayShare && !needsSyncerThread()) {
+                syncer.alarm().wakes(addTask(syncing, syncerWakeup, syncerPark, sleep));
+            } else {
+                addThread(Thread.NORM_PRIORITY, syncing, syncerIdle(syncerPark));
+            }
+        }
+    }
+
+    /** A member has heartbeats, and the mode {@code dedicated} is chosen for latency. An application's clock may jump, so it must be polled. */
+    private boolean maySleep() {
+        return !settings.member() && mode != ThreadingMode.DEDICATED && parks(ConfigKeys.IDLE_SNAPSHOTTER) &&
+            settings.nanoClock() instanceof SystemNanoClock && settings.epochClock() instanceof SystemEpochClock;
+    }
+
+    /** Returns true if commands or votes wait for the Syncer, or if a setting promises it a thread. */
+    private boolean needsSyncerThread() {
+        return durability == Durability.GROUP || settings.member() || !parks(ConfigKeys.IDLE_SYNCER) ||
+            configuration.bool(ConfigKeys.SYNCER_THREAD) ||
+            configuration.choice(ConfigKeys.THREADING_MODE, ThreadingMode.class) == ThreadingMode.SHARED;
+    }
+
     /** Wakes a member's Sequencer after the Applier's work, because it sends the replies and changes, and ends the waits for an entry. */
     private record Signalling(ApplierAgent applier, Wakeup sequencer) implements Agent {
         @Override
@@ -156,8 +202,8 @@ final class Threading {
     }
 
     void start() {
-        for (final AgentThread thread : threads) {
-            thread.start(settings.threadFactory());
+        for (final RunningAgent thread : threads) {
+            thread.start();
             startedCount++;
         }
     }
@@ -181,11 +227,17 @@ final class Threading {
     }
 
     private void addReplyingThread(final Agent agent, final CommandPath path, final IdleStrategy idleStrategy) {
-        threads.add(new AgentThread(agent, idleStrategy, reports.failure(), Thread.NORM_PRIORITY, path.clients()));
+        threads.add(new AgentThread(agent, idleStrategy, reports.failure(), settings.threadFactory(), Thread.NORM_PRIORITY, path.clients()));
     }
 
     private void addThread(final int priority, final Agent agent, final IdleStrategy idleStrategy) {
-        threads.add(new AgentThread(agent, idleStrategy, reports.failure(), priority, null));
+        threads.add(new AgentThread(agent, idleStrategy, reports.failure(), settings.threadFactory(), priority, null));
+    }
+
+    private SharedTask addTask(final Agent agent, final Wakeup wakeup, final LongSupplier parkNs, final Sleep sleep) {
+        final AgentTask shared = new AgentTask(agent, wakeup, parkNs, reports.failure(), sleep);
+        threads.add(shared);
+        return shared.task;
     }
 
     private FailStopAgent failStop(final Agent agent, final AgentKind role) {
@@ -204,10 +256,10 @@ final class Threading {
      * Creates the Syncer's idle strategy. Unless commands wait for fsyncs, its work is not urgent, so it parks at once instead of taking processor
      * time from other threads.
      */
-    private WakeupIdleStrategy syncerIdle(final SyncerAgent syncer) {
+    private WakeupIdleStrategy syncerIdle(final LongSupplier parkNs) {
         final IdleKind configured = configuration.choice(ConfigKeys.IDLE_SYNCER, IdleKind.class);
         final boolean isAwaited = durability == Durability.GROUP;
         final IdleKind kind = configured == IdleKind.BACKOFF && !isAwaited ? IdleKind.PARK : configured;
-        return new WakeupIdleStrategy(syncerWakeup, kind, syncer::parkNs, sequencerWakeup.isWokenByMessages()).parkingOnLightLoad(loadGauge);
+        return new WakeupIdleStrategy(syncerWakeup, kind, parkNs, sequencerWakeup.isWokenByMessages()).parkingOnLightLoad(loadGauge);
     }
 }

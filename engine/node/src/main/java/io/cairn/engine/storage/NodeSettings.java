@@ -5,6 +5,7 @@ import io.cairn.engine.config.ThreadChoice;
 import io.cairn.engine.config.ThreadingMode;
 import io.cairn.fsm.KeyValueStateMachine;
 import io.cairn.fsm.StateMachine;
+import io.cairn.threads.Threads;
 import io.cairn.wal.io.StorageIo;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
@@ -53,6 +54,8 @@ public record NodeSettings(
     public static final Supplier<StateMachine> KEY_VALUE_MACHINE = KeyValueStateMachine::new;
     /** The name under which the built-in key-value state machine is recorded in data directories and snapshots. */
     public static final String KEY_VALUE_NAME = "key-value";
+    /** The default {@link #threadFactory}. Only a node with this one uses the shared threads for its agents. */
+    public static final ThreadFactory DAEMON_THREADS = task -> Threads.daemon(task, "cairn-engine");
 
     NodeSettings withStorageIo(final StorageIo io) {
         return new NodeSettings(dataDirectory, configuration, stateMachineName, stateMachineSupplier, io, epochClock, nanoClock, hooks, threadFactory,

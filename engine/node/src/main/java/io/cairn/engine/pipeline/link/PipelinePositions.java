@@ -4,6 +4,7 @@ import io.cairn.engine.divergence.OwnHashes;
 import io.cairn.engine.pipeline.outcome.Outcomes;
 import io.cairn.engine.pipeline.outcome.RecentEntries;
 import io.cairn.engine.pipeline.signal.Position;
+import io.cairn.engine.pipeline.signal.Sleep;
 import io.cairn.engine.pipeline.space.SpaceLedger;
 import io.cairn.engine.pipeline.stall.WriteStalls;
 import io.cairn.snapshot.plan.WriteLimit;
@@ -73,6 +74,8 @@ public final class PipelinePositions {
 
     /** Reserves disk space for each entry. */
     public final SpaceLedger space = new SpaceLedger();
+    /** Whether the agents may stop polling. */
+    public final Sleep sleep = new Sleep();
 
     /** The versions of streams, which give way to writers. */
     public final NodeStreams streams = new NodeStreams();
@@ -97,6 +100,8 @@ public final class PipelinePositions {
      * Writer: Applier.
      */
     public final Position nextTimerMs = new Position(NO_TIMER);
+    /** The log time of the last entry, as of the Sequencer's last poll. Writer: Sequencer. */
+    public final Position lastEntryMs = new Position(0);
     /** Like {@link #nextTimerMs}, but only for the timers of a custom state machine, which commands need not fire. Writer: Applier. */
     public final Position customTimerMs = new Position(NO_TIMER);
     /** The log time from which the retention of ended session names counts, or {@link Long#MAX_VALUE} if none is kept. Writer: Applier. */

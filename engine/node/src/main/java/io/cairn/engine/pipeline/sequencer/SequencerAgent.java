@@ -346,6 +346,8 @@ public final class SequencerAgent implements Agent {
             work += appendTick();
         }
         requests.tickAdmission().publish();
+        positions.lastEntryMs.set(tail.lastEntryMs());
+        positions.sleep.onCommands(counts.commands.getPlain());
         return work + forgetting.appendDue() + peers.appendDue(lastPollNs);
     }
 

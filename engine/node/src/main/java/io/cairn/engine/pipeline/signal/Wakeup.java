@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.signal;
 
 import io.cairn.engine.net.driver.Sleeper;
+import io.cairn.threads.SharedTask;
 import io.cairn.threads.VirtualThreads;
 
 import java.lang.invoke.ConstantBootstraps;
@@ -25,6 +26,8 @@ public final class Wakeup {
     private final Runnable waking;
     /** Null unless {@link #filter} was called, before any thread started. */
     private BooleanSupplier filter;
+    /** Null unless {@link #wakes} was called, before any thread started. */
+    private SharedTask task;
     /** The thread that has announced a park and has not been signalled since, or null. */
     private volatile Thread waiter;
 
@@ -45,13 +48,18 @@ public final class Wakeup {
         filter = value;
     }
 
+    /** Makes a signal wake this task, because the waiter gives up its thread instead of parking it. */
+    public void wakes(final SharedTask value) {
+        task = value;
+    }
+
     /** Returns true if an incoming network message also ends a park. */
     public boolean isWokenByMessages() {
         return sleeper != null;
     }
 
     /** Announces that the waiter may park. It must check for work between this call and {@link #park}. */
-    void announce() {
+    public void announce() {
         waiter = Thread.currentThread();
         VarHandle.fullFence();
     }
@@ -69,7 +77,7 @@ public final class Wakeup {
     }
 
     /** Withdraws the announcement, because the waiter has found work. */
-    void cancel() {
+    public void cancel() {
         waiter = null;
     }
 
@@ -86,7 +94,9 @@ public final class Wakeup {
         if (waiter != null) {
             final Thread parked = (Thread)WAITER.getAndSet(this, null);
             if (parked != null) {
-                if (sleeper == null) {
+                if (task != null) {
+                    task.wake();
+                } else if (sleeper == null) {
                     LockSupport.unpark(parked);
                 } else {
                     // A selector's wake-up enters a monitor that the waiter needs too.

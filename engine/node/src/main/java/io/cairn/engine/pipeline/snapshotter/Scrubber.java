@@ -76,6 +76,11 @@ final class Scrubber {
         };
     }
 
+    /** Returns the time until the next pass; at most 0 if one is due or under way. */
+    long untilDueNs(final long nowNs) {
+        return intervalNs == 0 ? Long.MAX_VALUE : nextRunNs - nowNs;
+    }
+
     private int begin(final long nowNs) {
         if (intervalNs == 0 || nowNs - nextRunNs < 0) {
             return 0;

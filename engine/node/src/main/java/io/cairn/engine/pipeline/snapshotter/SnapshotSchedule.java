@@ -165,6 +165,15 @@ final class SnapshotSchedule {
         storage.log().allocator().spareMemory(store.exceedsMemory());
     }
 
+    /** Returns the time until the mere passing of time may change the plan; 0 if the plan waits for something else. */
+    long untilDueNs(final long nowNs) {
+        if (input.isFailing || input.isStarting || planner.budget.state().isShort() || planner.budget.use.hasUnapplied) {
+            return 0;
+        }
+        final long untilIdleNs = idleNs == 0 || input.isIdle ? Long.MAX_VALUE : lastActiveNs + idleNs - nowNs;
+        return Math.min(untilIdleNs, planner.untilIntervalNs());
+    }
+
     private boolean isRateNeedless(final LocalSnapshots snapshots, final long nowNs) {
         if (snapshots.isAwaited()) {
             return clients.isIdle(nowNs);

@@ -81,6 +81,7 @@ public final class SnapshotterAgent implements Agent {
     private final Pacer backgroundPacer;
     private final ReaderPriority readerPriority;
     private final BackgroundPark park;
+    private final SleepSchedule sleep;
     private final Wakeup wakeup;
     private final Wakeup applierWakeup;
 
@@ -162,6 +163,7 @@ public final class SnapshotterAgent implements Agent {
             settings, storage, positions, syncer, applier, statistics, schedule, outcomes, compaction, this::onPublished);
         readerPriority = new ReaderPriority(nanoClock);
         park = new BackgroundPark(log, PARK_LOADED_NS, PARK_IDLE_NS);
+        sleep = new SleepSchedule(positions, reports.counts(), storage, nextMaintenanceNs);
         final boolean isYielding = settings.backgroundThreads() && configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE) != 0 &&
             configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP;
         backgroundPacer = new Pacer(0, isYielding ? log.ioBudget() : null, nanoClock);
@@ -293,15 +295,18 @@ public final class SnapshotterAgent implements Agent {
 
     /** Returns how long this agent's thread may park after a duty cycle without work. */
     public long parkNs() {
+        final long nowNs = nanoClock.nanoTime();
         if (hasLostPages()) {
-            return PARK_IDLE_NS;
+            return sleep.parkNs(nowNs, PARK_IDLE_NS, 0, false);
         }
         final boolean isWorking = !isIdle() && !localSnapshots.isAhead();
         final boolean isBusy = isWorking || isExchangingSnapshots() || isReclaimingSpace() || store.damage().isScrubbing();
         hasTransferred = false;
         final long parkNs = park.nextNs(isBusy || !isIdle() || storage.snapshotRemoval().isFreeing());
-        final long pauseNs = backgroundPacer.delayNs(nanoClock.nanoTime());
-        return Math.min(isBusy ? PARK_BUSY_NS : parkNs, pauseNs > 0 ? pauseNs : Long.MAX_VALUE);
+        final long pauseNs = backgroundPacer.delayNs(nowNs);
+        final long awakeNs = Math.min(isBusy ? PARK_BUSY_NS : parkNs, pauseNs > 0 ? pauseNs : Long.MAX_VALUE);
+        final long dueNs = awakeNs <= PARK_LOADED_NS ? 0 : Math.min(schedule.untilDueNs(nowNs), scrubber.untilDueNs(nowNs));
+        return sleep.parkNs(nowNs, awakeNs, dueNs, planner.input.isIdle);
     }
 
     private boolean isExchangingSnapshots() {
@@ -317,6 +322,7 @@ public final class SnapshotterAgent implements Agent {
 
     @Override
     public void onStart() {
+        sleep.onStart();
         if (hasLostPages()) {
             statistics.onDamage(new EngineException(storage.state().describeLoss()));
         } else {
@@ -349,6 +355,12 @@ public final class SnapshotterAgent implements Agent {
     @Override
     public int doWork() {
         final long nowNs = nanoClock.nanoTime();
+        final int work = doWork(nowNs);
+        sleep.onCycle(nowNs, work);
+        return work;
+    }
+
+    private int doWork(final long nowNs) {
         if (suspendDetector != null) {
             suspendDetector.doWork(nowNs);
         }
@@ -567,6 +579,7 @@ public final class SnapshotterAgent implements Agent {
     public void onClose() {
         isClosed = true;
         try {
+            sleep.onClose();
             readAhead.close();
             damageRetry.close();
             scrubber.close();

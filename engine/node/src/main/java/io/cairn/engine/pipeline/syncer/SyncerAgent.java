@@ -16,6 +16,7 @@ import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.telemetry.Operation;
 import io.cairn.telemetry.Span;
+import io.cairn.wal.AppendAlarm;
 import io.cairn.wal.LogRepair;
 import io.cairn.wal.StableStore;
 import io.cairn.wal.WalException;
@@ -166,6 +167,11 @@ public final class SyncerAgent implements Agent {
         final long durable = log.durablePosition();
         final boolean isIdle = parkNs > PARK_BUSY_NS && log.appendedPosition() == durable && log.syncerAlarm().set(WriteAheadLog.index(durable) + 1);
         return isIdle ? parkNs : Math.min(intervalNs, PARK_BUSY_NS);
+    }
+
+    /** Returns the alarm with which an append ends a long park under {@code interval}. */
+    public AppendAlarm alarm() {
+        return log.syncerAlarm();
     }
 
     /** While space is short, compacts one segment per cycle of those that {@code log.trailing.bytes} would keep. */
