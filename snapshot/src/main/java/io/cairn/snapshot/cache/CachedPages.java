@@ -183,6 +183,7 @@ public final class CachedPages implements PageMemory, MissTimes {
         Arrays.fill(grown[extent], absentEntry(VOID));
         table = grown;
         pageCount = (int)Math.min(Integer.MAX_VALUE, extent + 1L << EXTENT_SHIFT);
+        pool.addTablePages(EXTENT_PAGES);
         return true;
     }
 

@@ -35,6 +35,8 @@ import java.util.function.Consumer;
  * one thread does that under {@link #handLock}, which is always taken first. It removes pages from their tables by compare-and-set, and then hands
  * their frames to the pool, so their grace period begins after the removal, as it must. Meanwhile other misses use up to half of the reserve, and
  * then wait for the hand, so a descheduled thread cannot make the cache grow.
+ *
+ * <p>In a {@link FrameBudget}, the threads of other pools change the capacity, and {@link #trim} this pool.
  */
 public final class FramePool {
     private static final int RESERVE_FRAMES_MAX = 8192;
@@ -42,6 +44,7 @@ public final class FramePool {
     /** The maximum number of page table entries that the CLOCK hand scans in one call. */
     private static final int HAND_STEPS_MAX = 16_384;
     private static final int RETURN_FRAMES_MAX = 512;
+    private static final int TRIM_SWEEPS_MAX = 8;
     private static final int PREFAULT_FRAMES_MAX = 512;
     private static final int AHEAD_BYTES_MAX = 8 << 20;
     private static final int AHEAD_SHARE = 16;
@@ -62,6 +65,8 @@ public final class FramePool {
     final LatencyHistogram missTimes = new LatencyHistogram();
     final SpanPool readSpans = new SpanPool(Operation.PAGE_READ);
     final AtomicLong batchedGuards = new AtomicLong();
+    /** The page ids of the arenas. */
+    final AtomicLong tablePages = new AtomicLong();
     /** Null if pages are never spilled. */
     volatile SpillSpace spillSpace;
     /** With more {@link #unevictableFrames} than this, new reads wait for the writer's next check, since they could bring spilled pages back. */
@@ -78,7 +83,7 @@ public final class FramePool {
     private final FreeFrames free = new FreeFrames();
     private LongArrayList unmapped = new LongArrayList();
     private LongArrayList awaitingGrace = new LongArrayList();
-    private Probation probation;
+    private Probation probation = Probation.NONE;
     private long zeroFrame;
     private int handArena;
     private int handPage;
@@ -90,9 +95,14 @@ public final class FramePool {
     private long spareFramesMin;
     private long surplusFrames;
     private volatile long capacity;
-    private long reserve;
+    private volatile long reserve;
+    /** Null outside a budget. */
+    private volatile CacheShare share;
+    private volatile boolean hasArenas;
+    /** These two are changed under the lock. The budget reads them without it, and tolerates old values. */
     private long mapped;
-    private long resident;
+    private long taken;
+    private volatile long resident;
     private long evictions;
     private long probationEvictions;
 
@@ -102,10 +112,49 @@ public final class FramePool {
         capacityBytes(capacityBytes);
     }
 
-    public synchronized void capacityBytes(final long bytes) {
-        capacity = Math.max(8, bytes / pageSize);
-        reserve = Math.max(2, Math.min(capacity / 16, RESERVE_FRAMES_MAX));
-        probation = new Probation((int)reserve);
+    public void capacityBytes(final long bytes) {
+        final long frames = Math.max(8, bytes / pageSize);
+        if (frames != capacity) {
+            reserve = Math.max(2, Math.min(frames / 16, RESERVE_FRAMES_MAX));
+            capacity = frames;
+        }
+    }
+
+    /** Returns the pool's part of the budget, which sets the capacity from now on. A pool never changes its budget. */
+    public synchronized CacheShare shareOf(final FrameBudget budget) {
+        if (share == null) {
+            share = new CacheShare(this, budget);
+        }
+        return share;
+    }
+
+    boolean hasArenas() {
+        return hasArenas;
+    }
+
+    long mappedFrames() {
+        return mapped;
+    }
+
+    long takenFrames() {
+        return taken;
+    }
+
+    long excessFrames() {
+        return resident - capacity;
+    }
+
+    /** Counts page ids that an arena has added or given up. */
+    void addTablePages(final long pages) {
+        tablePages.getAndAdd(pages);
+        if (share != null) {
+            share.budget.tablePages.getAndAdd(pages);
+        }
+    }
+
+    /** Returns true if dirty pages fill more than three eighths of the capacity. */
+    public boolean needsSnapshot() {
+        return dirtyBytes() > capacityBytes() / 8 * 3;
     }
 
     public long capacityBytes() {
@@ -117,13 +166,16 @@ public final class FramePool {
     }
 
     /** Returns how much memory the pool has taken from the operating system. */
-    public synchronized long residentBytes() {
+    public long residentBytes() {
         return resident * pageSize;
     }
 
-    /** Returns how many bytes of pages can be loaded without evicting any. */
-    public synchronized long availableBytes() {
-        return Math.max(0, capacity - reserve - mapped) * pageSize;
+    /** Returns how many bytes of pages can be loaded without evicting any, here or in another pool of the budget. */
+    public long availableBytes() {
+        final long unusedBytes = share == null ? Long.MAX_VALUE : share.budget.unusedBytes(this);
+        synchronized (this) {
+            return Math.max(0, Math.min(capacity - reserve - mapped, unusedBytes / pageSize + free.size())) * pageSize;
+        }
     }
 
     public long dirtyBytes() {
@@ -186,15 +238,21 @@ public final class FramePool {
 
     /** Adds an arena to the pool, and returns a shared frame of zeros that must never be written. */
     long register(final CachedPages arena) {
+        final long frame;
         synchronized (handLock) {
-            return add(arena);
+            frame = add(arena);
+        }
+        updateBudget();
+        return frame;
+    }
+
+    private void updateBudget() {
+        if (share != null) {
+            share.budget.update(share);
         }
     }
 
     private synchronized long add(final CachedPages arena) {
-        if (arenas.isEmpty()) {
-            probation = new Probation((int)reserve);
-        }
         if (zeroFrame == 0) {
             zeroFrame = memory.take();
             if (zeroFrame == 0) {
@@ -202,6 +260,7 @@ public final class FramePool {
             }
         }
         arenas.add(arena);
+        hasArenas = true;
         return zeroFrame;
     }
 
@@ -210,13 +269,15 @@ public final class FramePool {
         synchronized (handLock) {
             remove(arena);
         }
+        updateBudget();
     }
 
     private synchronized void remove(final CachedPages arena) {
         unmap(arena::unmapAll);
-        arenas.remove(arena);
+        addTablePages(arenas.remove(arena) ? -arena.pageCount() : 0);
+        hasArenas = !arenas.isEmpty();
         handPage = 0;
-        probation = new Probation(arenas.isEmpty() ? 0 : (int)reserve);
+        probation = Probation.NONE;
         if (arenas.isEmpty()) {
             releaseAll();
         }
@@ -247,6 +308,10 @@ public final class FramePool {
      * @param arena null for no probation.
      */
     long acquireOnProbation(final CachedPages arena, final int pageId) {
+        final CacheShare own = share;
+        if (own != null && own.isRebalanceDue(taken)) {
+            own.budget.rebalance(own);
+        }
         synchronized (this) {
             if (mapped < capacity - (isEvicting ? reserve / 2 : reserve)) {
                 return take(arena, pageId);
@@ -262,7 +327,9 @@ public final class FramePool {
         }
         final long frame = free.size() == 0 ? grow() : free.takeLowFirst();
         mapped++;
+        taken++;
         if (arena != null && mapped > capacity - reserve - BATCH_FRAMES_MAX) {
+            probation = probation.fittedTo((int)reserve);
             probation.add(arena, pageId);
         }
         return frame;
@@ -357,11 +424,40 @@ public final class FramePool {
     private int shrink(final long nowNs) {
         final int evicted = evictIfFull(0);
         final int packed = updateSurplus(nowNs) ? pack() : 0;
+        final int released = releaseDue();
+        return released > 0 ? released : evicted + packed;
+    }
+
+    /**
+     * Evicts and releases a bounded number of the frames beyond the capacity, and returns how many it released. Unlike {@link #doWork} it needs no
+     * thread of the pool's owner.
+     */
+    int trim() {
+        synchronized (handLock) {
+            for (int i = 0, wanted = framesToTrim(); i < TRIM_SWEEPS_MAX && wanted > 0; i++, wanted = framesToTrim()) {
+                sweep(wanted, false);
+            }
+        }
+        tryReclaim();
+        return releaseDue();
+    }
+
+    private synchronized int framesToTrim() {
+        final long keptFrames = Math.max(capacity - reserve, unevictableFrames() + capacity / 8);
+        return (int)Math.min(mapped - keptFrames, RETURN_FRAMES_MAX - (resident - mapped));
+    }
+
+    synchronized boolean hasFramesInGrace() {
+        return awaitingGrace.size() + unmapped.size() > 0;
+    }
+
+    /** Releases some of the free frames that are surplus or beyond the capacity, and returns their number. */
+    private int releaseDue() {
         final long[] frames;
         synchronized (this) {
             final long due = Math.max(Math.min(surplusFrames, free.highCount()), Math.min(resident - capacity, free.size()));
             if (due <= 0) {
-                return evicted + packed;
+                return 0;
             }
 
             frames = free.takeHighFirst((int)Math.min(due, RETURN_FRAMES_MAX));

@@ -9,6 +9,9 @@ import org.agrona.collections.LongArrayList;
  * <p>An entry is only a hint, because its page may since have been modified, freed or evicted. Guarded by the {@link FramePool}'s lock.
  */
 final class Probation {
+    /** A queue that holds nothing, for a cache that has not been full yet. */
+    static final Probation NONE = new Probation(0);
+
     /** A shorter queue is disabled, because it would evict pages before the operations that read them have finished. */
     private static final int LENGTH_MIN = 64;
 
@@ -19,10 +22,20 @@ final class Probation {
     private int size;
 
     /** @param length how many pages an eviction leaves in the queue. The queue can grow to twice that between evictions. */
-    Probation(final int length) {
+    private Probation(final int length) {
         this.length = length < LENGTH_MIN ? 0 : length;
         owners = new CachedPages[2 * this.length];
         pageIds = new int[owners.length];
+    }
+
+    /** Returns this queue if it has about this length, and otherwise an empty one that has. */
+    Probation fittedTo(final int wanted) {
+        try {
+            return wanted < LENGTH_MIN ? NONE : Math.abs(wanted - length) <= length / 4 ? this : new Probation(wanted);
+        } catch (final OutOfMemoryError ex) {
+            // The queue is only a hint, so a full heap need not fail a read.
+            return this;
+        }
     }
 
     /** Appends a page. If the queue is full, the page is treated like any other cached page instead. */

@@ -6,6 +6,7 @@
  *   MissThrottle       a read on an application's thread first waits while the cache is short of frames
  *   PageArena          address(id), inside a guard that keeps frames from being reused
  *   CachedPages        the page table says that the page is on disk
+ *   FrameBudget        after each step of frames, moves capacity and memory between the stores of the process
  *   FramePool          takes a free frame; evicts clean pages (2Q), whose frames are reused after a grace period
  *   PageLocations      finds the snapshot file and offset; pread into the frame
  *   PageDecoder        verifies the checksum, decompresses, compares the page id

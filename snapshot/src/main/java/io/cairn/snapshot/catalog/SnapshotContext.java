@@ -55,6 +55,7 @@ public final class SnapshotContext {
     private long preloadBytes = 16L << 20;
     private long memoryBytes = Long.MAX_VALUE;
     private long cacheBytes;
+    private LongSupplier severalStatesBytes = () -> 0;
     private LongSupplier durableIndex = () -> Long.MAX_VALUE;
 
     /** Creates a context with the defaults: two retained snapshots, chains of up to eight incremental snapshots, and no rate limit. */
@@ -430,6 +431,25 @@ public final class SnapshotContext {
         memoryBytes = totalBytes;
         cacheBytes = stateBytes;
         return this;
+    }
+
+    /**
+     * Sets a reader of the size of all states that compete for that memory. It returns 0 while this one is alone.
+     *
+     * @hidden
+     */
+    public SnapshotContext severalStatesBytes(final LongSupplier value) {
+        severalStatesBytes = value;
+        return this;
+    }
+
+    /**
+     * Returns the size of all states in the process, given that of this one.
+     *
+     * @hidden
+     */
+    public long allStatesBytes(final long liveBytes) {
+        return Math.max(liveBytes, severalStatesBytes.getAsLong());
     }
 
     public long memoryBytes() {

@@ -4,6 +4,7 @@ import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageDescriptor;
 import io.cairn.memory.AnonymousExtentSource;
 import io.cairn.memory.SpillSpace;
+import io.cairn.snapshot.cache.CacheShare;
 import io.cairn.snapshot.cache.CachedPages;
 import io.cairn.snapshot.cache.FramePool;
 
@@ -21,6 +22,8 @@ public final class PageCache {
 
     private final FramePool pool;
     private final int pageSize;
+    /** Null outside a budget. */
+    private volatile CacheShare share;
 
     /** Creates an empty cache of at most {@code capacityBytes}, whose arenas all use the given page size. */
     public PageCache(final long capacityBytes, final int pageSize) {
@@ -43,6 +46,65 @@ public final class PageCache {
         }
         this.pageSize = pageSize;
         pool = new FramePool(new AnonymousExtentSource(hugePages), extentBytes, pageSize, capacityBytes, hugePages);
+    }
+
+    /**
+     * Lets a budget set the memory limit. The first call must precede the first arena, and later ones must name the same budget.
+     *
+     * @param ownBytes the limit that this cache keeps whatever the others do, or 0 to share what they leave.
+     * @hidden
+     */
+    public void join(final CacheBudget budget, final long ownBytes) {
+        share = pool.shareOf(budget.frames);
+        share.ownBytes(ownBytes);
+    }
+
+    /**
+     * Sets a signal for when other caches have taken so much of the budget that this one {@link #needsSnapshot()}. It must not block.
+     *
+     * @hidden
+     */
+    public void onSnapshotNeeded(final Runnable signal) {
+        if (share != null) {
+            share.onSnapshotNeeded(signal);
+        }
+    }
+
+    /**
+     * Returns the number of other caches in the budget.
+     *
+     * @hidden
+     */
+    public int otherCacheCount() {
+        return share == null ? 0 : share.otherCount();
+    }
+
+    /**
+     * Returns how many page ids the arenas of the budget's other caches have.
+     *
+     * @hidden
+     */
+    public long otherCachesPages() {
+        return share == null ? 0 : share.otherPages();
+    }
+
+    /**
+     * Returns true if a writer whose snapshots fail must add no more data. It may fill the whole cache, but leaves a quarter if others share it.
+     *
+     * @hidden
+     */
+    public boolean isExhausted() {
+        return dirtyBytes() >= (share != null && share.isContested() ? capacityBytes() / 4 * 3 : capacityBytes());
+    }
+
+    /**
+     * Like {@link #isDirtyFull()}, for the limit that the cache would have alone. It suits a writer that can take no snapshot, and so would fail
+     * because another store is busy.
+     *
+     * @hidden
+     */
+    public boolean isDirtyFullAlone() {
+        return dirtyRoomBytes(share == null ? capacityBytes() : share.bytesMax() / pageSize * pageSize) <= 0;
     }
 
     /**
@@ -127,12 +189,13 @@ public final class PageCache {
 
     /** Returns true if dirty pages fill more than three eighths of the cache. */
     public boolean needsSnapshot() {
-        return dirtyBytes() > capacityBytes() / 8 * 3;
+        return pool.needsSnapshot();
     }
 
     /** Returns the fraction of the cache that cannot be evicted, as {@link #dirtyRoomBytes()} counts it. */
     public double unevictableFraction() {
-        return 0.75 - (double)dirtyRoomBytes() / capacityBytes();
+        final long capacityBytes = capacityBytes();
+        return 0.75 - (double)dirtyRoomBytes(capacityBytes) / capacityBytes;
     }
 
     /** Returns the capacity from which this many bytes of dirty pages do not {@linkplain #needsSnapshot() need a snapshot}. */
@@ -150,7 +213,11 @@ public final class PageCache {
      * the cache. Pinned old page versions count for at most one quarter, because a snapshot would not free them.
      */
     public long dirtyRoomBytes() {
-        final long quarter = capacityBytes() / 4;
+        return dirtyRoomBytes(capacityBytes());
+    }
+
+    private long dirtyRoomBytes(final long capacityBytes) {
+        final long quarter = capacityBytes / 4;
         return 3 * quarter - dirtyBytes() - Math.min(quarter, pool.retainedBytes());
     }
 

@@ -432,7 +432,7 @@ public final class SnapshotStore implements AutoCloseable {
      * Thread-safe.
      */
     public boolean exceedsMemory() {
-        return liveBytes() > context.memoryBytes();
+        return context.allStatesBytes(liveBytes()) > context.memoryBytes();
     }
 
     /** Returns the disk space used by all snapshots. Thread-safe. */

@@ -120,12 +120,13 @@ public final class SnapshotBuild {
         if (exceedsSystemCache(context, liveBytes)) {
             return SHARED_WRITE_BYTES;
         }
-        final boolean isWorthIt = context.isUnthrottled() && liveBytes < context.cacheBytes() && contentBytes >= UNCACHED_BYTES_MIN;
+        final boolean isWorthIt = context.isUnthrottled() && context.allStatesBytes(liveBytes) < context.cacheBytes() &&
+            contentBytes >= UNCACHED_BYTES_MIN;
         return isWorthIt ? UNCACHED_WRITE_BYTES : 0;
     }
 
     static boolean exceedsSystemCache(final SnapshotContext context, final long liveBytes) {
-        return liveBytes > context.memoryBytes() / 2;
+        return context.allStatesBytes(liveBytes) > context.memoryBytes() / 2;
     }
 
     String name() {

@@ -337,6 +337,12 @@ public final class SimulatedStorageIo implements StorageIo, AutoCloseable {
 
     // ---------------------------------------------------------------- StorageIo
 
+    /** @hidden */
+    @Override
+    public boolean isSimulated() {
+        return true;
+    }
+
     @Override
     public void createDirectories(final Path dir) {
         Path path = Path.of("/");

@@ -156,6 +156,15 @@ public interface StorageIo {
     }
 
     /**
+     * Returns true for the disk of a simulated machine, whose stores share nothing with the others in this process.
+     *
+     * @hidden
+     */
+    default boolean isSimulated() {
+        return false;
+    }
+
+    /**
      * Returns the absolute path, with its symbolic links resolved if it exists.
      *
      * @hidden

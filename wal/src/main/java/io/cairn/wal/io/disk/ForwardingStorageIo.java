@@ -14,6 +14,12 @@ public abstract class ForwardingStorageIo implements StorageIo {
         this.target = target;
     }
 
+    /** @hidden */
+    @Override
+    public boolean isSimulated() {
+        return target.isSimulated();
+    }
+
     @Override
     public void createDirectories(final Path dir) {
         target.createDirectories(dir);
