@@ -226,8 +226,9 @@ abstract class PagedStore implements StateStore {
 
     /** Makes room in the shared cache for a write and returns the pages. The caller must not hold the store's lock. */
     final StorePages writablePages() {
-        SharedCache.snapshotUntilNotFull();
-        return pages();
+        final StorePages open = pages();
+        SharedCache.snapshotUntilNotFull(open);
+        return open;
     }
 
     final Sensor droppedRecordsSensor() {
@@ -311,7 +312,7 @@ abstract class PagedStore implements StateStore {
     public final long approximateNumUncommittedBytes() {
         final StorePages open = pages;
         final long bytes = open == null || !settings.isTransactional() ? 0 : open.uncommittedBytes();
-        return bytes > 0 && SharedCache.isFull() ? ABOVE_ANY_LIMIT_BYTES : bytes;
+        return bytes > 0 && SharedCache.isFull(open) ? ABOVE_ANY_LIMIT_BYTES : bytes;
     }
 
     @Override

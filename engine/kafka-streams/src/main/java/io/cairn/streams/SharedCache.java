@@ -2,20 +2,26 @@ package io.cairn.streams;
 
 import io.cairn.fsm.page.PageArena;
 import io.cairn.fsm.page.PageDescriptor;
+import io.cairn.snapshot.store.CacheBudget;
 import io.cairn.snapshot.store.PageCache;
 import io.cairn.wal.io.system.Fallbacks;
+import io.cairn.wal.platform.ProcessMemory;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.slf4j.LoggerFactory;
 
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The page cache that all stores of this process share. A dirty page can be evicted only after a snapshot has written it, so dirty pages are limited
- * in two steps. When they fill half of the cache, the {@link SnapshotThread} snapshots the store with the most dirty pages. At three quarters,
- * writers take that snapshot themselves before they continue. Thread-safe.
+ * The page cache that all Kafka Streams stores of this process share, and that takes its size from the {@link CacheBudget}. A dirty page can be
+ * evicted only after a snapshot has written it, so dirty pages are limited in two steps. When they fill half of the cache, the {@link SnapshotThread}
+ * snapshots the store with the most dirty pages. At three quarters, writers take that snapshot themselves before they continue.
+ *
+ * <p>Stores whose snapshots fail count for at most three eighths, so that the others can go on. Their own writers see the whole amount. Thread-safe.
  */
 final class SharedCache {
     static final PageCache PAGES = new PageCache(StreamsSettings.MEMORY_MIN, PageDescriptor.PAGE_SIZE_DEFAULT, 4 << 20, true);
@@ -23,11 +29,15 @@ final class SharedCache {
     /** Limits each store to 4 TiB. */
     private static final int PAGES_MAX = 1 << 30;
     private static final AtomicInteger FALLBACKS_LOGGED = new AtomicInteger();
+    /** The open stores whose last snapshot failed. */
+    private static final Set<StorePages> FAILING = new CopyOnWriteArraySet<>();
 
     private SharedCache() {
     }
 
-    static PageArena newArena() {
+    /** @param ownBytes the size of the cache, or 0 to share the process's budget. */
+    static PageArena newArena(final long ownBytes) {
+        PAGES.join(CacheBudget.ofProcess(ProcessMemory.budgetBytes()), ownBytes);
         final PageArena arena = PAGES.newArena(PAGES_MAX);
         // Log each platform fallback once per process, not once per store.
         final List<Fallbacks.Fallback> taken = Fallbacks.taken();
@@ -37,8 +47,22 @@ final class SharedCache {
         return arena;
     }
 
+    static void setFailing(final StorePages store, final boolean isFailing) {
+        if (isFailing) {
+            FAILING.add(store);
+        } else {
+            FAILING.remove(store);
+        }
+    }
+
+    /** Returns the dirty bytes of failing stores that do not count against the others. */
+    private static long uncountedBytes() {
+        return FAILING.isEmpty() ? 0 :
+            Math.max(0, FAILING.stream().mapToLong(store -> PAGES.dirtyBytes(store.arena())).sum() - PAGES.capacityBytes() / 8 * 3);
+    }
+
     static boolean needsSnapshot() {
-        return PAGES.dirtyBytes() > PAGES.capacityBytes() / 2;
+        return PAGES.dirtyBytes() - uncountedBytes() > PAGES.capacityBytes() / 2;
     }
 
     /** Returns true if the stores' pages do not all fit. The counts of other stores may be slightly out of date. */
@@ -47,26 +71,30 @@ final class SharedCache {
             PAGES.capacityBytes();
     }
 
-    static boolean isFull() {
-        return PAGES.isDirtyFull();
+    /** Returns true if there is no room for a write to this store. */
+    static boolean isFull(final StorePages writer) {
+        final long roomBytes = PAGES.dirtyRoomBytes();
+        return roomBytes <= 0 && (FAILING.contains(writer) || roomBytes + uncountedBytes() <= 0);
     }
 
     /**
      * Snapshots the stores with the most dirty pages until the cache has room for a write. The caller must not hold any store's lock. Throws if the
-     * cache stays full because snapshots fail.
+     * cache stays full because the writer's own snapshot fails.
      */
-    static void snapshotUntilNotFull() {
-        if (!isFull()) {
+    static void snapshotUntilNotFull(final StorePages writer) {
+        if (!isFull(writer)) {
             return;
         }
         ProcessorStateException failure = null;
         for (final StoreSnapshots store : dirtiestFirst(SnapshotThread.stores())) {
             try {
-                store.saveIfFull();
+                if (store.pages() == writer || !FAILING.contains(store.pages())) {
+                    store.saveIfFull(writer);
+                }
             } catch (final ProcessorStateException ex) {
-                failure = failure == null ? ex : failure;
+                failure = store.pages() == writer ? ex : failure;
             }
-            if (!isFull()) {
+            if (!isFull(writer)) {
                 return;
             }
         }

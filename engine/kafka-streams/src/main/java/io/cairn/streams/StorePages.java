@@ -83,7 +83,7 @@ final class StorePages {
         this.isNeverWritten = isNeverWritten;
         tables.forgetNewest();
         meta = new StoreMeta(table(StoreMeta.TABLE));
-        iterators = new PinnedIterators(name, () -> (long)arena().retiredPages() * arena().pageSize() > settings.memoryBytes() / 16);
+        iterators = new PinnedIterators(name, () -> (long)arena().retiredPages() * arena().pageSize() > SharedCache.PAGES.capacityBytes() / 16);
     }
 
     String name() {
@@ -147,7 +147,7 @@ final class StorePages {
 
     /** Runs changes that count as already committed, such as restored or migrated records. The caller must not hold the lock. */
     void restore(final Runnable changes) {
-        SharedCache.snapshotUntilNotFull();
+        SharedCache.snapshotUntilNotFull(this);
         synchronized (this) {
             isRestoring = true;
             try {
@@ -261,6 +261,7 @@ final class StorePages {
     /** Marks the store as failed and returns the exception to throw. The state may be partly updated, so it is never read or saved again. */
     synchronized ProcessorStateException fail(final Throwable cause) {
         failure = failure == null ? cause : failure;
+        SharedCache.setFailing(this, !isClosed);
         return failureException();
     }
 
@@ -355,6 +356,7 @@ final class StorePages {
 
     /** Marks a version's changes as unsaved again after its snapshot failed. */
     synchronized void onSnapshotFailed(final Version version) {
+        SharedCache.setFailing(this, true);
         unsavedBytes += version.bytes;
         hasUnsavedWrites = uncommittedBytes > 0;
     }
@@ -385,6 +387,7 @@ final class StorePages {
             committed.release();
             committed = null;
         }
+        SharedCache.setFailing(this, false);
         arena().close();
     }
 }

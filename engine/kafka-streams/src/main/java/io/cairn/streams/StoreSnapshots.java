@@ -61,7 +61,6 @@ final class StoreSnapshots {
 
     /** Loads the newest intact snapshot, or starts empty. A store without a changelog keeps a fallback snapshot in case the newest is damaged. */
     static StoreSnapshots open(final String name, final StoreDirectory directory, final StreamsSettings settings, final boolean hasChangelog) {
-        SharedCache.PAGES.capacityBytes(settings.memoryBytes());
         final SnapshotStore store = new SnapshotStore(new SnapshotContext()
             .dir(directory.snapshots())
             .storageIo(directory.io())
@@ -80,7 +79,7 @@ final class StoreSnapshots {
                 store.damage().takeBack(manifest -> true)
                     .forEach(taken -> LOG.warn("Store {}: the snapshot {} is intact and was taken back", name, taken));
             }
-            final RestoreReport report = store.restoreNewest((pageSize, pageCount) -> SharedCache.newArena());
+            final RestoreReport report = store.restoreNewest((pageSize, pageCount) -> SharedCache.newArena(settings.memoryBytes()));
             if (!hasChangelog && report.loaded().isEmpty()) {
                 checkNothingLost(directory, report);
             }
@@ -89,7 +88,7 @@ final class StoreSnapshots {
                 finding -> LOG.warn("Store {}: a snapshot is damaged: {}", name, finding), message -> LOG.warn("Store {}: {}", name, message));
             store.damage().reportRepairsTo(
                 finding -> LOG.warn("Store {}: {}; check the disk", name, finding), text -> LOG.info("Store {}: {}", name, text));
-            tables = report.loaded().map(LoadedSnapshot::tables).orElseGet(() -> new Tables(SharedCache.newArena()));
+            tables = report.loaded().map(LoadedSnapshot::tables).orElseGet(() -> new Tables(SharedCache.newArena(settings.memoryBytes())));
             final StorePages pages = new StorePages(name, settings, tables, report.loaded().isEmpty());
             if (!hasChangelog && pages.offsets().isEmpty()) {
                 report.loaded().ifPresent(loaded -> checkNoLaterState(directory, loaded.manifest().name()));
@@ -216,6 +215,7 @@ final class StoreSnapshots {
                 pages.onSnapshotFailed(versionInProgress);
                 throw current.failure();
             }
+            SharedCache.setFailing(pages, false);
         }
     }
 
@@ -224,9 +224,9 @@ final class StoreSnapshots {
         saveIf(() -> true, need);
     }
 
-    /** Finishes any snapshot in progress, then snapshots the current state if the cache is still full. */
-    void saveIfFull() {
-        saveIf(SharedCache::isFull, StorePages.SnapshotMode.CURRENT);
+    /** Finishes any snapshot in progress, then snapshots the current state if the cache is still full for the writer. */
+    void saveIfFull(final StorePages writing) {
+        saveIf(() -> SharedCache.isFull(writing), StorePages.SnapshotMode.CURRENT);
     }
 
     private void saveIf(final BooleanSupplier isNeeded, final StorePages.SnapshotMode need) {

@@ -1,18 +1,14 @@
 package io.cairn.streams;
 
-import com.sun.management.OperatingSystemMXBean;
-import io.cairn.wal.platform.ControlGroup;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.streams.StreamsConfig;
 
-import java.lang.management.ManagementFactory;
-import java.nio.file.Path;
 import java.util.Map;
 
 /**
  * The settings of Cairn's stores, read from the application's Kafka Streams configuration.
  *
- * @param memoryBytes the capacity of the page cache that all stores of the process share.
+ * @param memoryBytes the capacity of the page cache that all stores of the process share; 0 to take it from the budget of the process.
  * @param snapshotIntervalMs the time after which committed changes trigger a snapshot.
  * @param snapshotChangedBytes the number of changed bytes that triggers a snapshot before that time.
  * @param snapshotBytesPerSecond the rate limit of background snapshots; 0 for no limit.
@@ -37,13 +33,10 @@ record StreamsSettings(
     private static final long INTERVAL_MS = 60_000;
     private static final long CHANGED_BYTES = 64L << 20;
     private static final long BYTES_PER_SECOND = 128L << 20;
-    /** The cgroup memory limit. It is read only once, because a process may open thousands of stores. */
-    private static final long CGROUP_LIMIT_BYTES =
-        ControlGroup.of(Path.of("/"), "memory").stream().mapToLong(ControlGroup::memoryLimitBytes).min().orElse(Long.MAX_VALUE);
 
     static StreamsSettings fromConfig(final Map<String, Object> configuration) {
         return new StreamsSettings(
-            number(configuration, MEMORY_KEY, defaultMemoryBytes(), MEMORY_MIN),
+            number(configuration, MEMORY_KEY, 0, MEMORY_MIN),
             number(configuration, INTERVAL_KEY, INTERVAL_MS, 1),
             number(configuration, CHANGED_BYTES_KEY, CHANGED_BYTES, 1),
             number(configuration, RATE_KEY, BYTES_PER_SECOND, 0),
@@ -51,12 +44,6 @@ record StreamsSettings(
                 StreamsConfig.InternalConfig.getBoolean(configuration, StreamsConfig.TRANSACTIONAL_STATE_STORES_CONFIG, false),
             String.valueOf(configuration.get(StreamsConfig.PROCESSING_GUARANTEE_CONFIG)).strip().startsWith("exactly_once"),
             configuration.get(StreamsConfig.UPGRADE_FROM_CONFIG) != null);
-    }
-
-    /** Returns half of the machine's or container's memory that remains after the maximum heap. */
-    private static long defaultMemoryBytes() {
-        final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        return Math.max(MEMORY_MIN, (Math.min(system.getTotalMemorySize(), CGROUP_LIMIT_BYTES) - Runtime.getRuntime().maxMemory()) / 2);
     }
 
     private static long number(final Map<String, Object> configuration, final String key, final long otherwise, final long least) {

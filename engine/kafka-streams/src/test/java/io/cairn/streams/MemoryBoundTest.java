@@ -1,6 +1,10 @@
 package io.cairn.streams;
 
+import io.cairn.fsm.page.PageArena;
 import io.cairn.snapshot.parity.ParityLayout;
+import io.cairn.snapshot.store.CacheBudget;
+import io.cairn.snapshot.store.PageCache;
+import io.cairn.wal.platform.ProcessMemory;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.ProcessorStateException;
@@ -150,6 +154,42 @@ class MemoryBoundTest {
         store.close();
         assertEquals(-4L, bench.openLogged(store).committedOffset(StoreBench.CHANGELOG), "restored from the beginning");
         store.close();
+    }
+
+    @Test
+    void shouldGoOnBesideAStoreThatCannotWriteASnapshot() throws IOException {
+        final List<KeyValueStore<Bytes, byte[]>> stores = open(bench(StreamsConfig.AT_LEAST_ONCE, false), 2);
+        final Path snapshots;
+        try (Stream<Path> files = Files.walk(directory)) {
+            snapshots = files.filter(path -> path.toString().contains("store-0") && path.endsWith("snapshots")).findAny().orElseThrow();
+        }
+        final Path aside = Files.move(snapshots, directory.resolve("aside"));
+        Files.createFile(snapshots);
+        final int keys = BOUND / VALUE_BYTES;
+        try {
+            assertThrows(ProcessorStateException.class, () -> IntStream.range(0, keys).forEach(i -> stores.get(0).put(key(i), value(0, i, 0))));
+            IntStream.range(0, keys).forEach(i -> stores.get(1).put(key(i), value(1, i, 0)));
+            IntStream.range(0, keys).forEach(i -> assertArrayEquals(value(1, i, 0), stores.get(1).get(key(i))));
+            assertThrows(ProcessorStateException.class, () -> IntStream.range(0, keys).forEach(i -> stores.get(0).put(key(i), value(0, i, 1))));
+        } finally {
+            Files.delete(snapshots);
+            Files.move(aside, snapshots);
+            stores.forEach(KeyValueStore::close);
+        }
+    }
+
+    @Test
+    void shouldCountTheCacheInTheBudgetOfTheProcess() {
+        final CacheBudget budget = CacheBudget.ofProcess(ProcessMemory.budgetBytes());
+        final KeyValueStore<Bytes, byte[]> store = new StoreBench(directory, Map.of()).openLogged(CairnStores.keyValueStore("store").get());
+        assertEquals(budget.totalBytes(), SharedCache.PAGES.capacityBytes(), SharedCache.PAGES.pageSize());
+        final PageCache other = new PageCache(BOUND, SharedCache.PAGES.pageSize());
+        other.join(budget, BOUND);
+        final PageArena arena = other.newArena(1);
+        final long besideBytes = SharedCache.PAGES.capacityBytes();
+        arena.close();
+        store.close();
+        assertEquals(budget.totalBytes() - BOUND, besideBytes, SharedCache.PAGES.pageSize());
     }
 
     @Test

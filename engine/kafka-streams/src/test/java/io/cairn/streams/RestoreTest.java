@@ -107,7 +107,7 @@ class RestoreTest {
     @Test
     void shouldHaveASnapshotDueOnlyOnceRestoredRecordsHaveTheirOffset() {
         final StreamsSettings settings = StreamsSettings.fromConfig(Map.of(StreamsSettings.CHANGED_BYTES_KEY, "1000"));
-        final StorePages pages = new StorePages(NAME, settings, new Tables(SharedCache.newArena()), true);
+        final StorePages pages = new StorePages(NAME, settings, new Tables(SharedCache.newArena(settings.memoryBytes())), true);
         pages.restore(() -> pages.put(pages.table("entries"), bytes(1), new byte[2_000]));
         assertNull(pages.versionToSnapshot(StorePages.SnapshotMode.DUE));
         pages.commit(Map.of(StoreBench.CHANGELOG, 0L), new byte[1]);
