@@ -96,7 +96,8 @@ public final class Cairn implements KeyValueStore {
      * space after the writer has deleted them. If those take more than the volume has free, a daemon thread closes them, and reads then throw an
      * {@link EngineException}.
      *
-     * <p>The log after the last snapshot is replayed into memory. The pages that it changes may fill three quarters of {@code state.cache.size}.
+     * <p>The log after the last snapshot is replayed into memory. The pages that it changes may fill three quarters of {@code state.cache.size},
+     * or by default of the cache budget of the process.
      *
      * <p>The directory may also be a backup, of a node or a cluster; {@link Backup#openUntil} reads it at an earlier point.
      *

@@ -5,6 +5,9 @@ import io.cairn.fsm.page.PageArena;
 import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Admission control for the size of the state. Applying a logged command must never run out of pages, so commands are rejected before they are
@@ -23,8 +26,10 @@ public final class StateAdmission {
     private static final VarHandle TIMER_PAGES =
         ConstantBootstraps.fieldVarHandle(MethodHandles.lookup(), "timerPages", VarHandle.class, StateAdmission.class, long.class);
 
-    private final long headroomPages;
-    private final long reservePages;
+    /** The admission limit in pages, which may change, and the headroom for a given limit. */
+    private final LongSupplier limitPages;
+    private final LongUnaryOperator headroomOf;
+    private final long pagesMax;
     private volatile PageArena arena;
     /** The number of pages set aside for expiry to allocate. Written by the Applier. */
     private long timerPages;
@@ -47,9 +52,19 @@ public final class StateAdmission {
      * @param reservePages the number of pages by which the arena exceeds the admission limit.
      */
     public StateAdmission(final PageArena arena, final long headroomPages, final long reservePages) {
+        this(arena, () -> arena.pagesMax() - reservePages, limit -> headroomPages);
+    }
+
+    private StateAdmission(final PageArena arena, final LongSupplier limitPages, final LongUnaryOperator headroomOf) {
         this.arena = arena;
-        this.headroomPages = headroomPages;
-        this.reservePages = reservePages;
+        this.limitPages = limitPages;
+        this.headroomOf = headroomOf;
+        pagesMax = arena.pagesMax();
+    }
+
+    /** Creates admission control for a limit that may change, with the {@linkplain #headroomFor recommended headroom}. */
+    public static StateAdmission limitedBy(final PageArena arena, final IntSupplier limitPages) {
+        return new StateAdmission(arena, limitPages::getAsInt, limit -> headroomFor((int)limit));
     }
 
     /** Switches to the arena of a replacement state, which must have the same page limit. Called by the Applier. */
@@ -64,7 +79,7 @@ public final class StateAdmission {
 
     /** Returns the number of pages that are kept free as headroom. */
     public long headroomPages() {
-        return headroomPages;
+        return headroomOf.applyAsLong(limitPages.getAsLong());
     }
 
     /**
@@ -101,10 +116,14 @@ public final class StateAdmission {
 
     /** Returns true if the state may grow by this many pages in ticks, which may use what is set aside for them. Sequencer thread only. */
     public boolean hasRoomForTicks(final long pages) {
-        return arena.availablePages() - pages >= reservePages + headroomPages;
+        final long limit = limitPages.getAsLong();
+        return arena.availablePages() - pages >= pagesMax - limit + headroomOf.applyAsLong(limit);
     }
 
     private boolean fits(final long room, final int pagesBound, final int pagesGrowth) {
+        final long limit = limitPages.getAsLong();
+        final long reservePages = pagesMax - limit;
+        final long headroomPages = headroomOf.applyAsLong(limit);
         if (pagesBound < 0) {
             // If the state has grown past the admission limit, deletes may use the reserve, so that the state can shrink again.
             final boolean isBeyond = arena.availablePages() < reservePages + headroomPages / 4;

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 
 import static io.cairn.engine.config.ConfigKeys.SNAPSHOT_READ_THREADS;
-import static io.cairn.engine.config.ConfigKeys.STATE_CACHE_SIZE;
 
 /**
  * Computes the values of keys that are {@code auto}, from the process's limits and from other keys. Values set by the user are never changed.
@@ -18,21 +17,13 @@ import static io.cairn.engine.config.ConfigKeys.STATE_CACHE_SIZE;
 record AutoValues(Map<ConfigKey, Setting> settings, ProcessLimits limits) {
     private static final int MIB_SHIFT = 20;
 
-    static void apply(final Map<ConfigKey, Setting> settings, final ProcessLimits limits, final long heapBytes) {
+    static void apply(final Map<ConfigKey, Setting> settings, final ProcessLimits limits) {
         final AutoValues defaults = new AutoValues(settings, limits);
-        if (limits.isMemoryLimited()) {
-            defaults.limitCache(heapBytes);
-        }
         if (limits.cores() < limits.machineCores()) {
             defaults.limitReadThreads();
         }
         defaults.fitLargestRecord();
         defaults.disableConflictingDefaults();
-    }
-
-    private void limitCache(final long heapBytes) {
-        final long bytes = limits.cacheBytes(heapBytes);
-        put(STATE_CACHE_SIZE, Math.max(1, bytes >> MIB_SHIFT) + "m", "memory limit of " + formatSize(limits.memoryBytes()));
     }
 
     private void limitReadThreads() {

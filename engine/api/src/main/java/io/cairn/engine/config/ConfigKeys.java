@@ -242,10 +242,10 @@ public final class ConfigKeys {
             + "already in the log are still applied.")
         .cost("The heap needs about 16 MiB for each GiB of state; while a snapshot is written, changed pages count twice."));
 
-    /** The size of the page cache; 0 derives it from the available memory. */
+    /** The size of the page cache; 0 shares the budget of the process. */
     public static final ConfigKey STATE_CACHE_SIZE = register(ConfigKey.size("state.cache.size", "0").between("0", "8192g")
-        .auto().doc("Size of the page cache; other pages are read from the snapshot files on demand. auto and 0 mean half of the machine's or "
-            + "container's memory that remains after the heap and 256 MiB.")
+        .auto().doc("Size of the page cache; other pages are read from the snapshot files on demand. auto and 0 share one budget with the "
+            + "process's other stores: -Dio.cairn.cacheBudget, or half of the memory that remains after the heap and 256 MiB.")
         .cost("A smaller cache reads from the disk more often, and takes snapshots more often to make room for changed pages."));
 
     /** Whether the page cache is filled before the node starts serving. */

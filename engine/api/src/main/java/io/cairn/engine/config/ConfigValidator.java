@@ -92,6 +92,7 @@ final class ConfigValidator {
         if (configuration.sizeBytes(STATE_EXTENT_SIZE) < configuration.sizeBytes(STATE_PAGE_SIZE)) {
             throw contradiction(configuration, STATE_EXTENT_SIZE, STATE_PAGE_SIZE, "an extent must hold at least one page");
         }
+        EffectiveConfiguration.chosenCacheBudgetBytes();
         if (configuration.sizeBytes(STATE_MEMORY_MAX) < 2 * configuration.sizeBytes(STATE_EXTENT_SIZE)) {
             throw contradiction(configuration, STATE_MEMORY_MAX, STATE_EXTENT_SIZE, "the state must have room for two extents");
         }

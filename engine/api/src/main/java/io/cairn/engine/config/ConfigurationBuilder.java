@@ -128,7 +128,7 @@ public final class ConfigurationBuilder {
         final List<String> warnings = new ArrayList<>(inputWarnings);
 
         final ProcessLimits given = limits == null ? ProcessLimits.current() : limits;
-        AutoValues.apply(settings, given, Runtime.getRuntime().maxMemory());
+        AutoValues.apply(settings, given);
 
         final EffectiveConfiguration configuration = new EffectiveConfiguration(profile.name(), settings, given, warnings, inputWarnings);
         ProfileFit.apply(configuration, settings);

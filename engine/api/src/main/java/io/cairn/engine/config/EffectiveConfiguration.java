@@ -1,5 +1,7 @@
 package io.cairn.engine.config;
 
+import io.cairn.wal.platform.ProcessMemory;
+
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -196,11 +198,26 @@ public final class EffectiveConfiguration {
     /** Returns the value and, after an opening parenthesis, its origin. For two keys 0 stands for a value that is computed later. */
     private String inEffect(final ConfigKey key, final Setting setting) {
         if (key == ConfigKeys.STATE_CACHE_SIZE && sizeBytes(key) == 0) {
-            final long heapBytes = Runtime.getRuntime().maxMemory();
-            return AutoValues.formatSize(limits.cacheBytes(heapBytes)) + "  (" + setting.origin() + ": auto, for " +
-                AutoValues.formatSize(limits.usableBytes()) + " of memory and this JVM's heap of " + AutoValues.formatSize(heapBytes);
+            return cacheBudgetText(setting);
         }
         final boolean isAuto = key == ConfigKeys.CLUSTER_MTU && integer(key) == 0;
         return (isAuto ? "auto" : setting.value().isEmpty() ? "\"\"" : setting.value()) + "  (" + setting.origin();
+    }
+
+    private String cacheBudgetText(final Setting setting) {
+        final long chosenBytes = chosenCacheBudgetBytes();
+        final long heapBytes = Runtime.getRuntime().maxMemory();
+        return AutoValues.formatSize(chosenBytes != 0 ? chosenBytes : limits.cacheBytes(heapBytes)) + "  (" + setting.origin() +
+            ": auto, shared by the stores of this process, " + (chosenBytes != 0 ? "from " + ProcessMemory.BUDGET_PROPERTY :
+            "for " + AutoValues.formatSize(limits.usableBytes()) + " of memory and this JVM's heap of " + AutoValues.formatSize(heapBytes));
+    }
+
+    /** Returns the budget of the page caches that the user has set, or 0. Throws a {@link ConfigException} if it is invalid. */
+    static long chosenCacheBudgetBytes() {
+        try {
+            return ProcessMemory.chosenBudgetBytes();
+        } catch (final IllegalArgumentException ex) {
+            throw new ConfigException(ex.getMessage());
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.engine.config;
 
 import io.cairn.wal.platform.ControlGroup;
 import io.cairn.wal.platform.KernelFiles;
+import io.cairn.wal.platform.ProcessMemory;
 
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
@@ -25,11 +26,6 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
 
     private static final String TOTAL = "MemTotal";
     private static final String AVAILABLE = "MemAvailable";
-    /** The memory reserved for a node's code, stacks and ring buffers, and for the media driver's files with two peers. */
-    private static final long OVERHEAD_BYTES = 256L << 20;
-    /** The page cache always gets at least 1 / SHARE_MIN of the memory. */
-    private static final int SHARE_MIN = 8;
-    private static final long MACHINE_BYTES = meminfoBytes(Path.of("/"), TOTAL);
 
     /** Returns the limits of a dedicated machine with the given number of cores and no memory limit. */
     public static ProcessLimits none(final int cores) {
@@ -92,17 +88,14 @@ public record ProcessLimits(long memoryBytes, long freeBytes, int cores, int mac
         return new FreeMemory(Path.of("/"))::bytes;
     }
 
-    /** Returns the memory limit, or else the machine's memory. If that is unknown, it is taken to be four times the heap, as in a default JVM. */
+    /** Returns the memory limit, or else the machine's memory. */
     public long usableBytes() {
-        return isMemoryLimited() ? memoryBytes : MACHINE_BYTES == UNLIMITED ? 4 * Runtime.getRuntime().maxMemory() : MACHINE_BYTES;
+        return isMemoryLimited() ? memoryBytes : ProcessMemory.machineBytes();
     }
 
-    /**
-     * Returns the automatic size of the page cache: half of the memory left after the heap and the overhead. The rest is for the OS page cache of the
-     * log and snapshots, which also counts against a limit.
-     */
+    /** Returns the default budget of the page caches under these limits. */
     public long cacheBytes(final long heapBytes) {
-        return Math.max((usableBytes() - heapBytes - OVERHEAD_BYTES) / 2, usableBytes() / SHARE_MIN);
+        return ProcessMemory.defaultBudgetBytes(usableBytes(), heapBytes);
     }
 
     private ProcessLimits limitedBy(final ControlGroup group) {

@@ -134,9 +134,11 @@ class ProcessLimitsTest {
         final ProcessLimits limits = new ProcessLimits(600 * MIB, 600 * MIB, 2, 2);
         for (final String profile : Profile.names()) {
             final EffectiveConfiguration configuration = concluded(limits, profile);
-            assertTrue(configuration.sizeBytes(ConfigKeys.STATE_CACHE_SIZE) <= 300 * MIB, profile);
-            assertEquals("memory limit of 600m", configuration.setting(ConfigKeys.STATE_CACHE_SIZE).origin());
+            assertEquals("0", configuration.text(ConfigKeys.STATE_CACHE_SIZE), profile);
+            assertTrue(configuration.explain(ConfigKeys.STATE_CACHE_SIZE).contains("for 600m of memory"), profile);
         }
+        assertEquals(140 * MIB, limits.cacheBytes(64 * MIB));
+        assertEquals(75 * MIB, limits.cacheBytes(512 * MIB));
         final EffectiveConfiguration chosen = EffectiveConfiguration.builder().systemProperties(new Properties()).limits(limits)
             .set(ConfigKeys.STATE_CACHE_SIZE, "2g").conclude();
         assertEquals("2g", chosen.text(ConfigKeys.STATE_CACHE_SIZE));

@@ -164,7 +164,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
         checkMachine(dir, StoredMachine.nameOf(io, dir, dir));
         final BackupCatalog catalog = new BackupCatalog(io, dir, ReadPace.NONE);
         openReplay(until == null ? context : context.to(until.indexIn(catalog)));
-        replayAll(configuration, "restore the backup");
+        replayAll(configuration, io, "restore the backup");
         clockOffsetMs = catalog.clockOffsetMs();
     }
 
@@ -195,7 +195,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
             open.addLast(watch);
             watch.start();
         }
-        replayAll(configuration, "let a writer take a snapshot, as 'cairn snapshot take' does");
+        replayAll(configuration, io, "let a writer take a snapshot, as 'cairn snapshot take' does");
         // A writer that has started meanwhile may be a member, or have its own state machine.
         checkOwner(io, isSalvaging);
         final long offsetMs = new ClockFile(io, dir).read();
@@ -222,11 +222,11 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
         open.push(replay);
     }
 
-    private void replayAll(final EffectiveConfiguration configuration, final String remedy) {
+    private void replayAll(final EffectiveConfiguration configuration, final StorageIo io, final String remedy) {
         while (replay.next()) {
             if (replay.isCacheFull()) {
                 throw new EngineException(dir + ": the log after the last snapshot changes more pages than fit into three quarters of a cache of " +
-                    (CacheSize.automaticBytes(configuration) >> 20) + " MiB; raise state.cache.size, or " + remedy);
+                    (CacheSize.of(configuration, io).bytesMax() >> 20) + " MiB; raise state.cache.size, or " + remedy);
             }
         }
     }

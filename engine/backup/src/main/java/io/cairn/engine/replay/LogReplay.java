@@ -151,7 +151,7 @@ public final class LogReplay implements AutoCloseable {
         supplier = supplierFor(context);
         pageSize = pageSize(configuration);
         newestSnapshotIndex = archive.list().stream().mapToLong(SnapshotManifest::index).max().orElse(0);
-        origin = new ReplayStart(archive, walDirectory, reader.firstIndex(), CacheSize.automaticBytes(configuration));
+        origin = new ReplayStart(archive, walDirectory, reader.firstIndex(), CacheSize.of(configuration, storageIo));
         sum = new StateSum(KEY_VALUE.equals(machineName));
         answer = RingMemory.allocate((int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE) / 8, ConfigKeys.REPLY_RING_SIZE.name(), false);
         if (salvagesPages()) {
@@ -454,7 +454,7 @@ public final class LogReplay implements AutoCloseable {
 
     /** Returns true once the changed pages fill three quarters of {@code state.cache.size}. They cannot be evicted, so going on exceeds that size. */
     public boolean isCacheFull() {
-        return origin.cache().isDirtyFull();
+        return origin.cache().isDirtyFullAlone();
     }
 
     /** Throws if a process has opened the directory since the replay began. Every record is verified, but that process may have changed the log. */

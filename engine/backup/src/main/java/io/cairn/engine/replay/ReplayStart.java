@@ -1,6 +1,7 @@
 package io.cairn.engine.replay;
 
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.storage.CacheSize;
 import io.cairn.engine.storage.PageRoom;
 import io.cairn.engine.storage.SimulationHooks;
 import io.cairn.engine.storage.TemporaryDirectory;
@@ -21,19 +22,19 @@ final class ReplayStart {
     private final SnapshotArchive archive;
     private final Path walDirectory;
     private final long firstIndex;
-    private final long cacheBytes;
+    private final CacheSize cacheSize;
     private PageCache cache;
 
     /** @param walDirectory used only in error messages. */
-    ReplayStart(final SnapshotArchive archive, final Path walDirectory, final long firstIndex, final long cacheBytes) {
+    ReplayStart(final SnapshotArchive archive, final Path walDirectory, final long firstIndex, final CacheSize cacheSize) {
         this.archive = archive;
         this.walDirectory = walDirectory;
         this.firstIndex = firstIndex;
-        this.cacheBytes = cacheBytes;
+        this.cacheSize = cacheSize;
     }
 
     PageArena newArena(final int pageSize) {
-        final PageCache created = new PageCache(cacheBytes, pageSize);
+        final PageCache created = cacheSize.applyTo(new PageCache(cacheSize.bytesMax(), pageSize));
         created.spillTo(
             new PageRoom(new MappedStorageIo(), ReplayStart::spillFile, System::nanoTime, SimulationHooks.NONE, () -> created).throwIfExhausted());
         cache = created;

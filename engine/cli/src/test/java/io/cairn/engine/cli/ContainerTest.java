@@ -156,6 +156,6 @@ class ContainerTest {
             grep -x 629145600 /sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/memory.max || exit 1
             mkdir tmp; $CAIRN profile explain state.cache.size""");
         assumeTrue(outcome.lines().contains("629145600"), () -> "no control group can be made here: " + outcome.lines());
-        assertTrue(outcome.lines().get(1).endsWith("(memory limit of 600m)"), () -> outcome.lines().toString());
+        assertTrue(outcome.lines().get(1).contains("for 600m of memory"), () -> outcome.lines().toString());
     }
 }

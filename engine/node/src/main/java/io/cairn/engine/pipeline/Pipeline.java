@@ -148,7 +148,6 @@ public final class Pipeline implements AutoCloseable {
         final int ingressBytes = (int)configuration.sizeBytes(ConfigKeys.INGRESS_RING_SIZE);
         final int replyBytes = (int)configuration.sizeBytes(ConfigKeys.REPLY_RING_SIZE);
         final PageArena arena = storage.state().tables().arena();
-        final int admittedPages = storage.admittedPages();
         final ClientRegistry clients = new ClientRegistry(
             CLIENTS_MAX, replyBytes, threading.isApplierInline(), configuration.setting(ConfigKeys.REPLY_RING_SIZE).isSetByUser());
         final PipelinePositions positions = new PipelinePositions(storage.log().lastIndex(), storage.appliedIndex());
@@ -159,7 +158,7 @@ public final class Pipeline implements AutoCloseable {
             member.remoteClients() == null ? null : member.remoteClients().open(clients, reports.counts()),
             RingRewind.newRing(newRingMemory(ingressBytes), true),
             new PendingCommands(pendingMax, positions.applied::get),
-            new StateAdmission(arena, StateAdmission.headroomFor(admittedPages), arena.pagesMax() - admittedPages),
+            StateAdmission.limitedBy(arena, storage.stateLimit()),
             clients,
             positions);
     }

@@ -2,19 +2,32 @@ package io.cairn.engine.storage;
 
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.engine.config.ProcessLimits;
+import io.cairn.snapshot.store.CacheBudget;
+import io.cairn.snapshot.store.PageCache;
+import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.platform.ProcessMemory;
 
-/** Computes the automatic size of the page cache, which is used if {@code state.cache.size} is 0. */
-public final class CacheSize {
-    /** The process's resource limits, read only once because reading takes milliseconds and a process may open many nodes. */
-    static final ProcessLimits LIMITS = ProcessLimits.current();
-
-    private CacheSize() {
+/**
+ * Where a store's page caches get their size from.
+ *
+ * @param ownBytes the store's {@code state.cache.size}; 0 if it shares the budget.
+ */
+public record CacheSize(CacheBudget budget, long ownBytes) {
+    /** A store on a simulated disk stands for a process of its own, so it shares nothing. */
+    public static CacheSize of(final EffectiveConfiguration configuration, final StorageIo io) {
+        final long bytes = ProcessMemory.budgetBytes();
+        final CacheBudget budget = io.isSimulated() ? new CacheBudget(bytes) : CacheBudget.ofProcess(bytes);
+        return new CacheSize(budget, configuration.sizeBytes(ConfigKeys.STATE_CACHE_SIZE));
     }
 
-    /** Returns the configured cache size in bytes, or the automatic size if it is 0. */
-    public static long automaticBytes(final EffectiveConfiguration configuration) {
-        final long bytes = configuration.sizeBytes(ConfigKeys.STATE_CACHE_SIZE);
-        return bytes != 0 ? bytes : LIMITS.cacheBytes(Runtime.getRuntime().maxMemory());
+    /** Returns the size that the cache has if no other store is open. */
+    public long bytesMax() {
+        return ownBytes != 0 ? ownBytes : budget.totalBytes();
+    }
+
+    /** Makes a cache without arenas take its size from here, and returns it. */
+    public PageCache applyTo(final PageCache cache) {
+        cache.join(budget, ownBytes);
+        return cache;
     }
 }

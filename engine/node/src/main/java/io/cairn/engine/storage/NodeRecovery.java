@@ -17,6 +17,7 @@ import io.cairn.wal.WalVerifier;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.GradualRemoval;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.platform.ProcessMemory;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -256,6 +257,7 @@ final class NodeRecovery {
      * fsyncs keep it from delaying the log's fsyncs, which wait for the writes queued before them.
      */
     static SnapshotContext snapshotContext(final NodeSettings settings, final GradualRemoval snapshotRemoval) {
+        final CacheSize cacheSize = CacheSize.of(settings.configuration(), settings.storageIo());
         final EffectiveConfiguration configuration = settings.configuration();
         final long rate = configuration.sizeBytes(ConfigKeys.SNAPSHOT_RATE);
         return new SnapshotContext()
@@ -275,7 +277,8 @@ final class NodeRecovery {
             .preloadBytes(configuration.bool(ConfigKeys.STATE_PRELOAD) ? Long.MAX_VALUE : settings.hooks().scaled(PRELOAD_BYTES))
             .spaceReserveBytes(settings.hooks().scaled(SPACE_RESERVE_BYTES))
             .smallStateBytes(settings.hooks().scaled(SMALL_STATE_BYTES))
-            .memory(CacheSize.LIMITS.usableBytes(), CacheSize.automaticBytes(configuration))
+            .memory(ProcessMemory.usableBytes(), cacheSize.bytesMax())
+            .severalStatesBytes(cacheSize.budget()::severalStatesBytes)
             .verifyStructure(configuration.bool(ConfigKeys.SNAPSHOT_VERIFY_STRUCTURE))
             .fallback(LogRetention.fallbackMode(configuration).isRenewed())
             .fallbackUntilProtected(LogRetention.fallbackMode(configuration) == FallbackMode.INHERITED);

@@ -36,6 +36,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntSupplier;
 
 /**
  * A node's open storage: the lock on its data directory, the log, the snapshots, and the state restored from the newest intact snapshot. The pipeline
@@ -397,9 +398,14 @@ public final class NodeStorage implements AutoCloseable {
         return storageIo;
     }
 
-    /** Returns the number of pages that the state may use, given {@code state.memory.max} and the heap size. The arena itself is larger. */
+    /** Returns the number of pages that the state may use now, given {@code state.memory.max} and the heap. The arena itself is larger. */
     public int admittedPages() {
-        return StateFactory.admittedPages(configuration, state().tables().arena().pageSize(), Runtime.getRuntime().maxMemory());
+        return stateLimit().getAsInt();
+    }
+
+    /** Returns a cheap reader of {@link #admittedPages()}, which changes as the process's other stores grow and close. */
+    public IntSupplier stateLimit() {
+        return states.limitOf(cache());
     }
 
     /** Returns the state in use. May be called from any thread. */

@@ -37,14 +37,11 @@ public final class StateFactory {
     private static final long ARENA_EXTRA_BYTES_MIN = 1L << 30;
     /** Caps the admission limit, so that page ids remain for growth beyond it. */
     private static final long ADMITTED_PAGES_MAX = 15L << 27;
-    /** The page tables use about 48 bytes of heap per page. Budgeting 64 limits them to three quarters of the heap. */
-    private static final int HEAP_BYTES_PER_PAGE = 64;
-    /** The heap that an engine needs regardless of the size of its state. */
-    private static final long HEAP_BASE_BYTES = 32L << 20;
 
     private final NodeSettings settings;
     private final boolean isMember;
     private final EffectiveConfiguration configuration;
+    private final CacheSize cacheSize;
     /** One cache per page size, because a snapshot from a peer may use a different page size than this node. */
     private final Map<Integer, PageCache> caches = new ConcurrentHashMap<>();
 
@@ -56,6 +53,7 @@ public final class StateFactory {
         this.isMember = isMember;
         this.settings = settings;
         configuration = settings.configuration();
+        cacheSize = CacheSize.of(configuration, settings.storageIo());
     }
 
     PageArena newArena(final int pageSize) {
@@ -66,8 +64,8 @@ public final class StateFactory {
     }
 
     private PageCache newCache(final int pageSize, final int extentPages) {
-        final PageCache cache = new PageCache(
-            CacheSize.automaticBytes(configuration), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES));
+        final PageCache cache = cacheSize.applyTo(
+            new PageCache(cacheSize.bytesMax(), pageSize, extentPages * pageSize, configuration.bool(ConfigKeys.STATE_HUGE_PAGES)));
         cache.spillTo(new PageRoom(settings, () -> cache));
         return cache;
     }
@@ -95,13 +93,9 @@ public final class StateFactory {
         return (int)Math.min(configuration.sizeBytes(ConfigKeys.STATE_MEMORY_MAX) / pageSize, ADMITTED_PAGES_MAX);
     }
 
-    /**
-     * Returns the page count at which writes are rejected. The page tables grow on the heap, so the limit also prevents running out of heap, which
-     * would stop the whole process.
-     */
-    static int admittedPages(final EffectiveConfiguration configuration, final int pageSize, final long heapBytes) {
-        final long roomBytes = Math.max(heapBytes / 4, heapBytes - HEAP_BASE_BYTES);
-        return (int)Math.min(admittedPages(configuration, pageSize), roomBytes / HEAP_BYTES_PER_PAGE);
+    /** Returns the page count at which writes to a state in this cache are rejected. */
+    StateLimit limitOf(final PageCache cache) {
+        return new StateLimit(cache, admittedPages(configuration, cache.pageSize()), Runtime.getRuntime().maxMemory());
     }
 
     private StateMachine newMachine() {

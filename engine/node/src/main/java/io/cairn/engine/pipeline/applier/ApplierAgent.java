@@ -149,7 +149,7 @@ public final class ApplierAgent implements Agent {
         cursor = storage.applierCursor();
         guard = new MachineGuard(reports.statistics());
         lookAhead = new LookAhead(cursor);
-        longEntries = new LongEntries(state, path.pending(), storage.admittedPages(), positions.appended.get());
+        longEntries = new LongEntries(state, path.pending(), storage.stateLimit(), positions.appended.get());
         pending = path.pending();
         space = new SpaceCheck(positions, pending, settings, storage);
         localWrites = path.localWrites();

@@ -12,6 +12,8 @@ import io.cairn.wal.LogCursor;
 import io.cairn.wal.layout.RecordDescriptor;
 import org.agrona.DirectBuffer;
 
+import java.util.function.IntSupplier;
+
 /**
  * Keeps the published state frozen while a long entry is applied, so that reads on other threads do not wait for that entry.
  * Owner: the Applier.
@@ -50,17 +52,17 @@ final class LongEntries {
     private final LongCommands commands = new LongCommands(this::leavesSpanned);
     private final AppliedState state;
     private final PendingCommands pending;
-    private final int admittedPages;
+    private final IntSupplier stateLimit;
     private final long startupLastIndex;
     /** The arena's retired pages at the last freeze. */
     private int retiredPagesBefore;
     private int unreadEntries;
 
     /** @param startupLastIndex the end of the replay at startup, beside which nobody reads. */
-    LongEntries(final AppliedState state, final PendingCommands pending, final int admittedPages, final long startupLastIndex) {
+    LongEntries(final AppliedState state, final PendingCommands pending, final IntSupplier stateLimit, final long startupLastIndex) {
         this.state = state;
         this.pending = pending;
-        this.admittedPages = admittedPages;
+        this.stateLimit = stateLimit;
         this.startupLastIndex = startupLastIndex;
     }
 
@@ -130,6 +132,7 @@ final class LongEntries {
         final long changed = Math.min(arena.livePages(), CHANGED_PAGES_PER_BYTE_MAX * entry.payloadLength());
         final long needed = reserved != 0 ? Math.min(reserved, changed) :
             2 * changed + STORED_PER_BYTE_MAX * entry.payloadLength() / arena.pageSize();
+        final int admittedPages = stateLimit.getAsInt();
         return arena.pagesMax() - arena.availablePages() + needed + StateAdmission.headroomFor(admittedPages) <= admittedPages;
     }
 

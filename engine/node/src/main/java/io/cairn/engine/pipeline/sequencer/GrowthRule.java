@@ -27,7 +27,7 @@ record GrowthRule(RaftCore core, LogTail tail, PipelinePositions positions, Node
     }
 
     private boolean isCacheFull() {
-        return positions.snapshotsFailing.get() != 0 && storage.cache().dirtyBytes() >= storage.cache().capacityBytes();
+        return positions.snapshotsFailing.get() != 0 && storage.cache().isExhausted();
     }
 
     private boolean needsFullFollower(final CommandNeeds needs) {

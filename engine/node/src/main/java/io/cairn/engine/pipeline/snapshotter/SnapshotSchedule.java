@@ -16,10 +16,12 @@ import io.cairn.snapshot.pace.ClientActivity;
 import io.cairn.snapshot.plan.Measurements;
 import io.cairn.snapshot.plan.PlanLimits;
 import io.cairn.snapshot.plan.Planner;
+import io.cairn.snapshot.store.PageCache;
 import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.wal.platform.OpenFileLimit;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 
 /**
  * Connects the {@link Planner} to the node: in every duty cycle it collects the measurements, computes the plan and applies the plan's limits.
@@ -49,7 +51,9 @@ final class SnapshotSchedule {
     private final PipelinePositions positions;
     private final long idleLogBytesMax;
     private final long idleNs;
-    private final int admittedPages;
+    private final IntSupplier stateLimit;
+    /** The cache that wakes the Snapshotter when other stores take its room. An installed snapshot can bring another. */
+    private PageCache signallingCache;
     private final boolean isRateUnlimited;
     /** Polled while something waits for a snapshot. A rate that the user has set may protect other programs, so it always applies. */
     private final ClientActivity clients;
@@ -72,7 +76,7 @@ final class SnapshotSchedule {
         space = new DiskSpace(planner, limits, settings, storage, compaction, positions, reports);
         idleLogBytesMax = settings.hooks().scaled(IDLE_LOG_BYTES_MAX);
         idleNs = settings.configuration().durationNs(ConfigKeys.SNAPSHOT_TRIGGER_IDLE);
-        admittedPages = storage.admittedPages();
+        stateLimit = storage.stateLimit();
         isRateUnlimited = settings.configuration().sizeBytes(ConfigKeys.SNAPSHOT_RATE) == 0;
         clients = settings.configuration().setting(ConfigKeys.SNAPSHOT_RATE).isSetByUser() ?
             ClientActivity.alwaysBusy() : new ClientActivity(new ClientWork(positions, storage));
@@ -142,6 +146,10 @@ final class SnapshotSchedule {
         input.isFailing = positions.snapshotsFailing.get() != 0;
         input.isCompacting = compaction.isRunning();
         input.isCompactionBlocked = compaction.isBlocked();
+        if (signallingCache != storage.cache()) {
+            signallingCache = storage.cache();
+            signallingCache.onSnapshotNeeded(positions.space.snapshotterWakeup::signal);
+        }
         input.isCacheDirty = storage.cache().needsSnapshot();
         input.durationNs = positions.snapshotDurationNs.get();
         input.hasNearlyEmptySegment = hasNearlyEmptySegment();
@@ -190,7 +198,7 @@ final class SnapshotSchedule {
     /** An old page version keeps its page until the snapshot ends, so the last quarter of the pages is left for a snapshot without the pace. */
     private boolean isStateNearlyFull() {
         final PageArena arena = storage.state().tables().arena();
-        return arena.pagesMax() - arena.availablePages() > admittedPages / 4 * 3;
+        return arena.pagesMax() - arena.availablePages() > stateLimit.getAsInt() / 4 * 3;
     }
 
     /** Returns true if enough has changed since the newest snapshot to justify another. Any thread may call this. */
