@@ -61,8 +61,8 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 final class HouseTest {
     private static final String GENERATED = "io.cairn..codec..";
     /** The types of the packages store, write and catalog that other modules may use, with their nested types and arrays. */
-    private static final String SNAPSHOT_FRONT_DOOR = ".*\\.(ArenaFactory|LoadedSnapshot|PageCache|ReadPace|RestoreReport|VerifiedSnapshots|" +
-        "Snapshot(Archive|Context|Damage|Finding|Holds?|Installer|Lease|Request|Store|Upkeep|Verifier|Writer))([$;].*)?";
+    private static final String SNAPSHOT_FRONT_DOOR = ".*\\.(ArenaFactory|LoadedSnapshot|CacheBudget|PageCache|ReadPace|RestoreReport|" +
+        "VerifiedSnapshots|Snapshot(Archive|Context|Damage|Finding|Holds?|Installer|Lease|Request|Store|Upkeep|Verifier|Writer))([$;].*)?";
 
     /** The tests of other modules come as directories from {@code mvn test} and as jars from {@code mvn verify}. */
     static final class WithoutTests implements ImportOption {
