@@ -7,12 +7,16 @@ import org.agrona.UnsafeApi;
 final class PreTouch {
     /** Under memory pressure a segment can be evicted before it is used. Its pages are then read in runs of this length instead of one per fault. */
     private static final int PREFETCH_LENGTH = 1 << 20;
+    /** Touched pages are written back, so a log looks ahead only this far, plus so many times what it has appended since it was opened. */
+    private static final int AHEAD_BYTES_MIN = 64 << 10;
+    private static final int AHEAD_PER_APPENDED_BYTE = 2;
 
     private final WalContext context;
     private final CursorRegistry cursors;
     private final boolean isEnabled;
     /** Null until recovery is complete, and constant afterwards. */
     private LogAppender appender;
+    private long appendedAtStartBytes;
     /** The segment whose pages were made writable up to {@link #touchedUntil}, and prefetched up to {@link #prefetchedUntil}. */
     private Segment touchedSegment;
     private int touchedUntil;
@@ -30,6 +34,7 @@ final class PreTouch {
 
     void attach(final LogAppender logAppender) {
         appender = logAppender;
+        appendedAtStartBytes = logAppender.publishedBytes();
     }
 
     /** Returns true if pages are pre-touched for the appender. Prefetching for cursors is always enabled. */
@@ -59,7 +64,7 @@ final class PreTouch {
             prefetchedUntil = page;
         }
         final int from = Math.max(touchedUntil, page);
-        final int until = Math.min(segment.limit(), page + context.preTouchPages() * SegmentDescriptor.PAGE_LENGTH);
+        final int until = Math.min(segment.limit(), page + aheadBytes());
         if (from >= until) {
             return 0;
         }
@@ -69,6 +74,12 @@ final class PreTouch {
         touchPages(segment.address(), from, until);
         touchedUntil = until;
         return 1;
+    }
+
+    private int aheadBytes() {
+        final long appendedBytes = Math.max(0, appender.publishedBytes() - appendedAtStartBytes);
+        final long bytes = AHEAD_BYTES_MIN + AHEAD_PER_APPENDED_BYTE * appendedBytes & -SegmentDescriptor.PAGE_LENGTH;
+        return (int)Math.min(bytes, (long)context.preTouchPages() * SegmentDescriptor.PAGE_LENGTH);
     }
 
     static void touchPages(final long address, final int from, final int until) {

@@ -100,7 +100,7 @@ public final class ConfigKeys {
 
     /** How many bytes ahead of the write position the log's pages are pre-faulted. */
     public static final ConfigKey WAL_PRETOUCH = register(ConfigKey.size("wal.pretouch", "1m").between("4k", "1g").zeroIsOff()
-        .doc("How far ahead of the write position a background thread pre-faults the pages of the log.")
+        .doc("How far ahead of the write position a background thread pre-faults the pages of the log, at most.")
         .cost("0 leaves page faults of 5 to 8 microseconds to the Sequencer; more than a few megabytes gains nothing."));
 
     /** Directory of snapshots; empty means {@code snapshots} under the data directory. */
