@@ -127,7 +127,7 @@ public final class ConfigurationBuilder {
         inputWarnings.addAll(LikelyMistakes.find(settings));
         final List<String> warnings = new ArrayList<>(inputWarnings);
 
-        final ProcessLimits given = limits == null ? ProcessLimits.current() : limits;
+        final ProcessLimits given = limits == null ? RecentLimits.get() : limits;
         AutoValues.apply(settings, given);
 
         final EffectiveConfiguration configuration = new EffectiveConfiguration(profile.name(), settings, given, warnings, inputWarnings);
