@@ -62,6 +62,16 @@ final class MountGuard implements Consumer<Path> {
 
     /** The key of a directory that does not exist: that of its nearest ancestor that does. */
     private record Missing(Object ancestorKey) {
+        /** Written out, because JDK 17 keeps the class loader of a record alive once its generated method has run. */
+        @Override
+        public boolean equals(final Object other) {
+            return other instanceof Missing missing && ancestorKey.equals(missing.ancestorKey);
+        }
+
+        @Override
+        public int hashCode() {
+            return ancestorKey.hashCode();
+        }
     }
 
     private static final class Directory {
