@@ -3,16 +3,16 @@ package io.cairn.engine.rpc.server;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.rpc.protocol.ReplyEntry;
-import io.cairn.threads.Threads;
+import io.cairn.threads.TaskSchedule;
 import org.agrona.concurrent.UnsafeBuffer;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
- * Allocates the reply rings of remote clients on a dedicated thread, because an allocation may take milliseconds or fail for lack of memory. The
+ * Allocates the reply rings of remote clients on a shared thread, because an allocation may take milliseconds or fail for lack of memory. The
  * common pool would not work: an application may block all of its threads in calls that wait for this very client. The queue holds at most one task
  * for each connection. Called by the Sequencer.
  */
@@ -22,8 +22,7 @@ final class ReplyRingAllocator implements AutoCloseable {
     private final ClientRegistry registry;
     private final int inFlightMax;
     private final Runnable wakeSequencer;
-    private final ThreadPoolExecutor thread =
-        new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> Threads.daemon(task, "cairn-reply-rings"));
+    private final TaskSchedule schedule = new TaskSchedule("cairn-reply-rings", ReplyRingAllocator.class.getClassLoader());
     /** The allocation that ends last, or null once it is known to have ended. */
     private CompletableFuture<ReplyBatcher> latest;
 
@@ -31,7 +30,6 @@ final class ReplyRingAllocator implements AutoCloseable {
         this.wakeSequencer = wakeSequencer;
         this.registry = registry;
         this.inFlightMax = inFlightMax;
-        thread.prestartCoreThread();
     }
 
     /** Starts allocating a client's reply ring and batcher. The result must later be passed to {@link #release}. */
@@ -43,7 +41,7 @@ final class ReplyRingAllocator implements AutoCloseable {
             final UnsafeBuffer frame = ReplyBatcher.newFrame(frameBytesMax);
             final ClientChannel ring = isSmall ? registry.registerSmall(inFlightMax, replyBytesMax) : registry.register(inFlightMax, replyBytesMax);
             return new ReplyBatcher(frame, ring, sender);
-        }, thread);
+        }, task -> schedule.schedule(task, 0));
         allocation.thenRun(wakeSequencer);
         latest = allocation;
         return allocation;
@@ -64,11 +62,15 @@ final class ReplyRingAllocator implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdown();
+        schedule.close();
         try {
-            thread.awaitTermination(CLOSE_TIMEOUT_S, TimeUnit.SECONDS);
+            if (latest != null) {
+                latest.get(CLOSE_TIMEOUT_S, TimeUnit.SECONDS);
+            }
         } catch (final InterruptedException ex) {
             Thread.currentThread().interrupt();
+        } catch (final ExecutionException | TimeoutException noRing) {
+            // The client that waited for it is disconnected anyway.
         }
     }
 }
