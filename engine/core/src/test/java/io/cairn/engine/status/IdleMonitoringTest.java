@@ -79,6 +79,9 @@ final class IdleMonitoringTest {
         Members.await(() -> !moved.engine().status().isHealthy());
         assertEquals(EngineCounter.STATE_FAILED, counter("elsewhere", EngineCounter.NODE_STATE));
         assertTrue(sound.engine().status().isReady());
+        final long queries = counter("sound", EngineCounter.QUERIES);
+        sound.get(KEY);
+        Members.await(() -> counter("sound", EngineCounter.QUERIES) > queries);
         final long index = sound.put(KEY, KEY);
         Members.await(() -> counter("sound", EngineCounter.APPLIED_INDEX) >= index);
     }

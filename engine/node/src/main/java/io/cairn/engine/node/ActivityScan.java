@@ -9,20 +9,27 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Looks at every node of the process ten times a second, so that the monitor of an idle node can sleep and no request has to wake it. One task does
- * this for all nodes, from the first {@link #add} to the last {@link #remove}. Thread-safe.
+ * Looks at every node of the process, so that the monitor of an idle node need not run and no request has to wake it. It looks ten times a second
+ * at a node that is awake, and twice at one that sleeps, whose reads signal nobody. One task does this for all nodes, from the first {@link #add} to
+ * the last {@link #remove}. Thread-safe.
  */
 final class ActivityScan {
     static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Its monitor guards it and {@link #task}, and is held during a scan. */
+    private static final long ASLEEP_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** Its monitor guards it and changes to the other fields, and is held during a scan. */
     private static final List<Node> NODES = new ArrayList<>();
-    private static SharedTask task;
+    private static volatile SharedTask task;
+    /** When the sleeping nodes were last scanned. */
+    private static long fullScanNs = System.nanoTime();
 
     private ActivityScan() {
     }
 
     interface Node {
+        /** Returns true if the node sleeps and has no readers. Whatever ends its sleep must call {@link ActivityScan#wake}. */
+        boolean isAsleep(long nowNs);
+
         /** Wakes the node's monitor if it has work. It must touch no file and take no lock, because all other nodes would wait too. */
         void scan();
 
@@ -34,6 +41,15 @@ final class ActivityScan {
         synchronized (NODES) {
             task = task == null ? new SharedTask("cairn-activity", ActivityScan::run, Threads::reportUncaught).start() : task;
             NODES.add(node);
+        }
+        wake();
+    }
+
+    /** Starts a scan soon. It takes no lock and allocates nothing. */
+    static void wake() {
+        final SharedTask running = task;
+        if (running != null) {
+            running.wake();
         }
     }
 
@@ -52,16 +68,30 @@ final class ActivityScan {
 
     private static long run() {
         try {
-            synchronized (NODES) {
-                for (int i = 0; i < NODES.size(); i++) {
-                    NODES.get(i).scan();
-                }
-            }
+            final boolean isAnyAwake = scan(System.nanoTime());
             pollRecording();
+            return isAnyAwake ? INTERVAL_NS : ASLEEP_INTERVAL_NS;
         } catch (final OutOfMemoryError ex) {
             // Survive a temporary lack of heap. The next scan tries again.
+            return INTERVAL_NS;
         }
-        return INTERVAL_NS;
+    }
+
+    /** Returns true if a node is awake. */
+    private static boolean scan(final long nowNs) {
+        synchronized (NODES) {
+            final boolean isFull = nowNs - fullScanNs > ASLEEP_INTERVAL_NS - INTERVAL_NS;
+            fullScanNs = isFull ? nowNs : fullScanNs;
+            boolean isAnyAwake = false;
+            for (int i = 0; i < NODES.size(); i++) {
+                final Node node = NODES.get(i);
+                if (isFull || !node.isAsleep(nowNs)) {
+                    node.scan();
+                    isAnyAwake |= !node.isAsleep(nowNs);
+                }
+            }
+            return isAnyAwake;
+        }
     }
 
     private static void pollRecording() {

@@ -29,6 +29,8 @@ final class DiskSampler {
     /** A node counts as idle after this time without activity. */
     private static final long ACTIVE_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long IDLE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
+    /** An idle node's directories are checked at each run, but measured only this often: nothing but foreign files can change their size. */
+    private static final long IDLE_MEASURE_NS = TimeUnit.SECONDS.toNanos(30);
     /**
      * The pause after a measurement, per {@code stat} call. A call takes a few microseconds, so the task uses less than 1% of a core however many
      * files there are.
@@ -42,6 +44,7 @@ final class DiskSampler {
     private final EngineFailure failure;
     private DiskUsage usage;
     private boolean hasBegun;
+    private long measuredNs;
     private SharedTask task;
     private volatile long activeNs = System.nanoTime();
     /** True if the task has to be woken by the next activity. */
@@ -124,7 +127,11 @@ final class DiskSampler {
                     failure.report(gone);
                 }
             }
-            measure();
+            final long nowNs = System.nanoTime();
+            if (usage == null || !isIdle || activeNs - measuredNs > 0 || nowNs - measuredNs >= IDLE_MEASURE_NS) {
+                measuredNs = nowNs;
+                measure();
+            }
         } catch (final OutOfMemoryError ex) {
             // The cached directory tree may be half updated, so the next measurement rebuilds it.
             usage = null;

@@ -61,6 +61,8 @@ import java.util.concurrent.TimeUnit;
 public final class EngineMonitor implements AutoCloseable {
     /** The pause between the samples of an idle node. They find what changes without it, such as the volume's free space. */
     private static final long IDLE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
+    /** Reads do not wake a node, so the monitor counts it as awake for this long after any activity. */
+    private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final NodeSettings settings;
     private final EngineCounters counters;
@@ -199,6 +201,7 @@ public final class EngineMonitor implements AutoCloseable {
         sampler = new SharedTask("cairn-monitor", this::sample, this::onError);
         sampler.start();
         disk.start();
+        pipeline.positions().sleep.onEnd(ActivityScan::wake);
         ActivityScan.add(scanned);
     }
 
@@ -207,6 +210,11 @@ public final class EngineMonitor implements AutoCloseable {
 
         Scanned(final NodeActivity activity) {
             this.activity = activity;
+        }
+
+        @Override
+        public boolean isAsleep(final long nowNs) {
+            return pipeline.positions().sleep.isAsleep() && nowNs - activeNs > QUIET_NS;
         }
 
         @Override

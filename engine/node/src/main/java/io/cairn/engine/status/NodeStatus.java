@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * An immutable copy of an engine's counters, with the health and readiness derived from them. The values were about 100 ms old at most when
- * copied. On an idle engine, those that change without it, such as the volume's free space, can be 10 s old.
+ * An immutable copy of an engine's counters, with the health and readiness derived from them. The values were at most about 100 ms old when
+ * copied, or half a second on an idle engine. There, what only others change, such as the volume's free space, can be half a minute old.
  *
  * @param counters the counters, in the order of {@link EngineCounter}.
  * @param histograms the histograms, in the order of {@link EngineHistogram}.

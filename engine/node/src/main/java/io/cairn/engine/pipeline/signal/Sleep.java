@@ -19,12 +19,19 @@ public final class Sleep {
 
     /** Null if the node never sleeps. Set before any agent starts. */
     private Wakeup[] agents;
+    /** Null if nobody but the agents wants to know that a sleep has ended. Set before any agent starts. */
+    private Runnable listener;
     /** The number of logged commands when the sleep began, or {@link #AWAKE}. */
     private volatile long commandCount = AWAKE;
 
     /** Allows the node to sleep. Call it before any agent starts. */
     public void allow(final Wakeup... wakeups) {
         agents = wakeups;
+    }
+
+    /** Sets what runs when a sleep ends, on any thread. It must not block. Call it before any agent starts. */
+    public void onEnd(final Runnable value) {
+        listener = value;
     }
 
     public boolean isAllowed() {
@@ -51,6 +58,9 @@ public final class Sleep {
             commandCount = AWAKE;
             for (final Wakeup agent : agents) {
                 agent.signal();
+            }
+            if (listener != null) {
+                listener.run();
             }
         }
     }
