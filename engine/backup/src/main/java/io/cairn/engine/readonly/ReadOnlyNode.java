@@ -191,7 +191,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
         checkOwner(io, isSalvaging);
         openReplay(context);
         if (!excludesWriter(isSalvaging) && io.isSystem() && replay.start() != null) {
-            final SpaceWatch watch = new SpaceWatch(replay);
+            final SpaceWatch watch = new SpaceWatch(replay, () -> io.usableSpaceBytes(snapshots));
             open.addLast(watch);
             watch.start();
         }
