@@ -27,8 +27,9 @@ public final class SharedTask implements AutoCloseable {
         long run();
     }
 
-    /** This field and the next three belong to {@link SharedThreads}, under its lock. The time of the next run, on that class's clock. */
+    /** This field and the next four belong to {@link SharedThreads}, under its lock. The time of the next run, on that class's clock. */
     long dueNs = NEVER;
+    long lastDelayNs = NEVER;
     boolean isQueued;
     SharedTask nextQueued;
     boolean isLowPriority;

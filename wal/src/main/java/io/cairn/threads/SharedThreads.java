@@ -111,17 +111,17 @@ final class SharedThreads {
         }
     }
 
-    /** Returns when the next of the other tasks is due. */
+    /** Returns when the next task is due. A task is expected to repeat its last delay, so that the end of its run need not wake the timer. */
     private long queueDueTasks(final long nowNs) {
         long nextNs = SharedTask.NEVER;
         for (int i = 0; i < tasks.size(); i++) {
             final SharedTask task = tasks.get(i);
-            if (task.isQueued || task.runner != null || task.isClosed) {
-                continue;
-            }
-            if (task.isWoken || task.dueNs <= nowNs) {
+            final boolean isWaiting = !task.isQueued && task.runner == null && !task.isClosed;
+            if (isWaiting && (task.isWoken || task.dueNs <= nowNs)) {
                 (task.isLowPriority ? low : normal).enqueue(task);
-            } else {
+                task.dueNs = dueNs(nowNs, task.lastDelayNs);
+            }
+            if (task.dueNs > nowNs) {
                 nextNs = Math.min(nextNs, task.dueNs);
             }
         }
@@ -304,6 +304,7 @@ final class SharedThreads {
                 task = null;
                 idleSinceNs = nowNs;
                 lane.busyCount--;
+                done.lastDelayNs = delayNs;
                 done.dueNs = dueNs(nowNs, delayNs);
                 done.release();
                 if (!done.isClosed && (done.isWoken || done.dueNs < timerDueNs)) {
