@@ -23,7 +23,7 @@ public final class CacheShare {
     long grantedBytes;
     boolean isOverdrawn;
 
-    /** The frames taken and the operations lately. Both are halved at the end of each period. */
+    /** The frames taken or changed, and the operations lately. Both are halved at the end of each period. */
     long takenBytes;
     private long operationBytes;
     /** The pool's counts when they were last read. The pool reads the first without the lock. */
@@ -77,7 +77,7 @@ public final class CacheShare {
     /** Returns how much the pool has taken since the last call. */
     long countTaken() {
         final long frames = pool.takenFrames();
-        final long bytes = (frames - takenFrames) * pool.pageSize;
+        final long bytes = Math.max(0, frames - takenFrames) * pool.pageSize;
         takenFrames = frames;
         takenBytes += bytes;
         return bytes;

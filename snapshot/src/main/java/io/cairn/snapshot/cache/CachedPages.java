@@ -309,6 +309,7 @@ public final class CachedPages implements PageMemory, MissTimes {
     @Override
     public void countChange() {
         modifyCount.lazySet(modifyCount.getPlain() + 1);
+        pool.onChanged();
     }
 
     @Override

@@ -18,7 +18,7 @@ public final class FrameBudget {
     private static final int PERIODS = 16;
     private static final long STEP_BYTES_MIN = 64L << 10;
     private static final long STEP_BYTES_MAX = 1L << 20;
-    /** The capacity that a pool has in any case is an eighth of an equal part, within these bounds. */
+    /** The capacity that a pool has in any case is a sixteenth of an equal part, within these bounds. */
     private static final long FLOOR_BYTES_MIN = 256L << 10;
     private static final long FLOOR_BYTES_MAX = 8L << 20;
     private static final int FLOOR_PAGES_MIN = 32;
@@ -112,12 +112,12 @@ public final class FrameBudget {
         memberCount = members.size();
         sharedBytes = Math.max(leftBytes, Math.min(totalBytes, SHARED_BYTES_MIN));
         final long partBytes = sharedBytes / Math.max(1, others.size());
-        floorBytes = Math.max(FLOOR_BYTES_MIN, Math.min(FLOOR_BYTES_MAX, partBytes / 8));
+        floorBytes = Math.max(FLOOR_BYTES_MIN, Math.min(FLOOR_BYTES_MAX, partBytes / 16));
         stepBytes = members.size() < 2 || others.isEmpty() ? Long.MAX_VALUE : Math.max(STEP_BYTES_MIN, Math.min(STEP_BYTES_MAX, partBytes / 32));
         divide();
     }
 
-    /** Called by a thread that is about to take a frame, and holds no pool's lock. */
+    /** Called by a thread that is about to take a frame or has changed a page, and holds no pool's lock. */
     void rebalance(final CacheShare caller) {
         synchronized (this) {
             periodTakenBytes += caller.countTaken();

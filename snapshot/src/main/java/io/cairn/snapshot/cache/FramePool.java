@@ -102,6 +102,8 @@ public final class FramePool {
     /** These two are changed under the lock. The budget reads them without it, and tolerates old values. */
     private long mapped;
     private long taken;
+    /** Not guarded. If several writers lose a count, the budget only looks later. */
+    private long changed;
     private volatile long resident;
     private long evictions;
     private long probationEvictions;
@@ -136,8 +138,22 @@ public final class FramePool {
         return mapped;
     }
 
+    /** Returns how many frames have been taken or changed. */
     long takenFrames() {
-        return taken;
+        return taken + changed;
+    }
+
+    /** A change needs room for a dirty page, so it counts like a frame that is taken. The caller holds no pool's lock. */
+    void onChanged() {
+        changed++;
+        rebalanceIfDue();
+    }
+
+    private void rebalanceIfDue() {
+        final CacheShare own = share;
+        if (own != null && own.isRebalanceDue(takenFrames())) {
+            own.budget.rebalance(own);
+        }
     }
 
     long excessFrames() {
@@ -172,7 +188,7 @@ public final class FramePool {
 
     /** Returns how many bytes of pages can be loaded without evicting any, here or in another pool of the budget. */
     public long availableBytes() {
-        final long unusedBytes = share == null ? Long.MAX_VALUE : share.budget.unusedBytes(this);
+        final long unusedBytes = share == null || share.ownBytes != 0 ? Long.MAX_VALUE : share.budget.unusedBytes(this);
         synchronized (this) {
             return Math.max(0, Math.min(capacity - reserve - mapped, unusedBytes / pageSize + free.size())) * pageSize;
         }
@@ -308,10 +324,7 @@ public final class FramePool {
      * @param arena null for no probation.
      */
     long acquireOnProbation(final CachedPages arena, final int pageId) {
-        final CacheShare own = share;
-        if (own != null && own.isRebalanceDue(taken)) {
-            own.budget.rebalance(own);
-        }
+        rebalanceIfDue();
         synchronized (this) {
             if (mapped < capacity - (isEvicting ? reserve / 2 : reserve)) {
                 return take(arena, pageId);

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Pools in one budget, none of which has a thread for its background work. */
@@ -167,5 +168,24 @@ final class FrameBudgetTest {
     void shouldWarmOnlyIntoMemoryThatNobodyHolds() {
         loadWithinBudget(new Store(0), 2 * BUDGET);
         assertTrue(new Store(0).pool.availableBytes() <= TOLERANCE);
+        assertEquals(15 * MIB / 2, new Store(8 * MIB).pool.availableBytes(), "an own size is there whatever the others hold");
+    }
+
+    @Test
+    void shouldGiveRoomToAPoolThatChangesPagesWithoutTakingFrames() {
+        final Store store = new Store(0);
+        loadWithinBudget(store, 8 * MIB);
+        for (int i = 0; i < 9; i++) {
+            loadWithinBudget(new Store(0), MIB / 2);
+        }
+        final Store other = stores.get(1);
+        for (int i = 0; i < BUDGET / PAGE_SIZE; i++) {
+            other.pages.countChange();
+        }
+        for (int pageId = 0; pageId < store.nextPageId; pageId++) {
+            store.pages.claim(pageId);
+            store.pages.countChange();
+        }
+        assertFalse(store.pool.needsSnapshot(), store.pool.capacityBytes() + " bytes");
     }
 }
