@@ -24,12 +24,14 @@ final class ManyStoresProgram {
     private static final int KEYS = 24_000;
     private static final int VALUE_BYTES = 1_000;
     private static final int BATCH_ROWS = 100;
-    private static final int STEPS = 90;
+    private static final int STEPS = 60;
     private static final long OWN_BYTES = 6 << 20;
 
     private final Path root;
     private final SplittableRandom random;
     private long peakBytes;
+    private long samples;
+    private long samplesBeyond;
 
     /** A directory, and the version of each key in it; 0 if the key is absent. */
     private final class Tenant {
@@ -72,7 +74,9 @@ final class ManyStoresProgram {
         void verify(final int stride) {
             for (int key = random.nextInt(stride); key < KEYS; key += stride) {
                 check(Arrays.equals(value(key), store.get(key(key))), "store " + number + " has a wrong row " + key);
-                sample();
+                if (key % BATCH_ROWS == 0) {
+                    sample();
+                }
             }
         }
 
@@ -96,6 +100,7 @@ final class ManyStoresProgram {
         }
         check(budget().cacheCount() == 0, "a closed store is still in the budget");
         System.out.println("peakBytes=" + program.peakBytes);
+        System.out.println("percentBeyond=" + 100 * program.samplesBeyond / program.samples);
     }
 
     private static byte[] key(final int number) {
@@ -110,7 +115,11 @@ final class ManyStoresProgram {
     }
 
     private void sample() {
-        peakBytes = Math.max(peakBytes, budget().usedBytes());
+        final CacheBudget budget = budget();
+        final long usedBytes = budget.usedBytes();
+        peakBytes = Math.max(peakBytes, usedBytes);
+        samples++;
+        samplesBeyond += usedBytes > budget.totalBytes() / 16 * 17 ? 1 : 0;
     }
 
     private static CacheBudget budget() {

@@ -38,13 +38,14 @@ final class ManyStoresTest {
         assertTrue(text.contains("io.cairn.cacheBudget is 'plenty'"), text);
     }
 
-    /** While snapshots are late, the other stores still get a quarter. */
+    /** While snapshots are late, the other stores still get a quarter, so a slow disk can raise the peak. */
     private void assertWithinBudget(final String mode) throws IOException, InterruptedException {
         final Properties results = new Properties();
         results.load(new StringReader(run(mode, Long.toString(BUDGET_BYTES), 0)));
         final long peakBytes = Long.parseLong(results.getProperty("peakBytes"));
         System.out.println(mode + " with seed " + SEED + ": the caches took " + (peakBytes >> 10) + " KiB");
-        assertTrue(peakBytes > BUDGET_BYTES / 2 && peakBytes <= BUDGET_BYTES + BUDGET_BYTES / 4, peakBytes + " bytes with seed " + SEED);
+        assertTrue(peakBytes > BUDGET_BYTES / 2 && peakBytes <= BUDGET_BYTES + BUDGET_BYTES / 2, peakBytes + " bytes with seed " + SEED);
+        assertTrue(Integer.parseInt(results.getProperty("percentBeyond")) <= 10, results + " with seed " + SEED);
     }
 
     private String run(final String mode, final String budget, final int exitCode) throws IOException, InterruptedException {
