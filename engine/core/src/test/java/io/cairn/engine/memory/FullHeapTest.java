@@ -85,13 +85,22 @@ final class FullHeapTest {
             final StorageEngine engine = launch(args);
             final KeyValueStore store = engine.keyValueStore();
             writeWhileTheHeapFills(store, engine::isServing);
-            final long index = store.put(new byte[] {'m'}, new byte[1]);
-            Members.await(() -> engine.status().counters().stream()
-                .anyMatch(sample -> sample.counter() == EngineCounter.APPLIED_INDEX && sample.value() >= index));
+            assertMonitored(engine, store);
             awaitEnd(start(store::close));
             awaitEnd(start(engine::close));
             try (StorageEngine again = launch(args); KeyValueStore reopened = again.keyValueStore()) {
                 assertCounted(reopened);
+            }
+        }
+
+        /** The full heap may have stopped the engine, but not its monitor. */
+        private static void assertMonitored(final StorageEngine engine, final KeyValueStore store) {
+            if (engine.isServing()) {
+                final long index = store.put(new byte[] {'m'}, new byte[1]);
+                Members.await(() -> engine.status().counters().stream()
+                    .anyMatch(sample -> sample.counter() == EngineCounter.APPLIED_INDEX && sample.value() >= index));
+            } else {
+                Members.await(() -> !engine.status().isHealthy());
             }
         }
 
