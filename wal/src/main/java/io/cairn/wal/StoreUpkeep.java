@@ -1,6 +1,7 @@
 package io.cairn.wal;
 
 import io.cairn.threads.SharedTask;
+import io.cairn.threads.Threads;
 
 /**
  * Runs the background work of a {@link LogStore} on request, as a task that has no timer once the store is idle. An append that needs a segment
@@ -23,7 +24,7 @@ final class StoreUpkeep implements AutoCloseable {
         this.idleNs = idleNs;
         this.work = work;
         this.onIdle = onIdle;
-        task = hasThread ? new SharedTask("cairn-log-store", this::step, StoreUpkeep::reportUncaught) : null;
+        task = hasThread ? new SharedTask("cairn-log-store", this::step, Threads::reportUncaught) : null;
     }
 
     void start() {
@@ -61,10 +62,6 @@ final class StoreUpkeep implements AutoCloseable {
             isIdle = true;
         }
         return isIdle ? SharedTask.NEVER : leftNs;
-    }
-
-    private static void reportUncaught(final Throwable error) {
-        Thread.currentThread().getUncaughtExceptionHandler().uncaughtException(Thread.currentThread(), error);
     }
 
     private void attempt(final Runnable action) {

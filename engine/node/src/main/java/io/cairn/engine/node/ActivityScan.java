@@ -1,8 +1,11 @@
 package io.cairn.engine.node;
 
+import io.cairn.engine.pipeline.signal.Position;
+import io.cairn.engine.pipeline.snapshotter.SuspendDetector;
 import io.cairn.telemetry.FlightRecording;
 import io.cairn.threads.SharedTask;
 import io.cairn.threads.Threads;
+import org.agrona.CloseHelper;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +22,10 @@ final class ActivityScan {
     private static final long ASLEEP_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
     /** Its monitor guards it and changes to the other fields, and is held during a scan. */
     private static final List<Node> NODES = new ArrayList<>();
+    private static final Position SUSPENDED_NS = new Position(0);
     private static volatile SharedTask task;
+    /** Null while there is no task. */
+    private static SuspendDetector suspends;
     /** When the sleeping nodes were last scanned. */
     private static long fullScanNs = System.nanoTime();
 
@@ -33,13 +39,20 @@ final class ActivityScan {
         /** Wakes the node's monitor if it has work. It must touch no file and take no lock, because all other nodes would wait too. */
         void scan();
 
+        /** Ends the node's sleep, because its timers did not run while the machine was suspended. */
+        void onSuspend();
+
         /** Records an error of the process that stops no node. */
         void onError(Throwable error);
     }
 
     static void add(final Node node) {
         synchronized (NODES) {
-            task = task == null ? new SharedTask("cairn-activity", ActivityScan::run, Threads::reportUncaught).start() : task;
+            if (task == null) {
+                task = new SharedTask("cairn-activity", ActivityScan::run, Threads::reportUncaught).start();
+                SUSPENDED_NS.set(0);
+                suspends = new SuspendDetector(SuspendDetector.UPTIME, SUSPENDED_NS);
+            }
             NODES.add(node);
         }
         wake();
@@ -59,7 +72,11 @@ final class ActivityScan {
         synchronized (NODES) {
             NODES.remove(node);
             ended = NODES.isEmpty() ? task : null;
-            task = NODES.isEmpty() ? null : task;
+            if (NODES.isEmpty()) {
+                task = null;
+                CloseHelper.close(suspends);
+                suspends = null;
+            }
         }
         if (ended != null) {
             ended.close();
@@ -82,9 +99,13 @@ final class ActivityScan {
         synchronized (NODES) {
             final boolean isFull = nowNs - fullScanNs > ASLEEP_INTERVAL_NS - INTERVAL_NS;
             fullScanNs = isFull ? nowNs : fullScanNs;
+            final boolean wasSuspended = wasSuspended();
             boolean isAnyAwake = false;
             for (int i = 0; i < NODES.size(); i++) {
                 final Node node = NODES.get(i);
+                if (wasSuspended) {
+                    node.onSuspend();
+                }
                 if (isFull || !node.isAsleep(nowNs)) {
                     node.scan();
                     isAnyAwake |= !node.isAsleep(nowNs);
@@ -92,6 +113,14 @@ final class ActivityScan {
             }
             return isAnyAwake;
         }
+    }
+
+    private static boolean wasSuspended() {
+        final long beforeNs = SUSPENDED_NS.get();
+        if (suspends != null) {
+            suspends.doWork(System.nanoTime());
+        }
+        return SUSPENDED_NS.get() != beforeNs;
     }
 
     private static void pollRecording() {

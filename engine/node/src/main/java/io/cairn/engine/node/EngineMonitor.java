@@ -218,7 +218,13 @@ public final class EngineMonitor implements AutoCloseable {
         }
 
         @Override
+        public void onSuspend() {
+            pipeline.positions().sleep.end();
+        }
+
+        @Override
         public void scan() {
+            pipeline.positions().sleep.endIfUsed();
             final boolean isActive = activity.hasChanged();
             if (isActive) {
                 activeNs = System.nanoTime();

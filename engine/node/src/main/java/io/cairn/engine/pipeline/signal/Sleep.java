@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.signal;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Tells whether a single node is asleep. Its agents then stop polling for the work that arrives without a signal, because all such work follows from
@@ -21,6 +22,8 @@ public final class Sleep {
     private Wakeup[] agents;
     /** Null if nobody but the agents wants to know that a sleep has ended. Set before any agent starts. */
     private Runnable listener;
+    /** Set before any agent starts. */
+    private BooleanSupplier isUsed;
     /** The number of logged commands when the sleep began, or {@link #AWAKE}. */
     private volatile long commandCount = AWAKE;
 
@@ -32,6 +35,11 @@ public final class Sleep {
     /** Sets what runs when a sleep ends, on any thread. It must not block. Call it before any agent starts. */
     public void onEnd(final Runnable value) {
         listener = value;
+    }
+
+    /** Sets how {@link #endIfUsed} finds work that nobody signals. It must take no lock. Call it before any agent starts. */
+    public void watch(final BooleanSupplier value) {
+        isUsed = value;
     }
 
     public boolean isAllowed() {
@@ -49,6 +57,13 @@ public final class Sleep {
     /** Ends the sleep if a command was logged since it began. */
     public void onCommands(final long commands) {
         if (commandCount != commands) {
+            end();
+        }
+    }
+
+    /** Ends the sleep if readers have gone to the disk or found damage. The monitor's scan calls this a few times a second. */
+    public void endIfUsed() {
+        if (isAsleep() && isUsed.getAsBoolean()) {
             end();
         }
     }

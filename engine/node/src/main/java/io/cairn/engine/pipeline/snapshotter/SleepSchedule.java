@@ -36,25 +36,7 @@ final class SleepSchedule {
         sleep = positions.sleep;
         activeNs = nowNs;
         parkEndNs = nowNs;
-    }
-
-    void onStart() {
-        if (sleep.isAllowed()) {
-            SleepWatch.add(this);
-        }
-    }
-
-    void onClose() {
-        if (sleep.isAllowed()) {
-            SleepWatch.remove(this);
-        }
-    }
-
-    /** Called by the {@link SleepWatch}. */
-    void wakeIfUsed(final boolean wasSuspended) {
-        if (sleep.isAsleep() && (wasSuspended || activity() != seenActivity)) {
-            sleep.end();
-        }
+        sleep.watch(() -> activity() != seenActivity);
     }
 
     /** Returns a sum that changes when the node is used, or a reader finds damage. It takes no lock. */

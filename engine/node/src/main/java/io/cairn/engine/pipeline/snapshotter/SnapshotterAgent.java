@@ -322,7 +322,6 @@ public final class SnapshotterAgent implements Agent {
 
     @Override
     public void onStart() {
-        sleep.onStart();
         if (hasLostPages()) {
             statistics.onDamage(new EngineException(storage.state().describeLoss()));
         } else {
@@ -579,7 +578,6 @@ public final class SnapshotterAgent implements Agent {
     public void onClose() {
         isClosed = true;
         try {
-            sleep.onClose();
             readAhead.close();
             damageRetry.close();
             scrubber.close();

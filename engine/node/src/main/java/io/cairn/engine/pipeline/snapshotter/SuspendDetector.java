@@ -13,11 +13,12 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Measures how long the machine has been suspended, so that a time to live also elapses during a suspend. The monotonic clock stops then, but the
- * system uptime does not. The uptime is read once a second, without allocating. Runs on the Snapshotter.
+ * system uptime does not. The uptime is read once a second, without allocating. Each Snapshotter has one, and another
+ * wakes the sleeping nodes of the process.
  */
-final class SuspendDetector implements AutoCloseable {
+public final class SuspendDetector implements AutoCloseable {
     /** Holds the seconds since boot, including time suspended, with two decimal places. */
-    static final Path UPTIME = Path.of("/proc/uptime");
+    public static final Path UPTIME = Path.of("/proc/uptime");
 
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long SUSPEND_MIN_NS = TimeUnit.SECONDS.toNanos(1);
@@ -38,7 +39,7 @@ final class SuspendDetector implements AutoCloseable {
      * @param path the uptime file. If it cannot be read, suspends go undetected.
      * @param suspendedNs receives the total nanoseconds spent suspended from now on.
      */
-    SuspendDetector(final Path path, final Position suspendedNs) {
+    public SuspendDetector(final Path path, final Position suspendedNs) {
         this.suspendedNs = suspendedNs;
         try {
             uptime = InterruptedChannels.open(path, StandardOpenOption.READ);
@@ -48,7 +49,7 @@ final class SuspendDetector implements AutoCloseable {
     }
 
     /** Reads the uptime if a second has passed, and publishes any newly detected suspend time. */
-    void doWork(final long nowNs) {
+    public void doWork(final long nowNs) {
         if (uptime == null || isStarted && nowNs - nextReadNs < 0) {
             return;
         }
