@@ -100,7 +100,7 @@ final class SegmentSizing {
         logBytes = currentLogBytes;
         try {
             usableBytes = Math.min(roomBytes, context.storageIo().usableSpaceBytes(context.dir()));
-        } catch (final StorageException ignore) {
+        } catch (final StorageException | OutOfMemoryError ignore) {
             // A full disk is still detected when a segment is allocated.
         }
     }

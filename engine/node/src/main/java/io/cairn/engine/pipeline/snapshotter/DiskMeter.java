@@ -266,6 +266,10 @@ final class DiskMeter {
         } catch (final StorageException unknown) {
             // The old values stay. On a broken volume the next write fails and reports it.
             return;
+        } catch (final OutOfMemoryError fullHeap) {
+            // Asking for the free space takes a little heap. The application's lack of it may pass, and must not stop the node.
+            isSampleDue = true;
+            return;
         }
         use.pageSpillBytes = storage.cache().spillFileBytes(storage.state().tables().arena());
         use.writtenMachineBytes = writer == null ? 0 : withParity(writer.machineBytesWritten());
