@@ -54,7 +54,8 @@ final class SleepTest {
     @Test
     void shouldMeetItsDeadlinesWhenItWasAsleep() {
         final List<CompletableFuture<Void>> cases = Stream.<Runnable>of(
-            this::expiry, this::lease, this::timer, this::idleSnapshot, this::intervalSnapshot, this::scrub, this::intervalFsync)
+            this::expiry, this::lease, this::timer, this::idleSnapshot, this::intervalSnapshot, this::scrub, this::intervalFsync,
+            this::suspectedDamage)
             .map(each -> CompletableFuture.runAsync(each, task -> new Thread(task).start())).toList();
         assertAll(cases.stream().map(each -> each::join));
     }
@@ -116,17 +117,34 @@ final class SleepTest {
     private void intervalFsync() {
         try (Cairn store = Cairn.open(context("fsync").set("durability", "interval"))) {
             final PipelinePositions positions = EngineInternals.positions(store.engine());
-            Members.await(positions.sleep::isAsleep);
-            // By then, the Syncer has begun its longest park.
-            final long asleepNs = System.nanoTime();
-            Members.await(() -> elapsedMs(asleepNs) > 600);
+            awaitLongParks(positions);
             final long index = store.put(KEY, KEY);
             final long startNs = System.nanoTime();
             Members.await(() -> WriteAheadLog.index(EngineInternals.storage(store.engine()).log().durablePosition()) >= index);
             assertTrue(elapsedMs(startNs) < LATE_MS, "the fsync was late");
-            Members.await(() -> !positions.sleep.isAsleep());
             assertEquals(0, store.engine().errorCount());
         }
+    }
+
+    /** A reader signals nobody when it reports a file. */
+    private void suspectedDamage() {
+        try (Cairn store = Cairn.open(context("suspect"))) {
+            store.put(KEY, KEY);
+            final String name = store.engine().takeSnapshot().join().name();
+            final PipelinePositions positions = EngineInternals.positions(store.engine());
+            awaitLongParks(positions);
+            EngineInternals.storage(store.engine()).snapshots().damage().suspect(name);
+            final long startNs = System.nanoTime();
+            Members.await(() -> !positions.sleep.isAsleep());
+            assertTrue(elapsedMs(startNs) < LATE_MS, "the store slept on");
+        }
+    }
+
+    /** Each agent begins its long park when its current one ends. */
+    private static void awaitLongParks(final PipelinePositions positions) {
+        Members.await(positions.sleep::isAsleep);
+        final long asleepNs = System.nanoTime();
+        Members.await(() -> elapsedMs(asleepNs) > 600);
     }
 
     private EngineContext context(final String name) {
