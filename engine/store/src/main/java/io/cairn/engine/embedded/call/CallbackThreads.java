@@ -140,7 +140,10 @@ public final class CallbackThreads implements AutoCloseable {
     void reserve() {
         // Increment first: either an exiting worker sees the reservation, or this thread sees that the worker has exited.
         reservations.incrementAndGet();
-        if (worker != null) {
+        final Runner current = worker;
+        if (current != null) {
+            // An idle worker gets its thread while the request runs, instead of afterwards.
+            wake(current.thread == null ? current : null);
             return;
         }
         try {
