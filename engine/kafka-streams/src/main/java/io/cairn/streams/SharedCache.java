@@ -15,13 +15,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /**
  * The page cache that all Kafka Streams stores of this process share, and that takes its size from the {@link CacheBudget}. A dirty page can be
  * evicted only after a snapshot has written it, so dirty pages are limited in two steps. When they fill half of the cache, the {@link SnapshotThread}
  * snapshots the store with the most dirty pages. At three quarters, writers take that snapshot themselves before they continue.
  *
- * <p>Stores whose snapshots fail count for at most three eighths, so that the others can go on. Their own writers see the whole amount. Thread-safe.
+ * <p>Stores whose snapshots fail or are stuck count for at most three eighths, so that the others can go on. Their own writers see the whole amount.
+ * Thread-safe.
  */
 final class SharedCache {
     static final PageCache PAGES = new PageCache(StreamsSettings.MEMORY_MIN, PageDescriptor.PAGE_SIZE_DEFAULT, 4 << 20, true);
@@ -55,14 +57,21 @@ final class SharedCache {
         }
     }
 
-    /** Returns the dirty bytes of failing stores that do not count against the others. */
+    /** Returns the dirty bytes of failing and stuck stores that do not count against the others. */
     private static long uncountedBytes() {
-        return FAILING.isEmpty() ? 0 :
-            Math.max(0, FAILING.stream().mapToLong(store -> PAGES.dirtyBytes(store.arena())).sum() - PAGES.capacityBytes() / 8 * 3);
+        final long failingBytes = FAILING.stream().mapToLong(store -> PAGES.dirtyBytes(store.arena())).sum();
+        final long stuckBytes = stuckStores().filter(store -> !FAILING.contains(store)).mapToLong(store -> PAGES.dirtyBytes(store.arena())).sum();
+        // Without the cap, the stores of one slow disk would each take more room in turn.
+        return Math.max(0, failingBytes + Math.min(stuckBytes, PAGES.capacityBytes() / 4 * 3) - PAGES.capacityBytes() / 8 * 3);
+    }
+
+    private static Stream<StorePages> stuckStores() {
+        return SnapshotThread.stores().stream().filter(StoreSnapshots::isStuck).map(StoreSnapshots::pages);
     }
 
     static boolean needsSnapshot() {
-        return PAGES.dirtyBytes() - uncountedBytes() > PAGES.capacityBytes() / 2;
+        final long excessBytes = PAGES.dirtyBytes() - PAGES.capacityBytes() / 2;
+        return excessBytes > 0 && excessBytes > uncountedBytes();
     }
 
     /** Returns true if the stores' pages do not all fit. The counts of other stores may be slightly out of date. */
@@ -74,7 +83,7 @@ final class SharedCache {
     /** Returns true if there is no room for a write to this store. */
     static boolean isFull(final StorePages writer) {
         final long roomBytes = PAGES.dirtyRoomBytes();
-        return roomBytes <= 0 && (FAILING.contains(writer) || roomBytes + uncountedBytes() <= 0);
+        return roomBytes <= 0 && (FAILING.contains(writer) || roomBytes + uncountedBytes() <= 0 || stuckStores().anyMatch(writer::equals));
     }
 
     /**
@@ -87,12 +96,14 @@ final class SharedCache {
         }
         ProcessorStateException failure = null;
         for (final StoreSnapshots store : dirtiestFirst(SnapshotThread.stores())) {
-            try {
-                if (store.pages() == writer || !FAILING.contains(store.pages())) {
+            if (store.pages() == writer) {
+                try {
                     store.saveIfFull(writer);
+                } catch (final ProcessorStateException ex) {
+                    failure = ex;
                 }
-            } catch (final ProcessorStateException ex) {
-                failure = store.pages() == writer ? ex : failure;
+            } else if (!FAILING.contains(store.pages()) && !store.isStuck()) {
+                store.saveForOther(writer);
             }
             if (!isFull(writer)) {
                 return;

@@ -1,5 +1,6 @@
 package io.cairn.streams;
 
+import io.cairn.threads.SharedTask;
 import io.cairn.threads.Threads;
 
 import java.util.ArrayList;
@@ -9,16 +10,24 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * The single background thread that writes the snapshots of all stores in this process. It obeys their rate limit unless dirty pages fill half of the
- * cache. It exits when the last store closes.
+ * cache. It exits when the last store closes. If it is stuck on one store's disk, a new thread takes over the others.
  */
 final class SnapshotThread implements Runnable {
+    static final String NAME = "cairn-streams-snapshots";
+
+    private static final long WATCH_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(50);
     /** After writing this many slices for one store, the thread moves on to the next store. */
     private static final int SLICES_PER_TURN = 256;
-    /** The open stores. This list's monitor guards the list and {@link #isRunning}. */
+    /** The open stores. This list's monitor guards the list and the next two fields. */
     private static final List<StoreSnapshots> STORES = new ArrayList<>();
-    private static boolean isRunning;
+    /** The thread in charge, or null. Any other ends after its round. */
+    private static SnapshotThread running;
+    /** Null while no store is open. */
+    private static SharedTask watch;
 
+    /** The store that this thread works on, or null. */
+    private volatile StoreSnapshots current;
     private long nextSliceNs = System.nanoTime();
 
     private SnapshotThread() {
@@ -26,17 +35,47 @@ final class SnapshotThread implements Runnable {
 
     static void add(final StoreSnapshots store) {
         synchronized (STORES) {
-            if (!isRunning) {
-                Threads.daemon(new SnapshotThread(), "cairn-streams-snapshots").start();
-                isRunning = true;
+            if (running == null) {
+                start();
+            }
+            if (watch == null) {
+                watch = new SharedTask(NAME, SnapshotThread::replaceIfStuck, Threads::reportUncaught).start();
             }
             STORES.add(store);
         }
     }
 
+    private static void start() {
+        final SnapshotThread thread = new SnapshotThread();
+        Threads.daemon(thread, NAME).start();
+        running = thread;
+    }
+
+    private static long replaceIfStuck() {
+        synchronized (STORES) {
+            final StoreSnapshots store = running == null ? null : running.current;
+            try {
+                if (store != null && store.isStuck()) {
+                    start();
+                }
+            } catch (final OutOfMemoryError noThread) {
+                // The next run tries again.
+            }
+        }
+        return WATCH_NS;
+    }
+
     static void remove(final StoreSnapshots store) {
+        SharedTask ended = null;
         synchronized (STORES) {
             STORES.remove(store);
+            if (STORES.isEmpty()) {
+                ended = watch;
+                watch = null;
+            }
+        }
+        if (ended != null) {
+            ended.close();
         }
     }
 
@@ -71,20 +110,30 @@ final class SnapshotThread implements Runnable {
         }
     }
 
-    private static List<StoreSnapshots> nextRound() {
+    private List<StoreSnapshots> nextRound() {
         synchronized (STORES) {
-            final List<StoreSnapshots> stores = List.copyOf(STORES);
-            isRunning = !stores.isEmpty();
-            return stores;
+            if (running == this && STORES.isEmpty()) {
+                running = null;
+            }
+            return running == this ? List.copyOf(STORES) : List.of();
+        }
+    }
+
+    private long doWork(final StoreSnapshots store, final StorePages.SnapshotMode need) {
+        current = store;
+        try {
+            return store.doWork(need);
+        } finally {
+            current = null;
         }
     }
 
     /** If dirty pages fill half of the cache, writes a snapshot of the store with the most dirty pages among those that can take one now. */
-    private static boolean snapshotDirtiestStore(final List<StoreSnapshots> stores) {
+    private boolean snapshotDirtiestStore(final List<StoreSnapshots> stores) {
         if (SharedCache.needsSnapshot()) {
             for (final StoreSnapshots store : SharedCache.dirtiestFirst(stores)) {
-                if (store.doWork(StorePages.SnapshotMode.CURRENT) >= 0 && store.isWriting()) {
-                    while (store.isWriting() && store.doWork(StorePages.SnapshotMode.DUE) >= 0) {
+                if (doWork(store, StorePages.SnapshotMode.CURRENT) >= 0 && store.isWriting()) {
+                    while (store.isWriting() && doWork(store, StorePages.SnapshotMode.DUE) >= 0) {
                         continue;
                     }
                     return true;
@@ -97,7 +146,7 @@ final class SnapshotThread implements Runnable {
     private boolean writeSlices(final StoreSnapshots store) {
         for (int i = 0; i < SLICES_PER_TURN; i++) {
             final long startNs = System.nanoTime();
-            final long bytes = store.doWork(StorePages.SnapshotMode.DUE);
+            final long bytes = doWork(store, StorePages.SnapshotMode.DUE);
             if (bytes < 0) {
                 return i > 0;
             }

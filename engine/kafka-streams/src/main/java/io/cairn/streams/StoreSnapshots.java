@@ -9,6 +9,7 @@ import io.cairn.snapshot.store.RestoreReport;
 import io.cairn.snapshot.store.SnapshotStore;
 import io.cairn.snapshot.write.SnapshotRequest;
 import io.cairn.snapshot.write.SnapshotWriter;
+import io.cairn.threads.SharedTask;
 import io.cairn.threads.Threads;
 import org.apache.kafka.streams.errors.ProcessorStateException;
 import org.slf4j.Logger;
@@ -16,6 +17,7 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -38,12 +40,19 @@ final class StoreSnapshots {
     private static final long SMALL_STATE_BYTES = 1 << 20;
     private static final int SLICE_BYTES = 128 << 10;
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(10);
+    /** After one step has taken this long, the other stores no longer wait for this one. */
+    private static final long STUCK_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long STUCK_POLL_MS = 50;
+    private static final long NO_STEP = Long.MIN_VALUE;
+
     private final ReentrantLock lock = new ReentrantLock(true);
     private final SnapshotStore store;
     private final StorePages pages;
     private final long bytesPerSecond;
     /** The writer of the snapshot in progress; null if there is none. */
     private volatile SnapshotWriter writer;
+    /** When the holder of the lock began its current step, or {@link #NO_STEP}. */
+    private volatile long stepStartNs = NO_STEP;
     private StorePages.Version versionInProgress;
     /** The highest index of a snapshot so far. It does not fall when snapshots are set aside as damaged, so a later state has a later name. */
     private long lastIndex;
@@ -144,6 +153,7 @@ final class StoreSnapshots {
         if (!lock.tryLock()) {
             return -1;
         }
+        stepStartNs = System.nanoTime();
         boolean isMaintaining = false;
         try {
             if (isClosed || System.nanoTime() - maintenanceRetryNs < 0) {
@@ -169,6 +179,7 @@ final class StoreSnapshots {
             LOG.error("Snapshots of store {} have failed", pages.name(), pages.fail(fatal));
             return -1;
         } finally {
+            stepStartNs = NO_STEP;
             lock.unlock();
         }
     }
@@ -184,6 +195,12 @@ final class StoreSnapshots {
     /** Returns true while a snapshot is in progress. Any thread may call this. */
     boolean isWriting() {
         return writer != null;
+    }
+
+    /** Returns true if the disk has not answered for a while. Any thread may call this. */
+    boolean isStuck() {
+        final long startNs = stepStartNs;
+        return startNs != NO_STEP && System.nanoTime() - startNs > STUCK_NS;
     }
 
     private boolean begin(final StorePages.SnapshotMode need) {
@@ -229,10 +246,34 @@ final class StoreSnapshots {
         saveIf(() -> SharedCache.isFull(writing), StorePages.SnapshotMode.CURRENT);
     }
 
+    /** Like {@link #saveIfFull}, for the writer of another store. It must not touch this store's disk, so it waits for a shared thread. */
+    void saveForOther(final StorePages writing) {
+        final CountDownLatch done = new CountDownLatch(1);
+        SharedTask.runOnce(SnapshotThread.NAME, () -> {
+            try {
+                saveIfFull(writing);
+            } catch (final ProcessorStateException ex) {
+                // This store's own writer gets the failure when it needs room.
+            } finally {
+                done.countDown();
+            }
+        }, fatal -> LOG.error("Snapshots of store {} have failed", pages.name(), pages.fail(fatal)));
+        boolean wasInterrupted = false;
+        while (done.getCount() > 0 && !isStuck()) {
+            try {
+                done.await(STUCK_POLL_MS, TimeUnit.MILLISECONDS);
+            } catch (final InterruptedException ex) {
+                wasInterrupted = true;
+            }
+        }
+        Threads.keepInterrupt(wasInterrupted);
+    }
+
     private void saveIf(final BooleanSupplier isNeeded, final StorePages.SnapshotMode need) {
         // Clear the interrupt flag for now, because it would close the file channel being written.
         final boolean isInterrupted = Thread.interrupted();
         lock.lock();
+        stepStartNs = System.nanoTime();
         try {
             if (!isClosed) {
                 runDespiteDamage(() -> {
@@ -245,6 +286,7 @@ final class StoreSnapshots {
         } catch (final RuntimeException ex) {
             throw new ProcessorStateException("Store " + pages.name() + " cannot write a snapshot: " + ex.getMessage(), ex);
         } finally {
+            stepStartNs = NO_STEP;
             lock.unlock();
             Threads.keepInterrupt(isInterrupted);
         }
@@ -269,6 +311,7 @@ final class StoreSnapshots {
     private void finish() {
         while (writer != null) {
             step();
+            stepStartNs = System.nanoTime();
         }
     }
 

@@ -24,7 +24,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -176,6 +178,33 @@ class MemoryBoundTest {
             Files.move(aside, snapshots);
             stores.forEach(KeyValueStore::close);
         }
+    }
+
+    @Test
+    void shouldWriteAndSnapshotBesideAStoreThatIsStuck() throws Exception {
+        final List<KeyValueStore<Bytes, byte[]>> stores = open(bench(StreamsConfig.AT_LEAST_ONCE, false), 2);
+        final List<StoreSnapshots> all = SnapshotThread.stores();
+        final int keys = BOUND / VALUE_BYTES;
+        // Every step of a snapshot needs the store's monitor, which a read holds while it waits for the disk.
+        synchronized (all.get(all.size() - 2).pages()) {
+            while (SharedCache.PAGES.dirtyBytes() < BOUND / 16 * 7) {
+                stores.get(0).put(key((int)stores.get(0).approximateNumEntries()), value(0, 0, 0));
+            }
+            CompletableFuture.runAsync(() -> {
+                IntStream.range(0, keys).forEach(i -> stores.get(1).put(key(i), value(1, i, 0)));
+                final StoreSnapshots sound = all.get(all.size() - 1);
+                sound.save(StorePages.SnapshotMode.CURRENT);
+                // Enough for a snapshot in the background, but not for one by the writer.
+                for (int i = keys; SharedCache.PAGES.dirtyBytes(sound.pages().arena()) < BOUND / 16 * 3 && i < 2 * keys; i++) {
+                    stores.get(1).put(key(i), value(1, i, 0));
+                }
+                while (SharedCache.needsSnapshot()) {
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+                }
+            }).get(1, TimeUnit.MINUTES);
+        }
+        IntStream.range(0, keys).forEach(i -> assertArrayEquals(value(1, i, 0), stores.get(1).get(key(i))));
+        stores.forEach(KeyValueStore::close);
     }
 
     @Test
