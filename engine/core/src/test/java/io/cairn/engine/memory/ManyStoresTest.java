@@ -33,6 +33,15 @@ final class ManyStoresTest {
     }
 
     @Test
+    void shouldHoldAboutOneThreadAndLittleHeapForEachIdleStore() throws IOException, InterruptedException {
+        final Properties results = new Properties();
+        results.load(new StringReader(Jdks.run(Jdks.CURRENT, List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"),
+            dir.resolve("output"), 0, IdleStoresProgram.class, dir.toString())));
+        assertTrue(Integer.parseInt(results.getProperty("threads")) <= IdleStoresProgram.THREADS_MAX, results::toString);
+        assertTrue(Long.parseLong(results.getProperty("heapBytesEach")) <= 3 << 19, results::toString);
+    }
+
+    @Test
     void shouldRefuseABudgetThatIsNoSize() throws IOException, InterruptedException {
         final String text = run("idle", "plenty", 1);
         assertTrue(text.contains("io.cairn.cacheBudget is 'plenty'"), text);
