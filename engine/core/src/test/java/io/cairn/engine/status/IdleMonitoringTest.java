@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Stores that share the threads of their monitors, events and callbacks. */
@@ -77,7 +76,7 @@ final class IdleMonitoringTest {
         Files.move(dir.resolve("moved"), dir.resolve("elsewhere"));
 
         Members.await(() -> !moved.engine().status().isHealthy());
-        assertEquals(EngineCounter.STATE_FAILED, counter("elsewhere", EngineCounter.NODE_STATE));
+        Members.await(() -> counter("elsewhere", EngineCounter.NODE_STATE) == EngineCounter.STATE_FAILED);
         assertTrue(sound.engine().status().isReady());
         final long queries = counter("sound", EngineCounter.QUERIES);
         sound.get(KEY);

@@ -56,7 +56,7 @@ import java.util.concurrent.TimeUnit;
  * sizes, so that monitoring costs the data path nothing, and detects changes that should be logged as events.
  *
  * <p>The {@link ActivityScan} wakes that task ten times a second while the node is active. After that the pauses double, up to
- * {@link #IDLE_INTERVAL_NS}. The task is the node's own, because a store into the mapped file can block on the disk.
+ * {@link #IDLE_INTERVAL_NS}. The task is the node's own, because writing the file can block on the disk.
  */
 public final class EngineMonitor implements AutoCloseable {
     /** The pause between the samples of an idle node. They find what changes without it, such as the volume's free space. */
@@ -189,6 +189,7 @@ public final class EngineMonitor implements AutoCloseable {
         statistics.maintenance = storage.snapshots().upkeep();
         set(EngineCounter.THREADING, pipeline.threadingMode().ordinal());
         set(EngineCounter.CORES, Runtime.getRuntime().availableProcessors());
+        counters.flush();
         if (!settings.backgroundThreads()) {
             return;
         }
@@ -246,11 +247,13 @@ public final class EngineMonitor implements AutoCloseable {
         sampleFallbacks();
         counters.onError(cause);
         set(EngineCounter.NODE_STATE, EngineCounter.STATE_FAILED);
+        counters.flush();
     }
 
     private long sample() {
         try {
             sampleOnce();
+            counters.flush();
             pollEvents();
             isSampleDue = nodeWatch != null && nodeWatch.needsEveryTick();
         } catch (final OutOfMemoryError ex) {
@@ -502,7 +505,7 @@ public final class EngineMonitor implements AutoCloseable {
         }
     }
 
-    /** Updates counters directly on the agents' threads. Each counter has a single writing thread. */
+    /** Updates counters directly on the agents' threads. Each has a single writer. Only the rare events flush them. */
     private static final class Statistics implements EngineStatistics {
         private final EngineCounters counters;
         private final SnapshotEvents snapshots;
@@ -546,6 +549,7 @@ public final class EngineMonitor implements AutoCloseable {
         @Override
         public void onSnapshotBegun(final Reason reason) {
             counters.counter(EngineCounter.SNAPSHOT_RUNNING).setRelease(1);
+            counters.flush();
             snapshotReason = reason;
             copiedBytesBefore = maintenance.copiedBytes();
         }
@@ -563,6 +567,7 @@ public final class EngineMonitor implements AutoCloseable {
         @Override
         public void onFallback(final boolean isDropped, final long freeBytes) {
             counters.counter(EngineCounter.SNAPSHOT_FALLBACK_DROPPED).setRelease(isDropped ? 1 : 0);
+            counters.flush();
             snapshots.onFallback(isDropped, freeBytes);
         }
 
@@ -583,6 +588,7 @@ public final class EngineMonitor implements AutoCloseable {
             if (snapshotReason != Reason.NONE) {
                 counters.counter(StorageMetrics.snapshotsBy(snapshotReason)).incrementRelease();
             }
+            counters.flush();
             snapshots.onTaken(durationNs, manifest, snapshotReason, maintenance.copiedBytes() - copiedBytesBefore, System.nanoTime());
         }
 
@@ -591,6 +597,7 @@ public final class EngineMonitor implements AutoCloseable {
             counters.counter(EngineCounter.SNAPSHOT_RUNNING).setRelease(0);
             counters.counter(EngineCounter.SNAPSHOT_FAILURES).incrementRelease();
             counters.onError(cause);
+            counters.flush();
             snapshots.onFailed(cause);
         }
 
@@ -612,12 +619,14 @@ public final class EngineMonitor implements AutoCloseable {
         @Override
         public void onDamage(final Throwable finding) {
             counters.onError(finding);
+            counters.flush();
             snapshots.onDamage(finding);
         }
 
         @Override
         public void onRepair(final SnapshotFinding finding) {
             counters.counter(EngineCounter.SNAPSHOT_REPAIRS).incrementRelease();
+            counters.flush();
             snapshots.onRepair(finding);
         }
 
@@ -629,6 +638,7 @@ public final class EngineMonitor implements AutoCloseable {
         @Override
         public void onScrubbed() {
             counters.counter(EngineCounter.SCRUBS).incrementRelease();
+            counters.flush();
         }
 
         @Override

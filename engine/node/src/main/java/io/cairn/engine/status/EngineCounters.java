@@ -1,10 +1,9 @@
 package io.cairn.engine.status;
 
-import io.cairn.wal.io.MappedStorageIo;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.disk.DirectoryOwner;
 import io.cairn.wal.io.disk.FileRefusal;
-import io.cairn.wal.io.disk.InterruptedChannels;
+import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -15,17 +14,13 @@ import org.agrona.concurrent.status.CountersReader;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.Set;
 
 /**
- * The counters and distinct error log of a running node. They live either in memory or in a mapped file ({@link CountersDescriptor}) that another
- * process can read with {@link CountersView}. All counters are allocated at creation.
+ * The counters and distinct error log of a running node. They live in memory, and {@link #flush} copies them to a file
+ * ({@link CountersDescriptor}) that another process can read with {@link CountersView}. All counters are allocated at creation.
  *
  * <p>The thread that launches the node creates and closes this object. Each counter has one writing agent, which uses plain or release stores, unless
  * {@link EngineCounter} says otherwise. Recording an error allocates, so it is not for the data path. Close this object only after the agents have
@@ -45,6 +40,8 @@ public final class EngineCounters implements AutoCloseable {
     private final DistinctErrorLog errorLog;
     private final Map<EngineCounter, AtomicCounter> counters = new EnumMap<>(EngineCounter.class);
     private final Map<AgentKind, AtomicCounter> dutyCycles = new EnumMap<>(AgentKind.class);
+    /** Null if the counters are only in memory. Set before they are shared. */
+    private CountersFile file;
     private boolean isClosed;
 
     /** @param furtherCount how many of the last counters are placed after the error log. */
@@ -80,7 +77,7 @@ public final class EngineCounters implements AutoCloseable {
     }
 
     /**
-     * Creates zeroed counters in a mapped file, replacing any file from an earlier run. The caller must hold the data directory's lock.
+     * Creates zeroed counters with a file, replacing any file from an earlier run. The caller must hold the data directory's lock.
      *
      * @param file the file to create, along with any missing parent directories.
      * @param errorLogLength the capacity of the error log, in bytes.
@@ -88,39 +85,21 @@ public final class EngineCounters implements AutoCloseable {
      * @throws StatusException if the file cannot be created.
      */
     public static EngineCounters create(final Path file, final int errorLogLength, final int nodeId, final EpochClock clock) {
-        final MappedByteBuffer mapping;
+        EngineCounters created = null;
         try {
             DirectoryOwner.createDirectories(file.toAbsolutePath().getParent());
             DirectoryOwner.deleteIfExists(file);
-            mapping = newMapping(file, fileLength(errorLogLength));
+            final CountersFile target = CountersFile.create(file, fileLength(errorLogLength), FURTHER_COUNT);
+            created = new EngineCounters(target.memory, errorLogLength, FURTHER_COUNT, nodeId, clock);
+            created.file = target;
+            target.publish();
+            return created;
         } catch (final IOException ex) {
+            CloseHelper.close(created);
             final StorageException refusal = FileRefusal.of(file, "it cannot be made", ex);
             throw new StatusException(
                 "counters file " + file + " cannot be created: " + FileRefusal.reason(file, ex) +
                     "; set counters.dir to a directory that can be written", refusal.kind() == StorageException.Kind.NO_SPACE);
-        }
-        return new EngineCounters(new UnsafeBuffer(mapping), errorLogLength, FURTHER_COUNT, nodeId, clock);
-    }
-
-    /**
-     * Fills the file with zeros before mapping it. A full disk then causes an exception here, instead of a fatal SIGBUS on a later store. Deletes the
-     * partial file on failure.
-     */
-    private static MappedByteBuffer newMapping(final Path file, final int length) throws IOException {
-        boolean isWritten = false;
-        try (FileChannel channel = InterruptedChannels.makeUninterruptible(
-            DirectoryOwner.open(file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)))) {
-            new MappedStorageIo().overwriteInPlace(file);
-            final ByteBuffer zeros = ByteBuffer.allocate(length);
-            while (zeros.hasRemaining()) {
-                channel.write(zeros);
-            }
-            isWritten = true;
-            return channel.map(FileChannel.MapMode.READ_WRITE, 0, length);
-        } finally {
-            if (!isWritten) {
-                DirectoryOwner.deleteIfExists(file);
-            }
         }
     }
 
@@ -144,11 +123,15 @@ public final class EngineCounters implements AutoCloseable {
         return found;
     }
 
-    /** Sets a sampled counter. An unchanged value is not stored, so that an idle node gives the system no page to write back. */
+    /** Sets a sampled counter. */
     public void publish(final EngineCounter counter, final long value) {
-        final AtomicCounter published = counter(counter);
-        if (published.getPlain() != value) {
-            published.setRelease(value);
+        counter(counter).setRelease(value);
+    }
+
+    /** Writes the counters to their file if any has changed. Thread-safe. It may block on the volume. */
+    public void flush() {
+        if (file != null) {
+            file.flush();
         }
     }
 
@@ -157,10 +140,13 @@ public final class EngineCounters implements AutoCloseable {
         return dutyCycles.get(agent);
     }
 
-    /** Counts an error and records it in the distinct error log, unless the error is new and the log is full. Thread-safe; allocates. */
+    /** Counts an error and records it in the error log, unless the error is new and the log is full. Thread-safe; allocates, and may block. */
     public void onError(final Throwable error) {
         counter(EngineCounter.ERRORS).increment();
         errorLog.record(error);
+        if (file != null) {
+            file.onError();
+        }
     }
 
     /** Returns the distinct error log. */
@@ -183,6 +169,7 @@ public final class EngineCounters implements AutoCloseable {
     public void close() {
         if (!isClosed) {
             isClosed = true;
+            CloseHelper.close(file);
             final ByteBuffer memory = buffer.byteBuffer();
             buffer.wrap(0, 0);
             IoUtil.unmap(memory);

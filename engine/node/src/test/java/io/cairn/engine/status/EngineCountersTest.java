@@ -62,6 +62,8 @@ class EngineCountersTest {
             counters.counter(EngineCounter.FORCES).incrementRelease();
             counters.dutyCycleMax(AgentKind.APPLIER).proposeMaxRelease(5_000);
             counters.dutyCycleMax(AgentKind.APPLIER).proposeMaxRelease(4_000);
+            assertEquals(0, value(view.samples(), "applied-index"), "a store into the file itself would stop the JVM if the volume is stuck");
+            counters.flush();
 
             assertEquals(42, value(view.samples(), "applied-index"));
             assertEquals(1, value(view.samples(), "forces"));
@@ -107,6 +109,7 @@ class EngineCountersTest {
             for (int i = 0; i < 3; i++) {
                 counters.onError(new IllegalStateException("the disk is full"));
             }
+            counters.flush();
             assertEquals(3, value(view.samples(), "errors"));
             assertEquals(1, view.errors().size());
             assertEquals(3, view.errors().get(0).count());
@@ -160,6 +163,7 @@ class EngineCountersTest {
             histogram.record(10_000_000_000L, 9);
             histogram.record(10_000_000_001L, 1);
             HistogramRegion.of(counters.reader()).write(0, histogram);
+            counters.flush();
 
             final HistogramSample sample = view.histograms().get(0);
             assertEquals(1_000, sample.count());

@@ -30,6 +30,7 @@ class StatReportTest {
         final Path file = dir.resolve("counters.dat");
         try (EngineCounters counters = EngineCounters.create(file, ERROR_LOG_LENGTH, 3, () -> startMs); CountersView view = CountersView.open(file)) {
             counters.counter(EngineCounter.COMMANDS).setRelease(commands);
+            counters.flush();
             final String text = report.text(view, true);
             assertTrue(text.startsWith("node 3  "), text);
             return text.lines().filter(line -> line.startsWith("commands ")).findFirst().orElseThrow();
@@ -53,6 +54,7 @@ class StatReportTest {
             counters.counter(EngineCounter.WRITE_STALL_REASON).setRelease(Reason.SPACE.ordinal());
             counters.counter(EngineCounter.WRITE_STALL).setRelease(1_500_000_000L);
             counters.counter(EngineCounter.SNAPSHOT_FALLBACK_DROPPED).setRelease(1);
+            counters.flush();
             final String text = report.text(view, false).replaceAll(" +", " ");
             assertEquals("""
                 last snapshot taken because the node is idle
@@ -85,6 +87,7 @@ class StatReportTest {
             fsyncs.record(2_200_000, 19);
             fsyncs.record(11_000_000_000L, 1);
             region.write(EngineHistogram.FSYNC.ordinal(), fsyncs);
+            counters.flush();
             final String first = report.text(view, true).replaceAll(" +", " ");
             assertTrue(first.contains("""
                 latency since the start count p50 p90 p99 p99.9 max
@@ -97,6 +100,7 @@ class StatReportTest {
 
             fsyncs.record(1_000_000_000, 2);
             region.write(EngineHistogram.FSYNC.ordinal(), fsyncs);
+            counters.flush();
             final String second = report.text(view, true).replaceAll(" +", " ");
             assertTrue(second.contains("latency in this interval") && second.contains(" fsync 2 1 s 1 s 1 s 1 s 1 s\n"), second);
         }
@@ -115,6 +119,7 @@ class StatReportTest {
         final Path file = dir.resolve("counters.dat");
         try (EngineCounters counters = EngineCounters.create(file, ERROR_LOG_LENGTH, 3, () -> 1); CountersView view = CountersView.open(file)) {
             counters.counter(EngineCounter.THREADING).setRelease(ThreadingMode.SINGLE.ordinal());
+            counters.flush();
             final String text = report.text(view, false);
             assertTrue(text.lines().anyMatch(line -> line.matches("threading +single")), text);
             final String json = report.json(view);
