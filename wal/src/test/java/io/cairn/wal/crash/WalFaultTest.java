@@ -159,6 +159,21 @@ final class WalFaultTest {
             run -> run.open().append(25, 1_800).force().losePowerAmidReset(500, 7, 4).open().append(3, 90).force());
     }
 
+    /** After a kill or a failed fsync, the intent of a truncation may be only in the page cache, and recovery deletes segments because of it. */
+    @Test
+    void shouldFsyncTheStableFileFirstAfterAnUncleanStop() {
+        final CrashRun run = run("stable first", ForceMethod.PWRITE_FDATASYNC).open().append(45, 1_800).force().losePowerAmidTruncation(7, 7);
+        final List<Path> forced = new ArrayList<>();
+        run.disk().faults((number, operation, path) -> {
+            if (FORCES.contains(operation) || operation == SimulatedOperation.DELETE) {
+                forced.add(path);
+            }
+            return null;
+        });
+        run.open().close();
+        assertTrue(forced.get(0).endsWith("stable"), forced::toString);
+    }
+
     @ParameterizedTest
     @MethodSource("seeds")
     @Tag("full")
