@@ -88,7 +88,7 @@ public final class KeyValueStateMachine implements StateMachine {
     public void apply(final LogEntry entry, final Reply reply) {
         expire(entry);
         notes.refresh();
-        final int templateId = reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP);
+        final int templateId = reader.readLogged(entry.buffer(), entry.offset(), entry.length(), entry.featureLevel());
         final boolean isPrefetched = prefetchedCount > 0;
         prefetchedCount -= isPrefetched ? 1 : 0;
         final int refusal = notes.refusal(templateId, reader, entry);
@@ -340,7 +340,8 @@ public final class KeyValueStateMachine implements StateMachine {
     /** Returns true if {@link #apply} would refuse an entry's command for the sake of an index. */
     boolean refuses(final LogEntry entry) {
         notes.refresh();
-        return notes.refusal(reader.read(entry.buffer(), entry.offset(), entry.length(), Limits.VALUE_BYTES_CAP), reader, entry) != ApplyStatus.OK;
+        final int templateId = reader.readLogged(entry.buffer(), entry.offset(), entry.length(), entry.featureLevel());
+        return notes.refusal(templateId, reader, entry) != ApplyStatus.OK;
     }
 
     void bufferPuts(final WriteBuffer value) {

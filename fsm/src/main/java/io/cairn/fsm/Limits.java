@@ -12,11 +12,12 @@ public final class Limits {
     public static final int BASE_KEY_BYTES_MAX = 1_024;
     /** The default maximum value length in bytes. */
     public static final int VALUE_BYTES_DEFAULT = 1 << 20;
-    /**
-     * The highest configurable value length limit. The high byte of a value's 32-bit length must be zero (see
-     * {@link io.cairn.fsm.command.StoredValue}).
-     */
-    public static final int VALUE_BYTES_CAP = 8 << 20;
+    /** The most bytes of a command on a single node. */
+    public static final int COMMIT_BYTES_MAX = 64 << 20;
+    /** The highest value length limit. A value also has to fit in its command. */
+    public static final int VALUE_BYTES_CAP = COMMIT_BYTES_MAX;
+    /** The highest value length limit in a cluster, in a custom state machine, and below feature level 9. */
+    public static final int CLUSTER_VALUE_BYTES_CAP = 8 << 20;
     /** The maximum length of a table name in bytes. */
     public static final int TABLE_NAME_BYTES_MAX = 64;
     /** The maximum number of named user tables. */

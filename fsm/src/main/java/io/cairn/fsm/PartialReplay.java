@@ -107,7 +107,8 @@ final class PartialReplay {
             case RenewLeaseDecoder.TEMPLATE_ID, RevokeLeaseDecoder.TEMPLATE_ID -> machine.apply(entry, reply);
             default -> {
                 // The feature level may be among the lost rows.
-                final boolean areRulesKnown = templateId != BatchDecoder.TEMPLATE_ID || reader.batch().isAllowedIn(entry);
+                final boolean areRulesKnown = (templateId != BatchDecoder.TEMPLATE_ID || reader.batch().isAllowedIn(entry)) &&
+                    (ReplayRules.appliesLongValues(entry.featureLevel()) || !reader.hasLongValue());
                 if (!isCertain || !areRulesKnown || mayBeRefused(entry) || !loadInputs(templateId)) {
                     skip(entry);
                 } else if (templateId == DeleteRangeDecoder.TEMPLATE_ID && reader.number() > 0 && !machine.refuses(entry)) {

@@ -33,6 +33,8 @@ public final class LongCommands {
     }
 
     private static final int MEDIUM_BYTES_MAX = 1 << 20;
+    /** A value of this length is copied to its pages in about a millisecond. */
+    private static final int SHORT_ROW_BYTES_MAX = 2 << 20;
     private static final int MEDIUM_ROWS_MAX = 4_096;
     private static final int SPANNED_LEAVES_MAX = 8;
     /** A group's real count follows this one. */
@@ -91,10 +93,10 @@ public final class LongCommands {
         return rows > MEDIUM_ROWS_MAX || leaves > SPANNED_LEAVES_MAX || bytes > MEDIUM_BYTES_MAX;
     }
 
-    /** Returns false if no command of this type is long. */
+    /** Returns false if no command of this type and length is long. */
     public static boolean mayBeLong(final DirectBuffer command, final int offset, final int length) {
         final int templateId = length < MessageHeaderDecoder.ENCODED_LENGTH ? 0 : templateId(command, offset);
-        return templateId == BatchDecoder.TEMPLATE_ID || templateId == DeleteRangeDecoder.TEMPLATE_ID;
+        return templateId == BatchDecoder.TEMPLATE_ID || templateId == DeleteRangeDecoder.TEMPLATE_ID || length > SHORT_ROW_BYTES_MAX;
     }
 
     /** Returns true if a command reads and changes only one row. */

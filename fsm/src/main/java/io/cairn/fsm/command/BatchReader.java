@@ -73,6 +73,7 @@ public final class BatchReader {
     private int expiringPuts;
     private int expiringKeyBytes;
     private int longestKeyBytes;
+    private int longestValueBytes;
     private boolean writesOneTable;
 
     BatchReader(final int keyBytesMax) {
@@ -96,6 +97,7 @@ public final class BatchReader {
         digestedBytes = 0;
         digest.reset();
         longestKeyBytes = 0;
+        longestValueBytes = 0;
         reader.wrap(buffer, offset, end);
         final int conditionsHeader = reader.block(GroupSizeEncodingDecoder.ENCODED_LENGTH);
         if (conditionsHeader < 0) {
@@ -444,7 +446,12 @@ public final class BatchReader {
 
     private int checkKeyAndValue(final int valueBytesMax) {
         longestKeyBytes = Math.max(longestKeyBytes, key.length());
+        longestValueBytes = Math.max(longestValueBytes, value.length());
         return CommandReader.checkRow(key, keyBytesMax, value.length(), valueBytesMax);
+    }
+
+    int longestValueBytes() {
+        return longestValueBytes;
     }
 
     /** Returns the count of the group whose header was just read, or -1 if it is malformed. */

@@ -25,6 +25,7 @@ import io.cairn.fsm.codec.ScanDecoder;
 import io.cairn.fsm.codec.ScanDirection;
 import io.cairn.fsm.codec.ScanKeysDecoder;
 import io.cairn.fsm.codec.TableByNameDecoder;
+import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.DirectBuffer;
 
 import java.util.function.IntPredicate;
@@ -47,6 +48,7 @@ public final class CommandReader {
     private final Bytes second = new Bytes();
     private int tableId;
     private long number;
+    private int longestValueBytes;
 
     /** Creates a reader that rejects keys and range bounds longer than {@code keyBytesMax}. */
     public CommandReader(final int keyBytesMax) {
@@ -60,6 +62,7 @@ public final class CommandReader {
      * @return the message's SBE template id, or a negative {@link ApplyStatus} if the message is invalid.
      */
     public int read(final DirectBuffer buffer, final int offset, final int length, final int valueBytesMax) {
+        longestValueBytes = 0;
         if (length < MessageHeaderDecoder.ENCODED_LENGTH) {
             return ApplyStatus.MALFORMED;
         }
@@ -83,6 +86,24 @@ public final class CommandReader {
             return ApplyStatus.MALFORMED;
         }
         return templateId;
+    }
+
+    /**
+     * Like {@link #read}, for a logged command, with the limit on values of its feature level.
+     *
+     * @hidden
+     */
+    public int readLogged(final DirectBuffer buffer, final int offset, final int length, final int featureLevel) {
+        return read(buffer, offset, length, ReplayRules.appliesLongValues(featureLevel) ? Limits.VALUE_BYTES_CAP : Limits.CLUSTER_VALUE_BYTES_CAP);
+    }
+
+    /**
+     * Returns true if the valid message that was just read has a value of over {@link Limits#CLUSTER_VALUE_BYTES_CAP}.
+     *
+     * @hidden
+     */
+    public boolean hasLongValue() {
+        return longestValueBytes > Limits.CLUSTER_VALUE_BYTES_CAP;
     }
 
     /** Returns the id of the table that the message refers to. */
@@ -220,7 +241,8 @@ public final class CommandReader {
         if (number < 0 || !reader.next(key) || !reader.next(value)) {
             return ApplyStatus.MALFORMED;
         }
-        return checkRow(key, keyBytesMax, value.length(), valueBytesMax);
+        longestValueBytes = value.length();
+        return checkRow(key, keyBytesMax, longestValueBytes, valueBytesMax);
     }
 
     /** Decodes a get or a delete, which have the same layout. */
@@ -241,7 +263,8 @@ public final class CommandReader {
         if (number < 0 || !reader.next(key) || !reader.next(second) || !reader.next(value)) {
             return ApplyStatus.MALFORMED;
         }
-        return checkRow(key, keyBytesMax, Math.max(value.length(), second.length()), valueBytesMax);
+        longestValueBytes = Math.max(value.length(), second.length());
+        return checkRow(key, keyBytesMax, longestValueBytes, valueBytesMax);
     }
 
     private int deleteRange(final DirectBuffer buffer, final int block) {
@@ -255,6 +278,7 @@ public final class CommandReader {
         if (limit < 0) {
             return limit;
         }
+        longestValueBytes = batch.longestValueBytes();
         reader.wrap(buffer, limit, reader.end());
         return ApplyStatus.OK;
     }

@@ -20,8 +20,8 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
  * <p>Integers are little-endian. {@code expiryMs} is the log time at which the key expires, and {@code expiryId} identifies its row in the expiry
  * index.
  *
- * <p>For a value without expiry, the leading zero is taken from the command itself. It is the high byte of the 32-bit length before the value, which
- * is always zero because values are shorter than 16 MiB. The header and value can therefore be copied from the log to the page in one operation.
+ * <p>For a value below 16 MiB without expiry, the leading zero is taken from the command itself: it is the high byte of the 32-bit length before the
+ * value. The header and value can therefore be copied from the log to the page in one operation.
  */
 public final class StoredValue {
     /** The first byte of a stored value that never expires. */

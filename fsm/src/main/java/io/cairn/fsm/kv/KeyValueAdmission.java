@@ -125,6 +125,9 @@ public final class KeyValueAdmission {
         if (LeaseCommands.isCommand(command, offset, length)) {
             return FeatureLevel.LEASES;
         }
+        if (length > Limits.CLUSTER_VALUE_BYTES_CAP && reader.read(command, offset, length, valueBytesMax) >= 0 && reader.hasLongValue()) {
+            return FeatureLevel.GUARDED_STATE;
+        }
         final boolean hasLongKey = length > shortKeyBytesMax && baseReader.read(command, offset, length, valueBytesMax) == ApplyStatus.KEY_TOO_LONG;
         return hasLongKey ? FeatureLevel.EXTENDED_COMMANDS : FeatureLevel.BASE;
     }
@@ -192,7 +195,7 @@ public final class KeyValueAdmission {
     }
 
     private int featureLevel(final BatchReader batch, final BatchCensus census) {
-        if (batch.countsManyKeys()) {
+        if (batch.countsManyKeys() || reader.hasLongValue()) {
             return FeatureLevel.GUARDED_STATE;
         }
         if (batch.hasDigests()) {

@@ -16,12 +16,16 @@ import io.cairn.fsm.rules.ReplayRules;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.Arrays;
+
 /**
  * Applies validated key-value operations to a table. A key that has expired at the command's log time is treated as absent, even if it has not been
  * evicted yet. While the expiry index is empty, a delete or a put without a TTL is a single B-tree operation. Owned by the Applier thread.
  */
 public final class KeyValueOperations {
     private static final int SCRATCH_BYTES_MIN = 4 * 1024;
+    /** Up to this length, the last byte of a value's length field serves as its header. */
+    private static final int THREE_BYTE_LENGTH_MAX = (1 << 24) - 1;
 
     private final PageArena arena;
     private final UserTables tables;
@@ -31,8 +35,9 @@ public final class KeyValueOperations {
     private final Bytes stopKey = new Bytes();
     private final UnsafeBuffer stopKeyBytes = new UnsafeBuffer(new byte[Limits.KEY_BYTES_MAX]);
     private final DecimalLong number = new DecimalLong();
-    /** Scratch space for one value with its expiry header. Grows to fit the longest value seen, which {@link Limits#VALUE_BYTES_CAP} bounds. */
+    /** Scratch space for one value with its expiry header. Grows to fit the longest value that {@link #putWithHeader} has joined. */
     private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[SCRATCH_BYTES_MIN]);
+    private final UnsafeBuffer head = new UnsafeBuffer(scratch);
     private boolean removeHasMore;
 
     /** @param onProgress runs for each key that a range delete reads. */
@@ -57,6 +62,11 @@ public final class KeyValueOperations {
         if (ttlMs != 0) {
             final long expiryMs = ExpiryIndex.expiryMs(entry.timestampMs(), ttlMs);
             putExpiring(tree, key, value, expiryMs, expiries.nextId(expiryMs, entry, position));
+            return;
+        }
+        if (value.length() > THREE_BYTE_LENGTH_MAX) {
+            scratch.putByte(0, StoredValue.PLAIN);
+            putWithHeader(tree, key, StoredValue.PLAIN_HEADER, value);
             return;
         }
         final int stored = value.offset() - StoredValue.PLAIN_HEADER;
@@ -202,13 +212,22 @@ public final class KeyValueOperations {
     }
 
     private void putExpiring(final BTree tree, final Bytes key, final Bytes value, final long expiryMs, final long expiryId) {
-        final int length = StoredValue.EXPIRING_HEADER + value.length();
-        if (length > scratch.capacity()) {
-            scratch.wrap(new byte[Integer.highestOneBit(length) << 1]);
-        }
-        StoredValue.putExpiringHeader(scratch, 0, expiryMs, expiryId);
-        scratch.putBytes(StoredValue.EXPIRING_HEADER, value.buffer(), value.offset(), value.length());
         expiries.add(expiryMs, expiryId, tree.tableId(), key);
+        StoredValue.putExpiringHeader(scratch, 0, expiryMs, expiryId);
+        putWithHeader(tree, key, StoredValue.EXPIRING_HEADER, value);
+    }
+
+    /** Stores a value behind the header at the start of {@link #scratch}. */
+    private void putWithHeader(final BTree tree, final Bytes key, final int headerLength, final Bytes value) {
+        head.wrap(scratch, 0, headerLength);
+        if (tree.tryPutLong(key.buffer(), key.offset(), key.length(), head, value.buffer(), value.offset(), value.length())) {
+            return;
+        }
+        final int length = headerLength + value.length();
+        if (length > scratch.capacity()) {
+            scratch.wrap(Arrays.copyOf(scratch.byteArray(), Integer.highestOneBit(length) << 1));
+        }
+        scratch.putBytes(headerLength, value.buffer(), value.offset(), value.length());
         tree.put(key.buffer(), key.offset(), key.length(), scratch, 0, length);
     }
 

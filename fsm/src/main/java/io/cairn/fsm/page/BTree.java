@@ -104,6 +104,33 @@ public final class BTree {
         }
     }
 
+    /**
+     * Like {@link #put}, for a value in two parts, without joining them first. Does nothing and returns false if the value is short, or if a listener
+     * needs it in one piece.
+     *
+     * @param head the first part, which must fit in an overflow page.
+     * @hidden
+     */
+    public boolean tryPutLong(
+        final DirectBuffer keyBuffer, final int keyOffset, final int keyLength,
+        final DirectBuffer head, final DirectBuffer rest, final int restOffset, final int restLength) {
+        if (restLength < arena.pageSize() || isObserved()) {
+            return false;
+        }
+        key.load(keyBuffer, keyOffset, keyLength);
+        checkValue(rest, restOffset, restLength);
+        beginChange();
+        pending.wrap(head, rest, restOffset, restLength);
+        final int guard = arena.enter();
+        try {
+            Outlined.call(PUT, this, 0);
+            return true;
+        } finally {
+            pending.release();
+            arena.exit(guard);
+        }
+    }
+
     private boolean putLoaded() {
         final int index;
         if (root.pageId == NULL_PAGE) {

@@ -40,6 +40,11 @@ final class OverflowPages {
 
     /** Writes bytes to a new overflow chain and returns the id of its first page. */
     static int write(final PageArena arena, final Object base, final long address, final int length) {
+        return write(arena, base, address, 0, length);
+    }
+
+    /** @param skipped the number of bytes at the start that are not read. The caller writes them into the first page. */
+    static int write(final PageArena arena, final Object base, final long address, final int skipped, final int length) {
         final int piece = pieceLengthMax(arena.pageSize());
         int next = NULL_PAGE;
         int end = length;
@@ -48,7 +53,8 @@ final class OverflowPages {
             final int begin = (end - 1) / piece * piece;
             final int pageId = length < RUN_BYTES_MIN ? arena.allocateRefilled(TYPE_OVERFLOW, 0) : arena.allocateInRun(next, begin / piece + 1);
             initialize(arena, pageId, end - begin, next);
-            Bytes.copy(base, address + begin, null, arena.address(pageId) + HEADER_LENGTH, end - begin);
+            final int from = Math.max(begin, skipped);
+            Bytes.copy(base, address + from, null, arena.address(pageId) + HEADER_LENGTH + from - begin, end - from);
             next = pageId;
             end = begin;
         }

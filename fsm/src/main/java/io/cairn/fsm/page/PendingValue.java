@@ -34,6 +34,8 @@ final class PendingValue {
     private final int sharedTailLengthMin;
     private Object base;
     private long address;
+    /** The start of a value in two parts, or null. {@link #address} then lies as many bytes before the second part. */
+    private DirectBuffer head;
     private int firstPageId;
     private int pagedLength;
 
@@ -53,9 +55,16 @@ final class PendingValue {
         length = valueLength;
     }
 
-    /** Drops the reference to the caller's array, so that it can be garbage collected. */
+    /** Wraps a value in two parts. The second is at least a page long, so the first goes to an overflow chain. */
+    void wrap(final DirectBuffer first, final DirectBuffer second, final int offset, final int secondLength) {
+        head = first;
+        wrap(second, offset - first.capacity(), first.capacity() + secondLength);
+    }
+
+    /** Drops the references to the caller's arrays, so that they can be garbage collected. */
     void release() {
         base = null;
+        head = null;
     }
 
     void copyTo(final long target) {
@@ -97,7 +106,7 @@ final class PendingValue {
         final int sharedRest = Math.max(sharedTailLengthMin, length - halfLength);
         if (length > pieceLength && chainRest > 0 && chainRest <= restMax) {
             split(0, chainRest);
-            firstPageId = OverflowPages.write(arena, base, address, pagedLength);
+            writeChain(pagedLength);
         } else if (length >= halfLength * 3 / 4 && length <= sharedLengthMax && sharedRest <= restMax) {
             split(LeafValues.SHARED, sharedRest);
             firstPageId = SharedPages.write(arena, base, address, pagedLength);
@@ -114,7 +123,15 @@ final class PendingValue {
     private void chain() {
         field = ~length;
         inlineLength = Integer.BYTES;
-        firstPageId = OverflowPages.write(arena, base, address, length);
+        writeChain(length);
+    }
+
+    private void writeChain(final int bytes) {
+        final int headLength = head == null ? 0 : head.capacity();
+        firstPageId = OverflowPages.write(arena, base, address, headLength, bytes);
+        if (head != null) {
+            Bytes.copy(head.byteArray(), head.addressOffset(), null, arena.address(firstPageId) + PageDescriptor.HEADER_LENGTH, headLength);
+        }
     }
 
     private void split(final int flags, final int rest) {

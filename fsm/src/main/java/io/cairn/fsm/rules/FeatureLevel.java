@@ -37,6 +37,7 @@ public final class FeatureLevel {
     /**
      * From this feature level on, the table of the secondary indexes refuses the writes that do not maintain an index. The name of an ended
      * session is forgotten after its retention. A count condition is checked along the edges of its range, and may count any number of keys.
+     * A value may have more than 8 MiB.
      */
     public static final int GUARDED_STATE = 9;
 

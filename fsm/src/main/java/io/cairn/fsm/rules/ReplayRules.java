@@ -123,6 +123,14 @@ public final class ReplayRules {
         return level >= FeatureLevel.GUARDED_STATE;
     }
 
+    /**
+     * If false, a command with a value of over {@code Limits.CLUSTER_VALUE_BYTES_CAP} is a bad command. A log holds one if a custom machine passed it
+     * to the key-value machine without validating it.
+     */
+    public static boolean appliesLongValues(final int level) {
+        return level >= FeatureLevel.GUARDED_STATE;
+    }
+
     /** If false, any command may change or drop the table of the indexes. */
     public static boolean guardsIndexTable(final int level) {
         return level >= FeatureLevel.GUARDED_STATE;

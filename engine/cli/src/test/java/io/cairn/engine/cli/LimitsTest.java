@@ -2,7 +2,7 @@ package io.cairn.engine.cli;
 
 import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.fixture.Members;
-import io.cairn.engine.storage.StateFactory;
+import io.cairn.engine.storage.CommitLimits;
 import io.cairn.fsm.Limits;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,8 +22,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * The limits that the pages name are those of the program.
  */
 final class LimitsTest {
-    private static final int VALUE_BYTES_MAX = StateFactory.valueBytesMax(
-        EffectiveConfiguration.builder().systemProperties(new Properties()).conclude());
+    private static final int VALUE_BYTES_MAX = CommitLimits.valueBytesMax(
+        EffectiveConfiguration.builder().systemProperties(new Properties()).conclude(), false);
 
     @TempDir
     private Path dir;
@@ -37,7 +37,7 @@ final class LimitsTest {
         final String page = Files.readString(Path.of("..", "..", "docs", "limits.md"));
         for (final String row : List.of(
             "| key | 1 to " + number(Limits.KEY_BYTES_MAX) + " bytes ",
-            "`wal.record.max`: " + number(VALUE_BYTES_MAX) + " bytes by default, at most " + (Limits.VALUE_BYTES_CAP >> 20) + " MiB ",
+            "`wal.record.max`: " + number(VALUE_BYTES_MAX) + " bytes by default, at most " + (Limits.CLUSTER_VALUE_BYTES_CAP >> 20) + " MiB ",
             "| value | " + number((1570 << 10) - VALUE_BYTES_MAX) + " bytes less than ",
             "| also " + number(Limits.CLUSTER_BATCH_ROWS_MAX) + " operations and conditions together",
             "| range deletes of a batch | " + Limits.BATCH_RANGES_MAX + ", ",
@@ -59,7 +59,7 @@ final class LimitsTest {
         final Path file = Files.writeString(dir.resolve("lines"), "k".repeat(1_024) + "\t" + value + "\n");
         CliRun.loaded("kv", "load", file.toString(), "--data-dir", data, "--profile", "small");
         assertEquals(value + "\n", CliRun.success("kv", "get", "k".repeat(1_024), "--data-dir", data, "--profile", "small").out);
-        final String refusal = CliRun.refusal(1, "kv", "put", "k", value + "v", "--data-dir", data, "--profile", "small");
+        final String refusal = CliRun.refusal(1, "kv", "put", "k", value + "v", "--data-dir", data, "--set", "wal.record.max=1570k");
         assertTrue(refusal.startsWith("cairn: VALUE_TOO_LONG: "), refusal);
     }
 

@@ -66,6 +66,7 @@ public final class Pipeline implements AutoCloseable {
     private static final long SERVING_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final EffectiveConfiguration configuration;
+    private final int commitBytesMax;
     private final boolean backgroundThreads;
     private final NanoClock nanoClock;
     private final NodeStorage storage;
@@ -111,6 +112,7 @@ public final class Pipeline implements AutoCloseable {
         this.failure = failure;
         this.member = member;
         configuration = settings.configuration();
+        commitBytesMax = settings.commitBytesMax();
         backgroundThreads = settings.backgroundThreads();
         nanoClock = settings.nanoClock();
         reports = new AgentReports(new PipelineCounts(), statistics, failure);
@@ -286,7 +288,7 @@ public final class Pipeline implements AutoCloseable {
     /** Registers a client in this process and returns its channel. */
     public ClientChannel register(final int inFlightMax) {
         final ClientChannel channel = path.clients().register(inFlightMax);
-        channel.recordBytesMax((int)configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX));
+        channel.recordBytesMax(commitBytesMax);
         channel.loadGauge(threading.callerGauge());
         channel.groupCommitArbiter(runsOnCallers() && threading.waitsForCallers() ? arbiter : null);
         return channel;

@@ -67,6 +67,21 @@ public record NodeSettings(
         return KEY_VALUE_NAME.equals(stateMachineName);
     }
 
+    /** Returns the most bytes of a command that this node logs. */
+    public int commitBytesMax() {
+        return CommitLimits.commitBytesMax(configuration, member);
+    }
+
+    /** Returns the most bytes of a value that this node accepts. */
+    public int valueBytesMax() {
+        return CommitLimits.valueBytesMax(configuration, takesLongValues());
+    }
+
+    /** Returns true if a value may fill a whole commit, and so be longer than a reply ring carries. */
+    public boolean takesLongValues() {
+        return !member && isKeyValue();
+    }
+
     /** Resolves the threading mode of this node from its configuration. */
     public ThreadChoice threads() {
         return ThreadChoice.of(configuration, member, stateMachineSupplier == KEY_VALUE_MACHINE);

@@ -186,7 +186,7 @@ public final class NodeStorage implements AutoCloseable {
     /** Builds the log's settings from the node's. The caller may adjust the context, and must conclude it. */
     public static WalContext walContext(final NodeSettings settings) {
         final EffectiveConfiguration configuration = settings.configuration();
-        final int recordBytesMax = (int)configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX);
+        final int recordBytesMax = settings.commitBytesMax();
         return new WalContext()
             .dir(walDirectory(settings))
             .storageIo(settings.storageIo())

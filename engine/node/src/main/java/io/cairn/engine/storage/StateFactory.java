@@ -4,7 +4,6 @@ import io.cairn.engine.client.EngineException;
 import io.cairn.engine.cluster.membership.ConfigurationCodec;
 import io.cairn.engine.config.ConfigKeys;
 import io.cairn.engine.config.EffectiveConfiguration;
-import io.cairn.fsm.Limits;
 import io.cairn.fsm.StateMachine;
 import io.cairn.fsm.StateMachineContext;
 import io.cairn.fsm.page.DamagedPageException;
@@ -27,8 +26,6 @@ import java.util.function.Supplier;
  * then by the Snapshotter.
  */
 public final class StateFactory {
-    /** The space in a log record besides the value: a 1 KiB key, the command's fields and a session header. */
-    private static final int COMMAND_OVERHEAD = Limits.BASE_KEY_BYTES_MAX + 256;
     /**
      * An arena may grow to this multiple of the admission limit, and by at least ARENA_EXTRA_BYTES_MIN bytes. Logged entries must always be applied,
      * or the node could not restart. {@link io.cairn.fsm.state.StateAdmission} explains how the log can exceed the limit.
@@ -112,12 +109,6 @@ public final class StateFactory {
         }
     }
 
-    /** Returns the maximum value length in bytes, which is what fits into a log record together with a 1 KiB key. */
-    public static int valueBytesMax(final EffectiveConfiguration configuration) {
-        final long recordBytes = configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX) - COMMAND_OVERHEAD;
-        return (int)Math.max(1, Math.min(Limits.VALUE_BYTES_CAP, recordBytes));
-    }
-
     /** Attaches a session table and a new state machine to a state whose pages are ready, and returns that state. */
     NodeState complete(final NodeState state) {
         return complete(state, this::newMachine);
@@ -140,7 +131,7 @@ public final class StateFactory {
             MachineVersions.check(machine, sessions.machineVersion(), "the snapshot at entry " + state.index() + " has state machine");
             final OpeningCheck check = new OpeningCheck(state, settings, isNewLog);
             machine.open(new StateMachineContext()
-                .tables(state.tables()).valueBytesMax(valueBytesMax(configuration)).machineVersion(sessions.machineVersion()).conclude());
+                .tables(state.tables()).valueBytesMax(settings.valueBytesMax()).machineVersion(sessions.machineVersion()).conclude());
             check.afterCallback();
             restore(state, machine);
             check.afterCallback();

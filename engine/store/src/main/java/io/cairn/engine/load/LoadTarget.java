@@ -1,11 +1,9 @@
 package io.cairn.engine.load;
 
 import io.cairn.engine.client.EngineException;
-import io.cairn.engine.config.ConfigKeys;
-import io.cairn.engine.config.EffectiveConfiguration;
 import io.cairn.engine.pipeline.space.DiskHolders;
+import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
-import io.cairn.engine.storage.StateFactory;
 import io.cairn.engine.storage.TemporaryDirectory;
 import io.cairn.fsm.Limits;
 import io.cairn.snapshot.sort.ExternalSort;
@@ -25,12 +23,12 @@ import java.nio.file.Path;
  */
 public record LoadTarget(int valueBytesMax, long rowBytesMax, Path directory, DiskHolders disk, StorageIo io) {
     /** A cluster, whose own limits a client does not know. */
-    public static final LoadTarget REMOTE = new LoadTarget(Limits.VALUE_BYTES_CAP, Long.MAX_VALUE, null, null, null);
+    public static final LoadTarget REMOTE = new LoadTarget(Limits.CLUSTER_VALUE_BYTES_CAP, Long.MAX_VALUE, null, null, null);
 
     /** Describes an engine that has just started, and deletes what a crash has left of a spill file. */
-    public static LoadTarget open(final EffectiveConfiguration configuration, final NodeStorage storage, final DiskHolders disk) {
-        final int valueBytesMax = StateFactory.valueBytesMax(configuration);
-        final long rowBytesMax = configuration.sizeBytes(ConfigKeys.WAL_RECORD_MAX);
+    public static LoadTarget open(final NodeSettings settings, final NodeStorage storage, final DiskHolders disk) {
+        final int valueBytesMax = settings.valueBytesMax();
+        final long rowBytesMax = settings.commitBytesMax();
         if (!storage.storageIo().isSystem()) {
             return new LoadTarget(valueBytesMax, rowBytesMax, null, null, null);
         }

@@ -17,10 +17,10 @@ import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.storage.BackupDirectory;
+import io.cairn.engine.storage.CommitLimits;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
-import io.cairn.engine.storage.StateFactory;
 import io.cairn.engine.versions.Version;
 import io.cairn.engine.versions.ViewVersion;
 import io.cairn.wal.io.MappedStorageIo;
@@ -177,7 +177,7 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
 
     @Override
     public int valueBytesMax() {
-        return StateFactory.valueBytesMax(engine.configuration());
+        return CommitLimits.valueBytesMax(engine.configuration(), true);
     }
 
     @Override

@@ -18,9 +18,9 @@ import java.util.function.IntSupplier;
  * Keeps the published state frozen while a long entry is applied, so that reads on other threads do not wait for that entry.
  * Owner: the Applier.
  *
- * <p>An entry is long if it has over 4,096 rows or 1 MiB, or its ranges span more than a few leaves. A medium batch has more rows than a short one,
- * or a narrow range. Copies would slow it noticeably, so it gets a freeze only while reads overlap such batches. The first of those reads may wait
- * for one batch. Short entries change pages in place, because the copies would cost more than the wait.
+ * <p>An entry is long if it has over 4,096 rows or 1 MiB (2 MiB for a single row), or its ranges span more than a few leaves. A medium batch has more
+ * rows than a short one, or a narrow range. Copies would slow it noticeably, so it gets a freeze only while reads overlap such batches. The first of
+ * those reads may wait for one batch. Short entries change pages in place, because the copies would cost more than the wait.
  *
  * <p>After a freeze the entry copies each page that it changes, so no page of the published version gets a new stamp. Each tree remembers its root
  * and size from before the entry, and readers start there. They take no pin and validate as always, so a read that outlasts the entry retries once

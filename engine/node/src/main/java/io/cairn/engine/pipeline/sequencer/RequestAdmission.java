@@ -323,7 +323,7 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
                 return refuseUntilUpgraded(ApplyStatus.BATCH_TOO_LARGE);
             }
             if (!isSupported) {
-                return refuseUntilUpgraded(countsManyKeys(command, offset, length) ? ApplyStatus.BATCH_TOO_LARGE : ReplyStatus.UNSUPPORTED);
+                return refuseUntilUpgraded(statusBelowLevel(command, offset, length));
             }
             needs.estimate(machine, command, offset, length);
             return ADMITTED;
@@ -332,9 +332,13 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
         }
     }
 
-    /** Below its feature level, such a batch gets the same answer as from an older leader. */
-    private boolean countsManyKeys(final DirectBuffer command, final int offset, final int length) {
-        return batches.read(command, offset, length, Limits.VALUE_BYTES_CAP) == BatchDecoder.TEMPLATE_ID && batches.batch().countsManyKeys();
+    /** Below its feature level, a command gets the same answer as from an older leader. */
+    private int statusBelowLevel(final DirectBuffer command, final int offset, final int length) {
+        final int templateId = batches.read(command, offset, length, Limits.CLUSTER_VALUE_BYTES_CAP);
+        if (templateId == ApplyStatus.VALUE_TOO_LONG) {
+            return ApplyStatus.VALUE_TOO_LONG;
+        }
+        return templateId == BatchDecoder.TEMPLATE_ID && batches.batch().countsManyKeys() ? ApplyStatus.BATCH_TOO_LARGE : ReplyStatus.UNSUPPORTED;
     }
 
     /** Checks a command that needs at least the level of large batches. Below that level, a batch gets the same answer as from an older leader. */

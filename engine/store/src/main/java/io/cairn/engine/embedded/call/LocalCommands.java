@@ -25,7 +25,7 @@ final class LocalCommands extends KeyWriter {
     /** @param client the client that carries the stores' ordered queries; it supplies the longest command. */
     LocalCommands(final StoreWriter writer, final RingClient client) {
         this.writer = writer;
-        slots = new WriteSlots(client.requestBytesMax());
+        slots = new WriteSlots(Math.max(client.requestBytesMax(), client.channel().recordBytesMax()));
         readers = client.channel();
     }
 
