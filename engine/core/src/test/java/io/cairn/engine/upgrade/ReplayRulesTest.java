@@ -45,6 +45,7 @@ final class ReplayRulesTest {
         UNCHECKED_PUT("0.6.0", "refusesUncheckedPuts"),
         UNGUARDED_CERTIFICATE("0.6.0", "guardsIndexCertificates"),
         REFUSED_COUNT("0.7.0", "countsAlongEdges"),
+        REFUSED_VALUE("0.7.0", "appliesLongValues"),
         REUSED_SEQUENCE_NUMBER("0.6.0", "checksNamedSessions"),
         TIMELESS_SESSION_NAME("0.7.0", "forgetsSessionNames"),
         EMPTIED_INDEX_TABLE("0.7.0", "guardsIndexTable");
