@@ -41,9 +41,6 @@ public final class CairnStoreManager extends LocalStoreManager implements Ordere
         final EngineContext context = new EngineContext();
         if (configuration.has(GraphDatabaseConfiguration.STORAGE_CONF_FILE)) {
             context.configurationFile(Path.of(configuration.get(GraphDatabaseConfiguration.STORAGE_CONF_FILE)));
-        } else {
-            // A commit is one log record.
-            context.set("wal.record.max", "64m");
         }
         shared = SharedStore.of(directory.toPath());
         store = Failures.call(() -> shared.acquire(context));
