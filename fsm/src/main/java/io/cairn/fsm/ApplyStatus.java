@@ -119,7 +119,8 @@ public final class ApplyStatus {
             case MALFORMED -> "the command is not well-formed; use a client of the node's version";
             case KEY_TOO_LONG -> "the key is longer than " + Limits.KEY_BYTES_MAX + " bytes; use a shorter key";
             case KEY_EMPTY -> "the key is empty; use a key of 1 to " + Limits.KEY_BYTES_MAX + " bytes";
-            case VALUE_TOO_LONG -> "the value is longer than the configured limit; split it or raise wal.record.max (values have at most 8 MiB)";
+            case VALUE_TOO_LONG -> "the value is longer than the configured limit; split it or raise wal.record.max" +
+                " (a cluster takes 1.5 MiB by default and at most 8 MiB, a single node nearly 64 MiB)";
             case UNKNOWN_TABLE -> "there is no such table; create it, or open it again if it was dropped or its store was restored or rebuilt";
             case TABLE_NAME_INVALID -> "a table name has 1 to " + Limits.TABLE_NAME_BYTES_MAX
                 + " printable ASCII characters, no space, and does not begin with $; the default table stays";

@@ -112,7 +112,7 @@ final class KeyValueQueries {
         if (length < 0) {
             reply.only(ApplyStatus.NOT_FOUND);
         } else if (length > reply.capacity()) {
-            reply.only(ApplyStatus.REPLY_TOO_LONG);
+            reply.tooLong(length);
         } else if (StoredValue.isExpired(reply.buffer(), reply.offset(), logTimeMs)) {
             reply.only(ApplyStatus.NOT_FOUND);
         } else {
@@ -155,6 +155,10 @@ final class KeyValueQueries {
         while (!isTruncated && cursor.next()) {
             final int valueLength = withValues ? cursor.valueLength() : 0;
             final long rowEnd = (long) length + KeyValueReplies.ROW_HEADER + cursor.keyLength() + valueLength;
+            if (rowEnd > bytesMax && rows == 0) {
+                KeyValueReplies.refuseFirstRow(reply, rowEnd, range.bytesMax());
+                return;
+            }
             if (rowEnd > bytesMax) {
                 isTruncated = true;
             } else {

@@ -178,6 +178,15 @@ public final class KeyValueReplies {
         return at + ROW_HEADER;
     }
 
+    /**
+     * Fails a reply whose first row does not fit.
+     *
+     * @param askedBytesMax the query's own limit, or 0. A longer buffer cannot help beyond it.
+     */
+    static void refuseFirstRow(final Reply reply, final long rowEnd, final int askedBytesMax) {
+        reply.tooLong(askedBytesMax == 0 || rowEnd <= askedBytesMax ? (int)rowEnd : 0);
+    }
+
     /** Completes a reply of rows. It fails if not even the first row fits. */
     static void finishRows(final Reply reply, final int rows, final int length, final boolean isTruncated, final boolean hasMore) {
         if (length > reply.capacity() || isTruncated && rows == 0) {

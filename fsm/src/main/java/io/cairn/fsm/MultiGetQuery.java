@@ -15,6 +15,8 @@ final class MultiGetQuery {
     private final ValueView value = new ValueView();
     private int length;
     private int rows;
+    /** Where the last row that was found ends, or would end. */
+    private long rowEnd;
 
     MultiGetQuery(final LookupBatch lookups) {
         this.lookups = lookups;
@@ -34,7 +36,11 @@ final class MultiGetQuery {
             keys.next();
             isFull = !append(table, Math.min(bytesMax, reply.capacity()), logTimeMs, reply);
         }
-        KeyValueReplies.finishRows(reply, rows, length, isFull, isFull);
+        if (isFull && rows == 0) {
+            KeyValueReplies.refuseFirstRow(reply, rowEnd, bytesMax);
+        } else {
+            KeyValueReplies.finishRows(reply, rows, length, isFull, isFull);
+        }
     }
 
     private void prefetch(final ReadTable table, final int count) {
@@ -54,7 +60,7 @@ final class MultiGetQuery {
         final int headerLength = StoredValue.headerLength(value.head(), 0);
         final long expiryMs = StoredValue.expiryMs(value.head(), 0);
         final int valueLength = value.length() - headerLength;
-        final long rowEnd = (long) length + KeyValueReplies.ROW_HEADER + key.length() + valueLength;
+        rowEnd = (long) length + KeyValueReplies.ROW_HEADER + key.length() + valueLength;
         if (rowEnd > bytesMax) {
             return false;
         }

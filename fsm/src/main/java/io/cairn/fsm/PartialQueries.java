@@ -70,7 +70,7 @@ final class PartialQueries {
                 if (value == null) {
                     reply.only(ApplyStatus.NOT_FOUND);
                 } else if (!reply.append(new UnsafeBuffer(value), 0, value.length)) {
-                    reply.only(ApplyStatus.REPLY_TOO_LONG);
+                    reply.tooLong(value.length);
                 }
             }
             case GetManyDecoder.TEMPLATE_ID -> getMany(timeMs, reply);
@@ -147,15 +147,19 @@ final class PartialQueries {
     private static final class RowsReply implements RowVisitor {
         private final Reply reply;
         private final int rowsMax;
+        private final int askedBytesMax;
         private final int bytesMax;
         private final boolean withValues;
         private int count;
         private int length = KeyValueReplies.ROWS_HEADER;
+        /** Where the last row that was offered ends, or would end. */
+        private int end;
         private boolean hasMore;
 
         RowsReply(final Reply reply, final int rowsMax, final int bytesMax, final boolean withValues) {
             this.reply = reply;
             this.rowsMax = rowsMax == 0 ? Integer.MAX_VALUE : rowsMax;
+            askedBytesMax = bytesMax;
             this.bytesMax = bytesMax == 0 ? reply.capacity() : Math.min(bytesMax, reply.capacity());
             this.withValues = withValues;
         }
@@ -164,7 +168,7 @@ final class PartialQueries {
         public boolean onRow(final byte[] key, final byte[] value) {
             final UnsafeBuffer stored = new UnsafeBuffer(value);
             final int valueLength = withValues ? value.length - StoredValue.headerLength(stored, 0) : 0;
-            final int end = length + KeyValueReplies.ROW_HEADER + key.length + valueLength;
+            end = length + KeyValueReplies.ROW_HEADER + key.length + valueLength;
             hasMore = count == rowsMax || end > bytesMax;
             if (!hasMore) {
                 final MutableDirectBuffer buffer = reply.buffer();
@@ -188,7 +192,11 @@ final class PartialQueries {
         }
 
         void finish() {
-            KeyValueReplies.finishRows(reply, count, length, hasMore && count < rowsMax, hasMore);
+            if (count == 0 && end > bytesMax) {
+                KeyValueReplies.refuseFirstRow(reply, end, askedBytesMax);
+            } else {
+                KeyValueReplies.finishRows(reply, count, length, hasMore && count < rowsMax, hasMore);
+            }
         }
     }
 }

@@ -20,6 +20,7 @@ public final class Reply {
     private int length;
     private int status;
     private boolean hasOverflowed;
+    private int neededLength;
 
     /** Points this writer at {@code capacity} bytes of a buffer, starting at {@code offset}, and resets it. */
     public Reply wrap(final MutableDirectBuffer buffer, final int offset, final int capacity) {
@@ -34,6 +35,7 @@ public final class Reply {
         status = ApplyStatus.OK;
         length = 0;
         hasOverflowed = false;
+        neededLength = 0;
         return this;
     }
 
@@ -52,6 +54,26 @@ public final class Reply {
         this.status = status;
         this.length = 0;
         hasOverflowed = false;
+        neededLength = 0;
+    }
+
+    /**
+     * Fails with {@link ApplyStatus#REPLY_TOO_LONG}, and notes the capacity with which the query would succeed.
+     *
+     * @hidden
+     */
+    public void tooLong(final int neededCapacity) {
+        only(ApplyStatus.REPLY_TOO_LONG);
+        neededLength = neededCapacity;
+    }
+
+    /**
+     * Returns the argument of {@link #tooLong}, or 0 after any other outcome.
+     *
+     * @hidden
+     */
+    public int neededLength() {
+        return neededLength;
     }
 
     /** Returns the buffer that holds the reply. */

@@ -70,14 +70,14 @@ public final class ReplyStatus {
             case BACK_PRESSURED -> "the engine is busy, nothing was done; try again";
             case CLOSED -> "the engine is closed";
             case NOT_LEADER -> "this member does not lead; ask another, or again";
-            case TOO_LARGE -> "the command is larger than a log record may be; split it or raise wal.record.max" +
-                " (remote clients: also bufferLength, or kv --large-values)";
+            case TOO_LARGE -> "the command is larger than a log record may be, or than the free memory; split it or raise wal.record.max" +
+                " (a cluster takes 1,570 KiB by default, a single node up to 64 MiB; remote clients: also bufferLength, or kv --large-values)";
             case NO_SPACE -> "the disk is full; delete data or free space; reads continue (if it has room, the node's log names the cause)";
             case RESULT_DROPPED -> "the command took effect, its result did not fit the reply ring; raise reply.ring.size";
             case UNKNOWN -> "the outcome is unknown; retry with the same session and serial to find out";
             case UNAVAILABLE -> "no member that leads could be reached in time, nothing was done; look at the members, then try again";
-            case ApplyStatus.REPLY_TOO_LONG -> "the answer is longer than this client can be given; ask for less, or raise reply.ring.size and " +
-                "cluster.log.term of the members and bufferLength of a CairnClient";
+            case ApplyStatus.REPLY_TOO_LONG -> "the answer is longer than this client can be given, or than the free memory; ask for less, or " +
+                "raise reply.ring.size and cluster.log.term of the members and bufferLength of a CairnClient";
             case READ_ONLY -> "this client only reads; send commands through one that reads from the leader";
             case MACHINE_FAILED -> "the state machine threw an exception at this request, nothing was done; the error log of the node has it";
             case UNSUPPORTED -> "not every member is known to understand this command, nothing was done; upgrade and start all members";

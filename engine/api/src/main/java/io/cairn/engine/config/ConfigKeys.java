@@ -93,10 +93,10 @@ public final class ConfigKeys {
 
     /** The maximum payload size of a log record, which limits the size of a command. */
     public static final ConfigKey WAL_RECORD_MAX = register(ConfigKey.size("wal.record.max", "1570k").between("1k", "64m")
-        .auto().doc("Maximum size of a command; a larger one is rejected before it is logged. A value may be 1,280 bytes smaller, and at most 8m; "
-            + "key and value together 256 bytes smaller. Use the same setting on every member, at most 16383k. auto is 1570k, and 1536k in a "
-            + "cluster that is still at the base feature level.")
-        .cost("Segments, both rings and cluster.log.term grow with it while they are auto; a ring holds eight times as much."));
+        .auto().doc("Maximum size of a command, for which auto means 64m on a single node. A larger one is rejected before it is logged. A value "
+            + "may be 1,280 bytes smaller, and in a cluster at most 8m; key and value together 256 bytes smaller. Use the same setting on every "
+            + "member, at most 16383k. In a cluster auto is 1570k, and 1536k at the base feature level.")
+        .cost("If it is set, segments, both rings and cluster.log.term grow with it while they are auto; a ring holds eight times as much."));
 
     /** How many bytes ahead of the write position the log's pages are pre-faulted. */
     public static final ConfigKey WAL_PRETOUCH = register(ConfigKey.size("wal.pretouch", "1m").between("4k", "1g").zeroIsOff()

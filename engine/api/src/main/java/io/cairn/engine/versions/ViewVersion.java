@@ -16,6 +16,8 @@ public final class ViewVersion implements Version {
 
     private static final int LENGTH_FIRST = 2 << 10;
     private static final int LENGTH_USUAL = 256 << 10;
+    /** A longer buffer serves only the query that needed it. */
+    private static final int KEPT_LENGTH_MAX = 4 << 20;
 
     private final ReadView view;
     /** Both are null before the first query. */
@@ -71,9 +73,12 @@ public final class ViewVersion implements Version {
 
     @Override
     public Answer query(final byte[] query) {
+        if (buffer != null && buffer.capacity() > KEPT_LENGTH_MAX) {
+            buffer = null;
+        }
         int length = nextLength;
         while (query(new UnsafeBuffer(query), length) == ApplyStatus.REPLY_TOO_LONG && length < LENGTH_MAX) {
-            length = Math.min(2 * length, LENGTH_MAX);
+            length = Math.min(Math.max(2 * length, reply.neededLength()), LENGTH_MAX);
         }
         nextLength = Math.min(2 * length, LENGTH_USUAL);
         return new Answer(reply.status(), new UnsafeBuffer(buffer, reply.offset(), reply.length()));

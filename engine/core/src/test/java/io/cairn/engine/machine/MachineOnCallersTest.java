@@ -83,6 +83,18 @@ final class MachineOnCallersTest {
         }
     }
 
+    @Test
+    void shouldShowACommandBeyondTheRingsInNativeMemoryAndRefuseSuchAQuery() {
+        final byte[] request = new byte[3_000_000];
+        try (StorageEngine engine = StorageEngine.launch(context("os")); MachineClient client = engine.machineClient()) {
+            assertReply(0, 1, client.command(request));
+            request[0] = '-';
+            assertEquals(ApplyStatus.USER_ERROR_FIRST, client.command(request).status());
+            assertEquals(ReplyStatus.TOO_LARGE, assertThrows(KeyValueException.class, () -> client.query(request)).status());
+            assertFalse(machine.hasSeenHeapBuffer);
+        }
+    }
+
     private <T> T intercept(final Class<T> type, final T real) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
             if ("force".equals(method.getName()) &&

@@ -10,7 +10,10 @@ import org.agrona.DirectBuffer;
 
 import java.util.function.Consumer;
 
-/** Counts its commands, and tells a test of each callback. A request is the length of its reply in ASCII, or empty; each byte is the count. */
+/**
+ * Counts its commands, and tells a test of each callback. A request is the length of its reply in ASCII, or empty or zeros;
+ * each byte is the count.
+ */
 final class ProbedMachine implements StateMachine {
     /** Receives the name of each callback as it begins. */
     volatile Consumer<String> probe = callback -> { };
@@ -42,7 +45,7 @@ final class ProbedMachine implements StateMachine {
     }
 
     private void fill(final DirectBuffer request, final int offset, final int length, final Reply reply) {
-        for (int left = length == 0 ? 0 : request.parseIntAscii(offset, length); left > 0; left--) {
+        for (int left = length == 0 || request.getByte(offset) == 0 ? 0 : request.parseIntAscii(offset, length); left > 0; left--) {
             reply.appendByte(count);
         }
     }

@@ -30,7 +30,7 @@ final class LargeCommitProgram {
     }
 
     public static void main(final String[] args) {
-        try (Cairn store = Cairn.open(context(Path.of(args[0])).set("wal.record.max", "64m"))) {
+        try (Cairn store = Cairn.open(context(Path.of(args[0])))) {
             for (int generation = 1; generation < 100; generation++) {
                 final WriteBatch batch = batch(ROWS, generation);
                 System.out.println("begin " + generation);

@@ -58,7 +58,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Commits of many rows, in a cache that is smaller than they are. Only the store that writes them has a raised {@code wal.record.max}. */
+/** Commits of many rows, in a cache that is smaller than they are. */
 @Tag("full")
 @Timeout(300)
 final class LargeCommitTest {
@@ -66,7 +66,7 @@ final class LargeCommitTest {
     private Path dir;
 
     private Cairn openLarge() {
-        return Cairn.open(context(dir.resolve("data")).set("wal.record.max", "64m").set("snapshot.trigger.ratio", "0"));
+        return Cairn.open(context(dir.resolve("data")).set("snapshot.trigger.ratio", "0"));
     }
 
     /** Returns the generation that all rows have, or 0 if there are no rows. */
@@ -142,8 +142,7 @@ final class LargeCommitTest {
         final Backup backup = new Backup(dir.resolve("backup")).includeLog(true);
         final long index;
         // A cache that holds the rows, so that no snapshot takes the place of their entry.
-        try (Cairn store = Cairn.open(new EngineContext().dataDirectory(dir.resolve("data")).set("wal.record.max", "64m")
-            .set("snapshot.trigger.ratio", "0"))) {
+        try (Cairn store = Cairn.open(new EngineContext().dataDirectory(dir.resolve("data")).set("snapshot.trigger.ratio", "0"))) {
             final long first = store.engine().takeSnapshot().join().index() + 1;
             index = store.write(batch(ROWS, 1)).index();
             final WriteBatch failing = new WriteBatch().ifAbsent(bytes(ROWS - 1));

@@ -67,6 +67,7 @@ public final class Pipeline implements AutoCloseable {
 
     private final EffectiveConfiguration configuration;
     private final int commitBytesMax;
+    private final boolean takesLongValues;
     private final boolean backgroundThreads;
     private final NanoClock nanoClock;
     private final NodeStorage storage;
@@ -113,6 +114,7 @@ public final class Pipeline implements AutoCloseable {
         this.member = member;
         configuration = settings.configuration();
         commitBytesMax = settings.commitBytesMax();
+        takesLongValues = settings.takesLongValues();
         backgroundThreads = settings.backgroundThreads();
         nanoClock = settings.nanoClock();
         reports = new AgentReports(new PipelineCounts(), statistics, failure);
@@ -289,6 +291,7 @@ public final class Pipeline implements AutoCloseable {
     public ClientChannel register(final int inFlightMax) {
         final ClientChannel channel = path.clients().register(inFlightMax);
         channel.recordBytesMax(commitBytesMax);
+        channel.allowLongMessages(takesLongValues);
         channel.loadGauge(threading.callerGauge());
         channel.groupCommitArbiter(runsOnCallers() && threading.waitsForCallers() ? arbiter : null);
         return channel;
@@ -514,6 +517,7 @@ public final class Pipeline implements AutoCloseable {
             hasEnded = true;
             path.clients().signalEnd();
             RingMemory.release(path.ingress().buffer());
+        path.clients().longCommands().release();
             RingMemory.release(path.queries().buffer());
         }
     }

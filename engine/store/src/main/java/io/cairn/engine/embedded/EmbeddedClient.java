@@ -6,6 +6,7 @@ import io.cairn.engine.client.ReplyHandler;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.embedded.call.Call;
 import io.cairn.engine.embedded.call.CallWindow;
+import io.cairn.engine.embedded.call.CommandEncoder;
 import io.cairn.engine.embedded.live.LiveReader;
 import io.cairn.engine.embedded.live.LocalGet;
 import io.cairn.engine.pipeline.link.ClientChannel;
@@ -66,7 +67,12 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     private final IntSupplier callerCycle;
     private final Runnable onClose;
     private final int inFlightMax;
+    /** The longest request in the ring, and the longest command. One in between is a {@link LongCommand}. */
     private final int requestBytesMax;
+    private final int commandBytesMax;
+    /** The limit that a query sets for a page of rows, or 0 if the engine knows the ring and can send a longer row by itself. */
+    private final int pageBytesMax;
+    private final LongCommand longCommand;
     private long[] sequenceNumbers;
     private long[] outstandingIds;
     private int[] freeSlots;
@@ -124,6 +130,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         this.session = session;
         this.inFlightMax = link.inFlightMax();
         this.requestBytesMax = ingress.maxMsgLength() - IngressDescriptor.HEADER_LENGTH - EntryDescriptor.SESSION_HEADER_LENGTH;
+        this.commandBytesMax = channel.longCommands() == null ? requestBytesMax : Math.max(requestBytesMax, channel.recordBytesMax());
+        this.longCommand = new LongCommand(channel);
+        this.pageBytesMax = channel.longReplies() == null ? channel.bodyBytesMax() : 0;
         this.sequenceNumbers = new long[inFlightMax];
         this.outstandingIds = new long[inFlightMax];
         Arrays.fill(outstandingIds, ANSWERED);
@@ -158,8 +167,18 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final DirectBuffer value,
         final int valueOffset,
         final int valueLength) {
-        final int length = commands.encodePut(scratch, 0, tableId, key, keyOffset, keyLength, value, valueOffset, valueLength, NO_EXPIRY);
-        return command(scratch, 0, length);
+        final MutableDirectBuffer to = scratchFor((long)keyLength + valueLength);
+        return to == null ? ReplyStatus.TOO_LARGE :
+            command(to, 0, commands.encodePut(to, 0, tableId, key, keyOffset, keyLength, value, valueOffset, valueLength, NO_EXPIRY));
+    }
+
+    /** Returns where to encode a command with this many bytes of keys and values, or null if it exceeds the limit or the heap. */
+    private MutableDirectBuffer scratchFor(final long bytes) {
+        if (bytes <= requestBytesMax) {
+            return scratch;
+        }
+        final byte[] array = bytes > commandBytesMax ? null : CommandEncoder.tryAllocate(KeyValueCommands.lengthBound((int)bytes));
+        return array == null ? null : new UnsafeBuffer(array);
     }
 
     @Override
@@ -178,19 +197,22 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public long put(final int tableId, final Bytes key, final Bytes value, final long ttlMs) {
-        return command(scratch, 0, commands.encodePut(
-            scratch, 0, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
+        final MutableDirectBuffer to = scratchFor((long)key.length() + value.length());
+        return to == null ? ReplyStatus.TOO_LARGE : command(to, 0, commands.encodePut(
+            to, 0, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
     }
 
     @Override
     public long putIfAbsent(final int tableId, final Bytes key, final Bytes value, final long ttlMs) {
-        return command(scratch, 0, commands.encodePutIfAbsent(
-            scratch, 0, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
+        final MutableDirectBuffer to = scratchFor((long)key.length() + value.length());
+        return to == null ? ReplyStatus.TOO_LARGE : command(to, 0, commands.encodePutIfAbsent(
+            to, 0, tableId, key.buffer(), key.offset(), key.length(), value.buffer(), value.offset(), value.length(), ttlMs));
     }
 
     @Override
     public long compareAndSet(final int tableId, final Bytes key, final Bytes expected, final Bytes value, final long ttlMs) {
-        return command(scratch, 0, commands.encodeCompareAndSet(scratch, 0, tableId, key, expected, value, ttlMs));
+        final MutableDirectBuffer to = scratchFor((long)key.length() + expected.length() + value.length());
+        return to == null ? ReplyStatus.TOO_LARGE : command(to, 0, commands.encodeCompareAndSet(to, 0, tableId, key, expected, value, ttlMs));
     }
 
     @Override
@@ -206,7 +228,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Queries many keys at once. The reply has a row for each key that exists. */
     long getMany(final int tableId, final List<byte[]> keys) {
-        lookup.begin(scratch, 0, tableId, channel.bodyBytesMax());
+        lookup.begin(scratch, 0, tableId, pageBytesMax);
         for (final byte[] key : keys) {
             keyBuffer.wrap(key);
             lookup.add(keyBuffer, 0, key.length);
@@ -218,7 +240,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     public long scan(final int tableId, final ScanRange range) {
         // Limit the page to this client's reply ring, which may be smaller than the server's reply buffer.
         final int wanted = range.bytesMax();
-        range.bytesMax(wanted == 0 ? channel.bodyBytesMax() : Math.min(wanted, channel.bodyBytesMax()));
+        range.bytesMax(wanted == 0 || pageBytesMax == 0 ? Math.max(wanted, pageBytesMax) : Math.min(wanted, pageBytesMax));
         final int length = commands.encodeScan(scratch, 0, tableId, range);
         range.bytesMax(wanted);
         return query(scratch, 0, length);
@@ -248,7 +270,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     public long command(final DirectBuffer command, final int offset, final int length) {
         copy(command, offset, length);
         if (session == null) {
-            return request(IngressDescriptor.COMMAND, NO_FLAGS, command, offset, length);
+            return length > requestBytesMax ? sendLong(null, 0, 0, command, offset, length) :
+                request(IngressDescriptor.COMMAND, NO_FLAGS, command, offset, length);
         }
         if (session.nextSerial() - session.acknowledgedSequenceNumber() > Limits.SESSION_WINDOW_MAX) {
             // Too many results are unacknowledged, so the session would reject the command.
@@ -280,6 +303,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final SessionIdentity within = identity();
         command.boundsCheck(offset, length);
         final int total = EntryDescriptor.SESSION_HEADER_LENGTH + length;
+        if (total > requestBytesMax) {
+            return sendLong(within, sequenceNumber, acknowledgedSerial, command, offset, length);
+        }
         final int claim = claim(IngressDescriptor.COMMAND, total);
         if (claim < 0) {
             return claim;
@@ -288,7 +314,34 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final int payload = claim + IngressDescriptor.HEADER_LENGTH;
         EntryDescriptor.encodeSessionHeader(buffer, payload, within.sessionId(), sequenceNumber, acknowledgedSerial);
         buffer.putBytes(payload + EntryDescriptor.SESSION_HEADER_LENGTH, command, offset, length);
-        return commit(claim, IngressDescriptor.FLAG_SESSION, total, sequenceNumber);
+        return commit(claim, IngressDescriptor.FLAG_SESSION, Crc32c.compute(buffer, payload, total), sequenceNumber);
+    }
+
+    /** Sends a command that the ring cannot hold. The session is null for none. */
+    private long sendLong(
+        final SessionIdentity within, final long sequenceNumber, final long acknowledgedSerial,
+        final DirectBuffer command, final int offset, final int length) {
+        command.boundsCheck(offset, length);
+        final int headerLength = within == null ? 0 : EntryDescriptor.SESSION_HEADER_LENGTH;
+        final int refusal = refusal(true, (long)headerLength + length > commandBytesMax);
+        if (refusal < 0) {
+            return refusal;
+        }
+        final int status = longCommand.begin(headerLength + length);
+        if (status < 0) {
+            return status;
+        }
+        if (within != null) {
+            EntryDescriptor.encodeSessionHeader(longCommand.payload(), 0, within.sessionId(), sequenceNumber, acknowledgedSerial);
+        }
+        longCommand.finish(command, offset, length);
+        final int claim = claim(IngressDescriptor.LONG_COMMAND, Long.BYTES);
+        if (claim < 0) {
+            longCommand.cancel();
+            return claim;
+        }
+        ingress.buffer().putLong(claim + IngressDescriptor.HEADER_LENGTH, longCommand.id());
+        return commit(claim, within == null ? NO_FLAGS : IngressDescriptor.FLAG_SESSION, longCommand.crc(), sequenceNumber);
     }
 
     private SessionIdentity identity() {
@@ -306,6 +359,10 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Sends a call of a store. The call's request invokes one of this client's public methods, and the options set here last for that one only. */
     long send(final Call<?> call, final CallWindow window) {
+        // The store offers the same call again, which would be encoded in vain.
+        if (longCommand.isBlocked() && isOpen()) {
+            return ReplyStatus.BACK_PRESSURED;
+        }
         isBlockingCall = call.isBlocking();
         queryFlags = call.kind == Call.Kind.UNORDERED_QUERY ? IngressDescriptor.FLAG_UNORDERED : NO_FLAGS;
         copyTarget = isBlockingCall || call.encoded != null ? null : call;
@@ -330,7 +387,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     }
 
     private void copy(final DirectBuffer request, final int offset, final int length) {
-        if (copyTarget != null && length <= requestBytesMax) {
+        if (copyTarget != null && length <= commandBytesMax) {
             final byte[] bytes = new byte[length];
             request.getBytes(offset, bytes);
             copyTarget.encoded = bytes;
@@ -378,7 +435,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
             return claim;
         }
         ingress.buffer().putBytes(claim + IngressDescriptor.HEADER_LENGTH, payload, offset, length);
-        return commit(claim, flags, length, 0);
+        return commit(claim, flags, Crc32c.compute(ingress.buffer(), claim + IngressDescriptor.HEADER_LENGTH, length), 0);
     }
 
     /** A store's own client sends for other threads too, and the store has done this for each of them. */
@@ -393,12 +450,13 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         }
     }
 
-    private int claim(final int typeId, final int payloadLength) {
-        checkRunningBodies(typeId == IngressDescriptor.COMMAND);
+    /** Returns the status with which a request is refused before it is copied, or 0. */
+    private int refusal(final boolean isWrite, final boolean isTooLarge) {
+        checkRunningBodies(isWrite);
         if (isClosed || !isOpen.getAsBoolean()) {
             return ReplyStatus.CLOSED;
         }
-        if (payloadLength > requestBytesMax) {
+        if (isTooLarge) {
             return ReplyStatus.TOO_LARGE;
         }
         // A client whose commands wait for their turn leaves half of the shared ring to the others.
@@ -411,6 +469,15 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         if (!belongsToStore) {
             StackGuard.requireForRequest(nextSequence);
         }
+        return 0;
+    }
+
+    private int claim(final int typeId, final int payloadLength) {
+        final boolean isWrite = typeId == IngressDescriptor.COMMAND || typeId == IngressDescriptor.LONG_COMMAND;
+        final int refusal = refusal(isWrite, payloadLength > requestBytesMax);
+        if (refusal < 0) {
+            return refusal;
+        }
         final int claim = ingress.tryClaim(typeId, IngressDescriptor.HEADER_LENGTH + payloadLength);
         if (claim < 0) {
             channel.onBackPressured();
@@ -419,10 +486,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return claim;
     }
 
-    private long commit(final int claim, final int flags, final int payloadLength, final long sequenceNumber) {
+    private long commit(final int claim, final int flags, final int crc, final long sequenceNumber) {
         final AtomicBuffer buffer = ingress.buffer();
         final long correlationId = occupySlot(sequenceNumber);
-        final int crc = Crc32c.compute(buffer, claim + IngressDescriptor.HEADER_LENGTH, payloadLength);
         IngressDescriptor.encodeHeader(buffer, claim, correlationId, channel.id(), crc, flags);
         if (deadlines != null && belongsToStore) {
             deadlines.set(slotOf(correlationId), callStartNs, callLimitNs);
@@ -546,7 +612,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     }
 
     int requestBytesMax() {
-        return requestBytesMax;
+        return commandBytesMax;
     }
 
     int ringBytes() {
@@ -596,11 +662,24 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final long correlationId = ReplyDescriptor.correlationId(buffer, offset);
         final long index = ReplyDescriptor.index(buffer, offset);
         final int status = ReplyDescriptor.status(buffer, offset);
-        if (completeRequest(correlationId, status, index)) {
+        if (typeId == ReplyDescriptor.LONG_REPLY) {
+            onLongReply(correlationId, status, index, buffer.getLong(offset + ReplyDescriptor.HEADER_LENGTH));
+        } else if (completeRequest(correlationId, status, index)) {
             handler.onReply(correlationId, status, index, buffer, offset + ReplyDescriptor.HEADER_LENGTH, length - ReplyDescriptor.HEADER_LENGTH);
         }
         // If the handler made a local get, stop here so that its reply is delivered before those of later requests.
         return hasLocalReply() ? Action.BREAK : Action.COMMIT;
+    }
+
+    private void onLongReply(final long correlationId, final int status, final long index, final long bodyId) {
+        final UnsafeBuffer body = channel.longReplies().get(bodyId);
+        try {
+            if (completeRequest(correlationId, status, index)) {
+                handler.onReply(correlationId, status, index, body, 0, body.capacity());
+            }
+        } finally {
+            channel.longReplies().remove(bodyId);
+        }
     }
 
     /** Frees a request's slot and updates the session. Returns false if the request already had a reply. */

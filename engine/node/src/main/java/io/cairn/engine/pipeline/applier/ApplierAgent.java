@@ -251,7 +251,7 @@ public final class ApplierAgent implements Agent {
     /** Answers a caller's own query from the applied state. Returns false if that state cannot be read now. */
     public boolean tryQuery(final LocalWrite query) {
         final PageMemory used = state.memory;
-        if (used.isDamaged() || state.isCatchingUp()) {
+        if (used.isDamaged() || state.isCatchingUp() || localRequests.isLong(query)) {
             return false;
         }
         idleSteps = FREEING_STEPS_PER_ENTRY;

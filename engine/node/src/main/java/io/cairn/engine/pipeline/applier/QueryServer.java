@@ -9,7 +9,9 @@ import io.cairn.engine.pipeline.report.AgentReports;
 import io.cairn.engine.pipeline.report.Invariants;
 import io.cairn.engine.pipeline.report.MachineGuard;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
+import io.cairn.engine.pipeline.ring.LongMessages;
 import io.cairn.engine.pipeline.ring.QueryDescriptor;
+import io.cairn.engine.pipeline.ring.RingMemory;
 import io.cairn.engine.pipeline.ring.RingRewind;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.ApplyStatus;
@@ -121,23 +123,50 @@ final class QueryServer implements ControlledMessageHandler {
             MachineGuard.rethrowIfFatal(ex);
             // Only a hint has failed. The query that caused this fails in its turn.
         }
-        if (!tryAnswer(buffer, offset + QueryDescriptor.HEADER_LENGTH, length - QueryDescriptor.HEADER_LENGTH, replies.bodyBytesMax(clientId))) {
+        final int queryOffset = offset + QueryDescriptor.HEADER_LENGTH;
+        final int queryLength = length - QueryDescriptor.HEADER_LENGTH;
+        if (!tryAnswer(buffer, queryOffset, queryLength, body, replies.bodyBytesMax(clientId))) {
             return Action.ABORT;
+        }
+        final LongMessages longReplies = reply.neededLength() == 0 ? null : replies.longReplies(clientId);
+        if (longReplies != null) {
+            return trySendLong(clientId, correlationId, buffer, queryOffset, queryLength, longReplies) ? Action.CONTINUE : Action.ABORT;
         }
         replies.send(clientId, correlationId, applied, reply.status(), body, reply.offset(), reply.length(), ReplyStatus.BACK_PRESSURED);
         return isTimed && clock.nanoTime() - endNs >= 0 ? Action.BREAK : Action.CONTINUE;
     }
 
+    /** Runs a query again, into a buffer of the length that it has asked for. Returns false like {@link #tryAnswer}. */
+    private boolean trySendLong(
+        final int clientId, final long correlationId, final DirectBuffer query, final int offset, final int length, final LongMessages longReplies) {
+        final boolean isAdmitted = longReplies.admits(reply.neededLength());
+        final UnsafeBuffer longBody = isAdmitted ? LongMessages.tryAllocate(reply.neededLength()) : null;
+        if (longBody == null) {
+            final int status = isAdmitted ? ApplyStatus.REPLY_TOO_LONG : ReplyStatus.BACK_PRESSURED;
+            replies.send(clientId, correlationId, applied, status, body, 0, 0, status);
+            return true;
+        }
+        final boolean isAnswered = tryAnswer(query, offset, length, longBody, longBody.capacity());
+        if (isAnswered) {
+            longBody.wrap(longBody, 0, reply.length());
+            replies.sendLong(clientId, correlationId, applied, reply.status(), longReplies.add(longBody));
+        } else {
+            RingMemory.release(longBody);
+        }
+        reply.wrap(body, 0, body.capacity());
+        return isAnswered;
+    }
+
     /** Answers a query that has not come through the ring, into {@link #reply}. Returns false if the state is damaged. */
     boolean tryAnswerLocal(final DirectBuffer query, final int length, final long appliedTimestampMs) {
         timestampMs = appliedTimestampMs;
-        return tryAnswer(query, 0, length, body.capacity());
+        return tryAnswer(query, 0, length, body, body.capacity());
     }
 
     /** Runs a query into {@link #reply}. Returns false if it must wait for the replacement of a damaged state. */
-    private boolean tryAnswer(final DirectBuffer query, final int offset, final int length, final int replyBytesMax) {
+    private boolean tryAnswer(final DirectBuffer query, final int offset, final int length, final UnsafeBuffer into, final int replyBytesMax) {
         divergence.eraseReply(reply);
-        reply.wrap(body, 0, Math.min(body.capacity(), replyBytesMax));
+        reply.wrap(into, 0, Math.min(into.capacity(), replyBytesMax));
         gate.readOnly(true);
         try {
             machine.query(query, offset, length, timestampMs, reply);

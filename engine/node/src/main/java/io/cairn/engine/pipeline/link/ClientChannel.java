@@ -3,6 +3,7 @@ package io.cairn.engine.pipeline.link;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.pipeline.local.CycleArbiter;
 import io.cairn.engine.pipeline.local.LocalWrite;
+import io.cairn.engine.pipeline.ring.LongMessages;
 import io.cairn.engine.pipeline.ring.ReplyDescriptor;
 import io.cairn.engine.pipeline.ring.RingMemory;
 import io.cairn.engine.pipeline.ring.RingRewind;
@@ -44,6 +45,9 @@ public final class ClientChannel implements LocalWrite.Channel {
     private CycleArbiter groupCommitArbiter;
     private LoadGauge loadGauge;
     private RequestDeadlines deadlines;
+    /** Both are null for a remote client, and do not change once the channel is published. */
+    private LongMessages longCommands;
+    private LongMessages longReplies;
 
     private final AtomicLong backPressured = new AtomicLong();
 
@@ -82,6 +86,29 @@ public final class ClientChannel implements LocalWrite.Channel {
     /** Frees the ring's memory after the client has disconnected. A late writer or reader safely sees an empty ring. */
     public void release() {
         RingMemory.release(replies.buffer());
+        if (longReplies != null) {
+            longReplies.release();
+        }
+    }
+
+    /**
+     * Lets commands be longer than the ingress ring carries. Call before the channel is published.
+     *
+     * @param hasLongReplies true to let the answers to queries exceed {@link #bodyBytesMax} too.
+     */
+    public void allowLongMessages(final boolean hasLongReplies) {
+        longCommands = registry.longCommands();
+        longReplies = hasLongReplies ? new LongMessages() : null;
+    }
+
+    /** Returns null if every command must fit in the ingress ring. */
+    public LongMessages longCommands() {
+        return longCommands;
+    }
+
+    /** Returns null if every reply must fit in the reply ring. */
+    public LongMessages longReplies() {
+        return longReplies;
     }
 
     /** Counts a request that was rejected because the ingress ring or the in-flight window was full. Any thread may call this. */
@@ -137,13 +164,13 @@ public final class ClientChannel implements LocalWrite.Channel {
         return (long)replies.capacity() - replies.size() - 2 * recordLength - WRAP_BYTES >= smallReservedBytes;
     }
 
-    private int claim(final int length) {
-        final int claim = replies.tryClaim(ReplyDescriptor.REPLY, length);
+    private int claim(final int type, final int length) {
+        final int claim = replies.tryClaim(type, length);
         if (claim >= 0) {
             return claim;
         }
         synchronized (replies) {
-            return replies.tryClaim(ReplyDescriptor.REPLY, length);
+            return replies.tryClaim(type, length);
         }
     }
 
@@ -154,7 +181,7 @@ public final class ClientChannel implements LocalWrite.Channel {
         }
     }
 
-    /** Returns {@code wal.record.max} of the node, or of the last member that a command was too long for; 0 if it is unknown. */
+    /** Returns the longest command of the node, or of the last member that a command was too long for; 0 if it is unknown. */
     public int recordBytesMax() {
         return recordBytesMax;
     }
@@ -169,7 +196,7 @@ public final class ClientChannel implements LocalWrite.Channel {
      */
     public boolean offerReply(
         final long correlationId, final long index, final int status, final DirectBuffer body, final int offset, final int length) {
-        final int claim = claim(ReplyDescriptor.HEADER_LENGTH + length);
+        final int claim = claim(ReplyDescriptor.REPLY, ReplyDescriptor.HEADER_LENGTH + length);
         if (claim < 0) {
             return false;
         }
@@ -177,6 +204,19 @@ public final class ClientChannel implements LocalWrite.Channel {
         if (length > 0) {
             replies.buffer().putBytes(claim + ReplyDescriptor.HEADER_LENGTH, body, offset, length);
         }
+        replies.commit(claim);
+        return true;
+    }
+
+    /** Like {@link #offerReply}, for a body that has been added to {@link #longReplies}. */
+    boolean offerLongReply(final long correlationId, final long index, final int status, final long bodyId) {
+        final int claim = claim(ReplyDescriptor.LONG_REPLY, ReplyDescriptor.HEADER_LENGTH + Long.BYTES);
+        if (claim < 0) {
+            longReplies.remove(bodyId);
+            return false;
+        }
+        ReplyDescriptor.encodeHeader(replies.buffer(), claim, correlationId, index, status);
+        replies.buffer().putLong(claim + ReplyDescriptor.HEADER_LENGTH, bodyId);
         replies.commit(claim);
         return true;
     }

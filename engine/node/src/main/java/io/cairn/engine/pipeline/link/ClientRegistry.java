@@ -2,6 +2,7 @@ package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.config.ConfigKeys;
+import io.cairn.engine.pipeline.ring.LongMessages;
 import io.cairn.engine.pipeline.ring.RingMemory;
 import io.cairn.engine.pipeline.ring.RingRewind;
 import io.cairn.engine.pipeline.space.SpaceLedger;
@@ -28,6 +29,7 @@ public final class ClientRegistry {
     private static final int SMALL_SLOT_BYTES = 128;
 
     private final AtomicReferenceArray<ClientChannel> channels;
+    private final LongMessages longCommands = new LongMessages();
     private final int replyRingBytes;
     private final boolean isSingleProducer;
     private final boolean isSizeSetByUser;
@@ -71,6 +73,11 @@ public final class ClientRegistry {
 
     SpaceLedger space() {
         return space;
+    }
+
+    /** Returns the commands that are too long for the ingress ring. Like those in the ring, they outlast their clients. */
+    public LongMessages longCommands() {
+        return longCommands;
     }
 
     /** Registers a client in this process. See {@link #register(int, int)}. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.pipeline.link;
 
 import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.pipeline.ring.LongMessages;
 import org.agrona.DirectBuffer;
 
 /**
@@ -49,6 +50,20 @@ public final class ReplyPublisher {
         }
         final boolean hasRoom = channel.admitsBody(length);
         if (!channel.offerReply(correlationId, index, hasRoom ? status : statusWithoutRoom, body, offset, hasRoom ? length : 0)) {
+            droppedCount++;
+        }
+    }
+
+    /** Returns where a body beyond {@link #bodyBytesMax} would wait for this client, or null if the client takes none. */
+    public LongMessages longReplies(final int clientId) {
+        final ClientChannel channel = clients.find(clientId);
+        return channel == null ? null : channel.longReplies();
+    }
+
+    /** Sends the answer to a query, whose body has been added to {@link #longReplies}. */
+    public void sendLong(final int clientId, final long correlationId, final long index, final int status, final long bodyId) {
+        final ClientChannel channel = clients.find(clientId);
+        if (channel != null && !channel.offerLongReply(correlationId, index, status, bodyId)) {
             droppedCount++;
         }
     }

@@ -24,6 +24,8 @@ public final class IngressDescriptor {
     public static final int CLOSE_SESSION = 4;
     /** Renews an idle session, so that it does not expire. */
     public static final int KEEP_ALIVE_SESSION = 5;
+    /** A command that waits among the {@link LongMessages}. The payload is its i64 id, and the CRC is that of the command. */
+    public static final int LONG_COMMAND = 6;
 
     /** The payload starts with a session header (see {@code EntryDescriptor}). Also a flag of the log record. */
     public static final int FLAG_SESSION = 1;

@@ -14,8 +14,10 @@ import org.agrona.MutableDirectBuffer;
  * </pre>
  */
 public final class ReplyDescriptor {
-    /** The only message type of a reply ring. */
+    /** The type of a reply that holds its body. */
     public static final int REPLY = 1;
+    /** The type of a reply whose body waits among the {@link LongMessages}. It holds the i64 id instead. */
+    public static final int LONG_REPLY = 2;
     public static final int HEADER_LENGTH = 24;
     /**
      * A reply with a body up to this length always fits, because the ring reserves such a slot for each request in flight. Larger bodies may use only

@@ -191,15 +191,21 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
     public Action onMessage(final int typeId, final MutableDirectBuffer buffer, final int offset, final int length) {
         // A query or sync must follow the local writes that its store made before it.
         admitLocalWrites();
+        final int payloadOffset = offset + IngressDescriptor.HEADER_LENGTH;
+        final boolean isLong = typeId == IngressDescriptor.LONG_COMMAND;
+        final DirectBuffer payload = isLong ? clients.longCommands().get(buffer.getLong(payloadOffset)) : buffer;
         final boolean isTaken = localWrites.peek() == null && take(
-            typeId,
+            isLong ? IngressDescriptor.COMMAND : typeId,
             IngressDescriptor.clientId(buffer, offset),
             IngressDescriptor.correlationId(buffer, offset),
             IngressDescriptor.flags(buffer, offset),
             IngressDescriptor.payloadCrc(buffer, offset),
-            buffer,
-            offset + IngressDescriptor.HEADER_LENGTH,
-            length - IngressDescriptor.HEADER_LENGTH);
+            payload,
+            isLong ? 0 : payloadOffset,
+            isLong ? payload.capacity() : length - IngressDescriptor.HEADER_LENGTH);
+        if (isLong && isTaken) {
+            clients.longCommands().remove(buffer.getLong(payloadOffset));
+        }
         isRingBlocked = !isTaken;
         return isTaken ? Action.CONTINUE : Action.ABORT;
     }
@@ -228,10 +234,12 @@ final class RequestAdmission implements ControlledMessageHandler, RequestSource.
 
     private boolean take(final LocalWrite write) {
         final long index = tail.lastIndex() + 1;
-        final long outcome = onCommand(NO_CLIENT, 0, 0, write.crc(), localRequests.bufferOf(write), 0, write.length());
+        final DirectBuffer command = localRequests.bufferOf(write);
+        final long outcome = command == null ? ReplyStatus.TOO_LARGE : onCommand(NO_CLIENT, 0, 0, write.crc(), command, 0, write.length());
         if (outcome == WAIT) {
             return false;
         }
+        localRequests.onTaken();
         if (outcome != ADMITTED) {
             countRefusal();
             localWrites.refuse(write, (int)outcome);

@@ -5,7 +5,8 @@ import java.util.Deque;
 
 /** Keeps the arrays of long commands between their uses. The stores of a process share them, so an idle store holds none. Thread-safe. */
 final class CommandArrays {
-    static final CommandArrays OF_PROCESS = new CommandArrays(20 << 20);
+    static final int KEPT_BYTES_MAX = 20 << 20;
+    static final CommandArrays OF_PROCESS = new CommandArrays(KEPT_BYTES_MAX);
 
     private final Deque<byte[]> free = new ArrayDeque<>();
     private final int bytesMax;

@@ -8,6 +8,8 @@ import org.agrona.BitUtil;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
+import java.util.Arrays;
+
 /**
  * Encodes one command of a store at a time, from the caller's arrays into a reusable buffer. A command beyond the limit is refused with
  * {@code TOO_LARGE} before the buffer grows. Not thread-safe.
@@ -17,6 +19,8 @@ public final class CommandEncoder {
     private static final int PRIVATE_BYTES_MIN = 512;
     /** An engine has an encoder for each writing thread, so longer commands use the {@link CommandArrays}. */
     private static final int PRIVATE_BYTES_MAX = 16 << 10;
+    /** With the slack that the shared arrays have, a longer command would get one that is too long to be kept. */
+    private static final int SHARED_BYTES_MAX = CommandArrays.KEPT_BYTES_MAX / 9 * 8;
 
     private final KeyValueCommands commands = new KeyValueCommands();
     private final UnsafeBuffer key = new UnsafeBuffer(EMPTY);
@@ -128,8 +132,32 @@ public final class CommandEncoder {
             privateArray = new byte[BitUtil.findNextPositivePowerOfTwo(needed)];
             buffer.wrap(privateArray);
         } else {
-            buffer.wrap(CommandArrays.OF_PROCESS.take(needed));
+            buffer.wrap(needed <= SHARED_BYTES_MAX ? CommandArrays.OF_PROCESS.take(needed) : allocateLong(needed));
         }
+    }
+
+    private static byte[] allocateLong(final int bytes) {
+        final byte[] array = tryAllocate(bytes);
+        if (array == null) {
+            throw new KeyValueException(
+                ReplyStatus.TOO_LARGE, "the heap has no room for a command of " + bytes + " bytes, nothing was done; raise -Xmx, or split it");
+        }
+        return array;
+    }
+
+    /** Returns an array for a long command, or null if the heap has no room for it. */
+    public static byte[] tryAllocate(final int bytes) {
+        try {
+            return new byte[bytes];
+        } catch (final OutOfMemoryError ex) {
+            return null;
+        }
+    }
+
+    /** Returns the last command in an array of at least this length, which the encoder does not use again. */
+    byte[] takeCommand(final int lengthMin) {
+        final byte[] array = buffer.byteArray();
+        return array.length > CommandArrays.KEPT_BYTES_MAX ? array : Arrays.copyOf(array, Math.max(length, lengthMin));
     }
 
     /** Returns the array of a long command for others to use, and lets go of the caller's long arrays. */

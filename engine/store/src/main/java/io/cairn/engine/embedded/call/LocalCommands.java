@@ -9,7 +9,6 @@ import io.cairn.engine.pipeline.local.StackGuard;
 import io.cairn.fsm.KeyValueReplies;
 import org.agrona.concurrent.UnsafeBuffer;
 
-import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
@@ -25,7 +24,7 @@ final class LocalCommands extends KeyWriter {
     /** @param client the client that carries the stores' ordered queries; it supplies the longest command. */
     LocalCommands(final StoreWriter writer, final RingClient client) {
         this.writer = writer;
-        slots = new WriteSlots(Math.max(client.requestBytesMax(), client.channel().recordBytesMax()));
+        slots = new WriteSlots(client.requestBytesMax());
         readers = client.channel();
     }
 
@@ -94,7 +93,7 @@ final class LocalCommands extends KeyWriter {
 
     private LocalWrite newAsyncWrite(final Call<?> call, final CommandEncoder encoder) {
         final int length = encoder.length();
-        final byte[] command = Arrays.copyOf(encoder.buffer().byteArray(), Math.max(length, LocalWrite.REPLY_BYTES_MAX));
+        final byte[] command = encoder.takeCommand(LocalWrite.REPLY_BYTES_MAX);
         final Consumer<LocalWrite> listener = done -> complete(call, done, done.length() == 0 ? null : replies.wrap(done.buffer(), 0, done.length()));
         return new LocalWrite(new UnsafeBuffer(command), readers, listener).prepare(length).until(call.deadline);
     }
