@@ -389,6 +389,10 @@ public final class NodeStorage implements AutoCloseable {
         return includeSystem || settings.isKeyValue() ? StateDigest.of(view, includeSystem) : StateDigest.ofBytes(view);
     }
 
+    public NodeSettings settings() {
+        return settings;
+    }
+
     public String machineName() {
         return settings.stateMachineName();
     }

@@ -54,6 +54,8 @@ final class Leader {
     private long preferredTransferAtNs;
     /** Bit mask of the members whose latest acknowledgement in this term reported a full volume. */
     private long fullPeers;
+    /** The highest committed entry that was found too long to send, or 0. It only increases, and also holds in later terms. */
+    private long unsendableIndex;
 
     Leader(final RaftState state, final Outbox outbox, final Reads reads) {
         this.state = state;
@@ -255,7 +257,7 @@ final class Leader {
         }
         trackArrival(message);
         peer.onAcknowledged(message.logIndex);
-        if (peer.state == PeerProgress.SNAPSHOT && peer.match >= state.log.firstIndex() - 1) {
+        if (peer.state == PeerProgress.SNAPSHOT && peer.match >= snapshotIndexMin()) {
             // The log contains all entries that the peer still lacks, so it no longer needs a snapshot, regardless of how it caught up.
             peer.becomeProbe(peer.match + 1);
         }
@@ -389,6 +391,15 @@ final class Leader {
         }
     }
 
+    void onUnsendable(final long index) {
+        RaftState.check(index <= state.commitIndex, "no snapshot can replace an entry that is not committed");
+        unsendableIndex = Math.max(unsendableIndex, index);
+    }
+
+    long snapshotIndexMin() {
+        return Math.max(state.log.firstIndex() - 1, unsendableIndex);
+    }
+
     /**
      * Resets all replication progress after the leader has truncated a damaged suffix of its log. This happens only before it proposes anything in
      * its term.
@@ -412,7 +423,7 @@ final class Leader {
 
     private long previousTerm(final PeerProgress peer) {
         final long previous = peer.next - 1;
-        return previous >= state.log.firstIndex() - 1 ? state.termAt(previous) : RaftLog.UNKNOWN;
+        return previous >= snapshotIndexMin() ? state.termAt(previous) : RaftLog.UNKNOWN;
     }
 
     void onSent(final Message message, final long lastSent, final long bytes) {

@@ -415,6 +415,16 @@ public final class RaftCore {
         return state.isLeader() && leader.peer(peer).isSnapshotDue() && leader.hasRecentContact(peer);
     }
 
+    /** Reports a committed entry that is too long to send. Peers that lack it get a snapshot, as if the log had been compacted up to it. */
+    public void onUnsendable(final long index) {
+        leader.onUnsendable(index);
+    }
+
+    /** Returns the index that a snapshot must include, so that a peer can continue from this member's log. */
+    public long snapshotIndexMin() {
+        return leader.snapshotIndexMin();
+    }
+
     /** Returns the bit mask of the peers that were found to have lost acknowledged entries since the last call ({@link RevertedPeers}). */
     public long takeRevertedPeers() {
         return leader.takeRevertedPeers();

@@ -17,6 +17,8 @@ public final class TransferMailbox {
 
     /** A bit mask of the members that need a snapshot from this member. Writer: Sequencer. */
     private final Position snapshotDueMask = new Position(0);
+    /** The index that such a snapshot must include. Writer: Sequencer, before {@link #snapshotDueMask}. */
+    private final Position snapshotIndexMin = new Position(0);
     /** 1 while this member is the leader. Writer: Sequencer. */
     private final Position leading = new Position(0);
     /** Writer: Sequencer. */
@@ -76,6 +78,9 @@ public final class TransferMailbox {
         term.set(core.term());
         leaderId.set(core.leaderId());
         leading.set(leads ? 1 : 0);
+        if (needed != 0) {
+            snapshotIndexMin.set(core.snapshotIndexMin());
+        }
         snapshotDueMask.set(needed);
     }
 
@@ -100,6 +105,11 @@ public final class TransferMailbox {
 
     public long snapshotDueMask() {
         return snapshotDueMask.get();
+    }
+
+    /** Read it after {@link #snapshotDueMask}. */
+    public long snapshotIndexMin() {
+        return snapshotIndexMin.get();
     }
 
     public boolean isLeading() {

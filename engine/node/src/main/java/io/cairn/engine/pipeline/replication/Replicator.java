@@ -50,6 +50,7 @@ public final class Replicator implements Transport.Receiver {
     private final int selfId;
     private final long incarnation;
     private final Durability durability;
+    private final int commitBytesMax;
     private final SyncerRequests syncerRequests;
     private final UnappliedCommands unapplied;
     private final PipelinePositions positions;
@@ -110,6 +111,7 @@ public final class Replicator implements Transport.Receiver {
         this.offsetWriter = offsetWriter;
         core = member.core;
         log = member.log;
+        commitBytesMax = member.storage.settings().commitBytesMax();
         syncBarrier = member.syncBarrier;
         configurations = member.configurations;
         routes = member.routes;
@@ -522,6 +524,12 @@ public final class Replicator implements Transport.Receiver {
             batchFirstIndex[peer] = 0;
             return false;
         }
+        if (cursor.runCount() == 1 && cursor.payloadLength() > commitBytesMax && first <= core.commitIndex()) {
+            // The log began on a single node, or under a higher limit. A peer with this member's limit would refuse the entry.
+            core.onUnsendable(first);
+            releaseCursor(peer);
+            return false;
+        }
         if (first <= sentFirstIndex[peer] && !cursor.verifyRun()) {
             // Verify the checksums before a retransmission: the peer may have rejected the entries because they were corrupted on this disk.
             batchFirstIndex[peer] = 0;
@@ -545,8 +553,8 @@ public final class Replicator implements Transport.Receiver {
     }
 
     /**
-     * Returns false and logs an error if an entry is too large for a message, as can happen if the log was written with a larger limit. Replication
-     * to the peer then stalls.
+     * Returns false and logs an error if an entry is too large for a message, as can happen if it was logged under a larger limit and is not
+     * committed. Replication to the peer then stalls.
      */
     private boolean isSendable(final long index, final int length) {
         if (length <= transport.recordBytesMax()) {

@@ -155,7 +155,7 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         counts.incrementalBytesReceived.set(receiver.incrementalBytes());
         final long due = mailbox.snapshotDueMask();
         for (long rest = due; rest != 0; rest &= rest - 1) {
-            work += send(Long.numberOfTrailingZeros(rest), 0, false);
+            work += send(Long.numberOfTrailingZeros(rest), mailbox.snapshotIndexMin(), false);
         }
         work += prepareIncremental();
         if (senderCount != 0) {
