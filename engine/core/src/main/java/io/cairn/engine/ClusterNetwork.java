@@ -304,14 +304,17 @@ record ClusterNetwork(
     }
 
     /**
-     * Rejects a single node's log unless this member bootstraps a cluster alone. Runs only once: the {@code founding} file then marks the directory
-     * as that of a member without a cluster, whatever its log contains.
+     * Rejects a single node's log unless this member bootstraps a cluster alone, and can serve all its values. Runs only once: the
+     * {@code founding} file then marks the directory as that of a member without a cluster, whatever its log contains.
      */
     private static void checkIsFresh(final ClusterContext cluster, final ClusterConfiguration list, final NodeStorage storage) {
         if (storage.log().lastIndex() > 0 && !(isSoleMember(cluster, list) && cluster.isBootstrap())) {
             throw new EngineException(
                 "the directory holds the log of a single node, which can only be the first member of a new cluster: start it with itself alone in " +
                     "the list and told to bootstrap, then add the others");
+        }
+        if (storage.log().lastIndex() > 0 && storage.settings().isKeyValue()) {
+            LongValueCheck.run(storage.settings());
         }
     }
 
