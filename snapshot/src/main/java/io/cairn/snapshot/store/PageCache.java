@@ -98,13 +98,13 @@ public final class PageCache {
     }
 
     /**
-     * Like {@link #isDirtyFull()}, for the limit that the cache would have alone. It suits a writer that can take no snapshot, and so would fail
-     * because another store is busy.
+     * Like {@link #dirtyRoomBytes()}, for the limit that the cache would have alone. It suits a writer that can take no snapshot, and so would
+     * fail because another store is busy.
      *
      * @hidden
      */
-    public boolean isDirtyFullAlone() {
-        return dirtyRoomBytes(share == null ? capacityBytes() : share.bytesMax() / pageSize * pageSize) <= 0;
+    public long dirtyRoomAloneBytes() {
+        return dirtyRoomBytes(share == null ? capacityBytes() : share.bytesMax() / pageSize * pageSize);
     }
 
     /**

@@ -224,7 +224,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
 
     private void replayAll(final EffectiveConfiguration configuration, final StorageIo io, final String remedy) {
         while (replay.next()) {
-            if (replay.isCacheFull()) {
+            if (replay.exceedsCache()) {
                 throw new EngineException(dir + ": the log after the last snapshot changes more pages than fit into three quarters of a cache of " +
                     (CacheSize.of(configuration, io).bytesMax() >> 20) + " MiB; raise state.cache.size, or " + remedy);
             }

@@ -108,6 +108,8 @@ public final class LogReplay implements AutoCloseable {
     private int chain;
     private long timestampMs;
     private long commandCount;
+    /** The most that one entry has added to the changed pages. */
+    private long entryDirtyBytesMax;
     /** True while the state is not that of the entry {@link #applied}, and for good if an entry or a rebuild has failed. */
     private boolean isIncomplete;
     private boolean isClosed;
@@ -300,7 +302,7 @@ public final class LogReplay implements AutoCloseable {
     private void catchUp(final long lastIndex) {
         startAt(LogReplayContext.FROM_LATEST, lastIndex);
         while (applied < lastIndex) {
-            if (!reader.next() || isCacheFull()) {
+            if (!reader.next() || exceedsCache()) {
                 throw new EngineException(archive.findings().get(0) + "; the state cannot be rebuilt from an older snapshot: " +
                     (reader.end() != null ? reader.end() : "the log after it changes too many pages; raise state.cache.size"));
             }
@@ -388,6 +390,7 @@ public final class LogReplay implements AutoCloseable {
         timestampMs = reader.timestampMs();
         term = reader.term();
         reply.wrap(answer, 0, answer.capacity());
+        final long dirtyBefore = origin.cache().dirtyBytes();
         try {
             // Only within a batch are pages spilled.
             tables.arena().memory().beginBatch();
@@ -400,6 +403,7 @@ public final class LogReplay implements AutoCloseable {
         } finally {
             tables.arena().memory().endBatch();
         }
+        entryDirtyBytesMax = Math.max(entryDirtyBytesMax, origin.cache().dirtyBytes() - dirtyBefore);
         applied = index;
         chain = reader.chain();
         commandCount += type == RecordDescriptor.COMMAND ? 1 : 0;
@@ -454,7 +458,17 @@ public final class LogReplay implements AutoCloseable {
 
     /** Returns true once the changed pages fill three quarters of {@code state.cache.size}. They cannot be evicted, so going on exceeds that size. */
     public boolean isCacheFull() {
-        return origin.cache().isDirtyFullAlone();
+        return origin.cache().dirtyRoomAloneBytes() <= 0;
+    }
+
+    /**
+     * Like {@link #isCacheFull}, but leaves out the largest entry, as the cache of a node grows for it too. That entry must fit in memory, because a
+     * read that brings pages back from the spill file could exhaust it.
+     *
+     * @hidden
+     */
+    public boolean exceedsCache() {
+        return isCacheFull() && (origin.cache().dirtyRoomAloneBytes() + entryDirtyBytesMax <= 0 || origin.cache().spilledBytes() > 0);
     }
 
     /** Throws if a process has opened the directory since the replay began. Every record is verified, but that process may have changed the log. */
