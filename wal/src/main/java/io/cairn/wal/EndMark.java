@@ -53,7 +53,7 @@ final class EndMark {
         segment.file().write(offset, group, 0, LENGTH);
     }
 
-    private static long encodePending(final int crcState, final int offset) {
+    static long encodePending(final int crcState, final int offset) {
         return encode(crcState, ~offset);
     }
 

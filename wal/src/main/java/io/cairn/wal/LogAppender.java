@@ -24,8 +24,9 @@ import java.nio.file.Path;
  * no-op and configuration entries that a leader needs. A full log can therefore still be opened, read, and compacted by a snapshot.
  */
 final class LogAppender {
-    private static final int STAGE_LENGTH_MIN = 1 << 20;
-    private static final int STAGE_KEPT_LENGTH_MAX = 16 << 20;
+    private static final int STAGE_LENGTH_MAX = 1 << 20;
+    /** A shorter record is never written in pieces. It fits any staging buffer, because no segment is shorter than this. */
+    private static final int SHORT_RECORD_BYTES = SegmentDescriptor.SEGMENT_BYTES_MIN;
     private static final int RESERVE_MAX = 64 << 10;
     private static final int RESERVE_SHARE = 16;
 
@@ -38,6 +39,7 @@ final class LogAppender {
     private final boolean verifiesPayloads;
     private final boolean endsEmptySegments;
     private final boolean usesEndMarks;
+    private final boolean suitsLargeFolios;
     private final AppendAlarm syncerAlarm = new AppendAlarm();
 
     /**
@@ -50,6 +52,8 @@ final class LogAppender {
      * The records from {@link #stagedFrom} to {@link #offset}, which are not written to the file yet. Null if records are stored through the mapping.
      */
     private final UnsafeBuffer stagingBuffer;
+    /** Shares the staging buffer. Without one, it is null until a record needs it. */
+    private LongRecordWriter longRecords;
 
     /** The log's truncation generation. Only {@link #positionAt} changes it. */
     private long generation;
@@ -91,11 +95,11 @@ final class LogAppender {
         verifiesPayloads = !context.isManaged();
         endsEmptySegments = context.isStore();
         usesEndMarks = context.usesEndMarks();
-        final int usualPayload = Math.min(payloadMax, context.usualRecordBytes());
+        suitsLargeFolios = context.suitsLargeFolios();
         stagingBuffer = context.forceMethod() == ForceMethod.PWRITE_FDATASYNC ?
-            new UnsafeBuffer(NativeMemory.allocate(
-                Math.max(Math.min(STAGE_LENGTH_MIN, context.segmentBytes()), RecordDescriptor.alignedLength(usualPayload)) + EndMark.LENGTH)) :
+            new UnsafeBuffer(NativeMemory.allocate(Math.min(STAGE_LENGTH_MAX, context.segmentBytes()) + EndMark.LENGTH)) :
             null;
+        longRecords = stagingBuffer == null ? null : new LongRecordWriter(stagingBuffer, usesEndMarks);
     }
 
     /** Positions the appender after the last record. Called during open, truncation and reset, while the Sequencer is not appending. */
@@ -163,14 +167,20 @@ final class LogAppender {
         if (logIndex.needsEntry(type, term, at)) {
             logIndex.add(type, index, term, at);
         }
-        final long target = stagingBuffer == null ? tailAddress + at : stageAddress(at, alignedLength);
-        final long paddedAt = target + alignedLength - 8;
-        if (stagingBuffer != null) {
-            UnsafeApi.putLong(paddedAt, 0L);
+        final long lengthTypeFlags = recordLength | (long)(type & 0xFFFF) << 32 | (long)flags << 48;
+        if (alignedLength >= SHORT_RECORD_BYTES && isWrittenInPieces(alignedLength)) {
+            writeStaged();
+            putHeader(longRecords.headerAddress(), lengthTypeFlags, index, term, timestampMs, payloadCrc);
+            writeInPieces(payload, payloadOffset, payloadLength);
+        } else {
+            final long target = stagingBuffer == null ? tailAddress + at : stageAddress(at, alignedLength);
+            if (stagingBuffer != null) {
+                UnsafeApi.putLong(target + alignedLength - 8, 0L);
+            }
+            UnsafeApi.copyMemory(
+                payload.byteArray(), payload.addressOffset() + payloadOffset, null, target + RecordDescriptor.HEADER_LENGTH, payloadLength);
+            putHeader(target, lengthTypeFlags, index, term, timestampMs, payloadCrc);
         }
-        UnsafeApi.copyMemory(
-            payload.byteArray(), payload.addressOffset() + payloadOffset, null, target + RecordDescriptor.HEADER_LENGTH, payloadLength);
-        putHeader(target, recordLength | (long)(type & 0xFFFF) << 32 | (long)flags << 48, index, term, timestampMs, payloadCrc);
         offset = at + alignedLength;
         nextIndex = index + 1;
         lastTerm = term;
@@ -203,12 +213,36 @@ final class LogAppender {
     private long stageAddress(final int at, final int alignedLength) {
         if (at - stagedFrom + alignedLength + EndMark.LENGTH > stagingBuffer.capacity()) {
             writeStaged();
-            if (alignedLength + EndMark.LENGTH > stagingBuffer.capacity()) {
-                NativeMemory.release(stagingBuffer.byteBuffer());
-                stagingBuffer.wrap(NativeMemory.allocate(alignedLength + alignedLength / 4 + EndMark.LENGTH));
-            }
         }
         return stagingBuffer.addressOffset() + at - stagedFrom;
+    }
+
+    /** Returns true if a record must go to {@link #longRecords}, because it exceeds the staging buffer or its pages are not prepared. */
+    private boolean isWrittenInPieces(final int alignedLength) {
+        if (stagingBuffer != null) {
+            return alignedLength + EndMark.LENGTH > stagingBuffer.capacity();
+        }
+        if (!suitsLargeFolios || !allocator.recordLengths.areLong() && !allocator.longSegments.isLong(alignedLength)) {
+            return false;
+        }
+        try {
+            if (longRecords == null) {
+                longRecords = new LongRecordWriter(new UnsafeBuffer(NativeMemory.allocate(LongRecordWriter.BUFFER_LENGTH)), false);
+            }
+            return true;
+        } catch (final OutOfMemoryError ignore) {
+            // The mapping is slower, but needs no buffer.
+            return false;
+        }
+    }
+
+    private void writeInPieces(final DirectBuffer payload, final int payloadOffset, final int payloadLength) {
+        try {
+            longRecords.write(tail, offset, payload, payloadOffset, payloadLength);
+        } catch (final StorageException failure) {
+            throw onWriteFailed(failure);
+        }
+        stagedFrom = offset + RecordDescriptor.alignedLength(payloadLength);
     }
 
     private void writeStaged() {
@@ -226,19 +260,20 @@ final class LogAppender {
                     tail.file().write(stagedFrom, stagingBuffer, 0, length);
                 }
             } catch (final StorageException failure) {
-                // Readers see the file, not the staging buffer. Fail the log so that this group is never published, even by a retry.
-                health.fail();
-                throw new WalException(
-                    failure.kind() == StorageException.Kind.NO_SPACE ? WalException.Kind.NO_SPACE : WalException.Kind.IO,
-                    failure.getMessage() + "; entries above " + LogPositions.index(positions.appended()) +
-                        " are not in the log and it is closed for writing: open it again",
-                    failure);
+                throw onWriteFailed(failure);
             }
             stagedFrom = offset;
-            if (length > STAGE_KEPT_LENGTH_MAX) {
-                NativeMemory.release(stagingBuffer.byteBuffer());
-            }
         }
+    }
+
+    /** Readers see the file, not the buffer. So this fails the log, and the group is never published, even by a retry. */
+    private WalException onWriteFailed(final StorageException failure) {
+        health.fail();
+        return new WalException(
+            failure.kind() == StorageException.Kind.NO_SPACE ? WalException.Kind.NO_SPACE : WalException.Kind.IO,
+            failure.getMessage() + "; entries above " + LogPositions.index(positions.appended()) +
+                " are not in the log and it is closed for writing: open it again",
+            failure);
     }
 
     void publish() {
@@ -410,8 +445,8 @@ final class LogAppender {
     }
 
     void close() {
-        if (stagingBuffer != null) {
-            NativeMemory.release(stagingBuffer.byteBuffer());
+        if (longRecords != null) {
+            longRecords.releaseBuffer();
         }
     }
 }

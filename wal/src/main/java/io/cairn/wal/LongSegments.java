@@ -91,7 +91,7 @@ final class LongSegments {
         while (SegmentDescriptor.payloadMax(length) < recordLength) {
             length += context.segmentBytesMin();
         }
-        prepared = usableBytes.getAsLong() < length ? null : factory.create(length, !factory.canCreateUntouched());
+        prepared = usableBytes.getAsLong() < length ? null : factory.create(length, !context.suitsLargeFolios());
         if (prepared == null) {
             return 0;
         }

@@ -10,9 +10,12 @@ final class PreTouch {
     /** Touched pages are written back, so a log looks ahead only this far, plus so many times what it has appended since it was opened. */
     private static final int AHEAD_BYTES_MIN = 64 << 10;
     private static final int AHEAD_PER_APPENDED_BYTE = 2;
+    /** The next commit's fsync writes what was dirtied, so an unwritten segment is dirtied only this far ahead. */
+    private static final int UNWRITTEN_AHEAD_BYTES = 512 << 10;
 
     private final WalContext context;
     private final CursorRegistry cursors;
+    private final RecordLengths recordLengths;
     private final boolean isEnabled;
     /** Null until recovery is complete, and constant afterwards. */
     private LogAppender appender;
@@ -22,7 +25,8 @@ final class PreTouch {
     private int touchedUntil;
     private int prefetchedUntil;
 
-    PreTouch(final WalContext context, final CursorRegistry cursors) {
+    PreTouch(final WalContext context, final CursorRegistry cursors, final RecordLengths recordLengths) {
+        this.recordLengths = recordLengths;
         this.context = context;
         this.cursors = cursors;
         isEnabled = isEnabled(context);
@@ -35,11 +39,14 @@ final class PreTouch {
     void attach(final LogAppender logAppender) {
         appender = logAppender;
         appendedAtStartBytes = logAppender.publishedBytes();
+        final Segment tail = tail();
+        final long count = logAppender.publishedIndex() + 1 - tail.baseIndex();
+        tail.unwritten(tail.isUnwritten() || !isEnabled && recordLengths.areLong(tail.recordBytes(), count));
     }
 
     /** Returns true if pages are pre-touched for the appender. Prefetching for cursors is always enabled. */
     boolean isEnabled() {
-        return isEnabled;
+        return isEnabled || appender != null && tail().isUnwritten();
     }
 
     /** Returns the segment that is being appended to, or null before an appender has been set. */
@@ -48,7 +55,27 @@ final class PreTouch {
     }
 
     int doWork() {
-        return (isEnabled ? touchTail() : 0) + cursors.prefetch();
+        final int touched = !isEnabled() || recordLengths.areLong() ? 0 : isEnabled ? touchTail() : dirtyUnwrittenTail();
+        return touched + cursors.prefetch();
+    }
+
+    /**
+     * Makes up for the zeroing of a segment that was meant for long records and gets short ones. It dirties the pages ahead of the appender without
+     * changing a byte, so that one fsync converts their blocks, instead of one fsync each. A failure here raises no signal, and costs only that time.
+     */
+    private int dirtyUnwrittenTail() {
+        final Segment segment = tail();
+        final int page = segment.publishedEnd() + SegmentDescriptor.PAGE_LENGTH & -SegmentDescriptor.PAGE_LENGTH;
+        final int from = segment == touchedSegment ? Math.max(touchedUntil, page) : page;
+        final int until = Math.min(segment.limit(), page + UNWRITTEN_AHEAD_BYTES);
+        if (segment.isRetired() || from >= until || from - page > UNWRITTEN_AHEAD_BYTES / 2) {
+            return 0;
+        }
+        segment.region().populate(from, until - from);
+        segment.region().dropPageTable(from, until - from);
+        touchedSegment = segment;
+        touchedUntil = until;
+        return 1;
     }
 
     /** Makes the pages ahead of the appender writable. It atomically adds zero to each page, which cannot corrupt a concurrent append. */

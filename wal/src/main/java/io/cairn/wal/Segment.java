@@ -66,6 +66,8 @@ final class Segment {
     private boolean loadedFromFooter;
     /** True once this process has made sure that the file has all its blocks. Written by the thread that is about to store. Never cleared. */
     private boolean isAllocated;
+    /** True if the blocks may be only allocated, although this log usually zeroes them. Allocator thread only. */
+    private boolean isUnwritten;
     /** True once a prefetch has been requested. Cursors may race to set it, which only repeats the request. */
     private boolean isPrefetched;
     /** The sequence number of the last mark written, or 0 if there is none. Syncer only. */
@@ -124,6 +126,14 @@ final class Segment {
 
     boolean isAllocated() {
         return isAllocated;
+    }
+
+    boolean isUnwritten() {
+        return isUnwritten;
+    }
+
+    void unwritten(final boolean value) {
+        isUnwritten = value;
     }
 
     /** Puts a spare into use by writing the header fields that link it to the end of the log. */

@@ -31,6 +31,9 @@ import static io.cairn.wal.PreparationThrottle.SLICE_LENGTH;
  * cause a TLB shootdown, which costs a few microseconds on every core that runs this process. Finally the file is fsynced and renamed, and the
  * directory is fsynced.
  *
+ * <p><b>Segments for long records</b> are always new, and only allocated. They read as zeros, also after a crash, so recovery cannot tell them from
+ * zeroed ones. Since their blocks are reserved, a short record can still be stored through the mapping on a full disk.
+ *
  * <p><b>Recycled segments</b> get a new id and are zeroed through the mapping. The zeros need no fsync for safety. The blocks are already written,
  * and if a crash brings old records back, their checksums depend on the old id and never verify. Recovery zeroes everything after the end of the log.
  * A file of an earlier run is read first, and the end of it that holds only zeros is not written again. Its header and mark page always are, so that
@@ -63,8 +66,6 @@ final class SegmentFactory {
     private final ChunkedFileReader bytes = new ChunkedFileReader(SLICE_LENGTH);
     private final Span span = new Span(Operation.SEGMENT_PREPARATION);
     private final boolean isKeptClean;
-    /** False if each commit syncs a store through the mapping, because that would write back an entire large folio. */
-    private final boolean suitsLargeFolios;
 
     SegmentFactory(
         final WalContext context,
@@ -86,7 +87,6 @@ final class SegmentFactory {
         storageIo = context.storageIo();
         dir = context.dir();
         isKeptClean = context.isPreparationThrottled() && !context.acknowledgesUnforced();
-        suitsLargeFolios = context.acknowledgesUnforced() || context.forceMethod() == ForceMethod.PWRITE_FDATASYNC;
     }
 
     /** Returns true if a new segment's pages need not be faulted in until the appender approaches them. */
@@ -97,7 +97,7 @@ final class SegmentFactory {
     /**
      * Creates a new segment file, or returns null if the disk is full or no file descriptor is left.
      *
-     * @param isTouched false to leave faulting in its pages to {@link PreTouch}, which is allowed only if {@link #canCreateUntouched}.
+     * @param isTouched false to only allocate its blocks, and leave its pages to {@link PreTouch} or to the writes of long records.
      */
     Segment create(final int length, final boolean isTouched) {
         Segment segment = null;
@@ -131,12 +131,13 @@ final class SegmentFactory {
             file.allocate(length);
             region = file.map(0, length, true);
             region.advise(Advice.RANDOM);
-            if (!canCreateUntouched()) {
+            if (isTouched && !canCreateUntouched()) {
                 // Writing the blocks in advance makes later fsyncs cheaper. That is worth writing the segment twice only if commits wait for fsyncs.
                 dirtyPages(file, region);
             }
             final Segment segment = new Segment(file, region, temporary, id);
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
+            segment.unwritten(!isTouched && !canCreateUntouched());
             region.advise(Advice.DONT_NEED);
             file.force();
             if (isTouched && PreTouch.isEnabled(context) && !isKeptClean) {
@@ -175,7 +176,7 @@ final class SegmentFactory {
      * first slice, whose header and marks are synced through the mapping and need small pages.
      */
     private boolean writeZeros(final StorageFile file, final MappedRegion region, final int at, final int length) {
-        if (at == 0 || !suitsLargeFolios || !file.cacheZeros(at, length)) {
+        if (at == 0 || !context.suitsLargeFolios() || !file.cacheZeros(at, length)) {
             return false;
         }
         if (context.forceMethod() != ForceMethod.PWRITE_FDATASYNC && !region.populate(at, length)) {

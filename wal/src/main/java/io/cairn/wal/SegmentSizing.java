@@ -28,6 +28,8 @@ final class SegmentSizing {
     private static final int LOG_SIZE_DIVISOR = 32;
     /** A segment is at most 1/16 of what has been logged, rounded up, because the log of a young store is kept in whole segments. */
     private static final int LOGGED_DIVISOR = 16;
+    /** Even a young log's segment may hold this many long records, or each of them would wait for one of its own. */
+    private static final int LONG_RECORDS_PER_SEGMENT = 4;
     private static final int FREE_SPACE_DIVISOR = 16;
     /** A segment is oversized if it is more than this many times as long as the write rate requires. */
     private static final int OVERSIZE_FACTOR = 4;
@@ -40,6 +42,7 @@ final class SegmentSizing {
     private long appendedBytes;
     /** The bytes appended since the log was opened, plus as many as its last segment then stood for. */
     private long loggedBytes;
+    private long longRecordBytes;
     /** The value of {@link #appendedBytes} when the log was opened. */
     private long appendedAtStartBytes;
     /** The appended bytes, decayed with the time constant {@link #RECENT_MS}. */
@@ -135,8 +138,14 @@ final class SegmentSizing {
         return availableBytes() < (long)FREE_SPACE_DIVISOR * lengthMin;
     }
 
+    /** Sets the mean length of the latest records if they are long, or else 0. */
+    void longRecordBytes(final long value) {
+        longRecordBytes = value;
+    }
+
     int nextLength() {
-        return Math.min(lengthFor(Math.min(ROUNDING * recentBytes, (double)loggedBytes / LOGGED_DIVISOR)), lengthForFreeSpace());
+        final double bytesMax = Math.max((double)loggedBytes / LOGGED_DIVISOR, (double)LONG_RECORDS_PER_SEGMENT * longRecordBytes);
+        return Math.min(lengthFor(Math.min(ROUNDING * recentBytes, bytesMax)), lengthForFreeSpace());
     }
 
     /** Returns true if a compacted segment of this length can be recycled instead of creating a new one. */

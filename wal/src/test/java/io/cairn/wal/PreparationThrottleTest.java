@@ -27,7 +27,9 @@ final class PreparationThrottleTest {
         final WalContext context = new LogFixture(Path.of("/log")).context();
         // Without an appender every segment is urgent.
         final PreparationThrottle pace =
-            new PreparationThrottle(true, new IoBudget(), new PreTouch(context, new CursorRegistry()), new ArrayDeque<>(), () -> false, () -> 0);
+            new PreparationThrottle(
+                true, new IoBudget(), new PreTouch(context, new CursorRegistry(), new RecordLengths(context)),
+                new ArrayDeque<>(), () -> false, () -> 0);
         pace.beginSegment(16 * MIB);
 
         assertEquals(16, IntStream.range(0, 16 * MIB / PreparationThrottle.SLICE_LENGTH).filter(slice -> pace.endSlice(true)).count());
