@@ -10,6 +10,7 @@ import io.cairn.engine.raft.ClusterConfiguration;
 import io.cairn.engine.raft.Membership;
 import io.cairn.engine.storage.NodeSettings;
 import io.cairn.engine.storage.NodeStorage;
+import io.cairn.fsm.Limits;
 import io.cairn.fsm.rules.FeatureLevel;
 import io.cairn.snapshot.SnapshotCopy;
 import io.cairn.snapshot.SnapshotManifest;
@@ -27,8 +28,6 @@ import java.util.function.LongSupplier;
 public final class NewLog implements AutoCloseable {
     private static final int APPEND_ATTEMPTS_MAX = 1_000_000;
     private static final long FSYNC_BYTES = 8 << 20;
-    /** The highest {@code wal.record.max}. */
-    private static final int RECORD_BYTES_CAP = 64 << 20;
 
     private final Path dir;
     private final WriteAheadLog log;
@@ -47,9 +46,9 @@ public final class NewLog implements AutoCloseable {
         this.dir = dir;
         this.progress = progress;
         final WalContext context = NodeStorage.walContext(settings);
-        if (!settings.configuration().setting(ConfigKeys.WAL_RECORD_MAX).isSetByUser()) {
+        if (context.recordBytesMax() < Limits.COMMIT_BYTES_MAX && !settings.configuration().setting(ConfigKeys.WAL_RECORD_MAX).isSetByUser()) {
             // The source may have had a higher limit. A node reads such records whatever its own is.
-            context.usualRecordBytes(context.recordBytesMax()).recordBytesMax(RECORD_BYTES_CAP);
+            context.usualRecordBytes(context.recordBytesMax()).recordBytesMax(Limits.COMMIT_BYTES_MAX);
         }
         log = new WriteAheadLog(context.dir(dir).singleMember(true).throttlePreparation(false).newClusterId(logId).conclude());
     }
