@@ -71,6 +71,7 @@ import java.util.function.Supplier;
 public final class LogReplay implements AutoCloseable {
     /** The name that {@code EngineContext} gives the built-in state machine. */
     private static final String KEY_VALUE = "key-value";
+    private static final long LARGE_ENTRY_BYTES = 1 << 20;
 
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
     private final EntryApplication application = new EntryApplication();
@@ -108,8 +109,8 @@ public final class LogReplay implements AutoCloseable {
     private int chain;
     private long timestampMs;
     private long commandCount;
-    /** The most that one entry has added to the changed pages. */
-    private long entryDirtyBytesMax;
+    /** What the entries that each added over {@link #LARGE_ENTRY_BYTES} have added to the changed pages. */
+    private long largeEntriesBytes;
     /** True while the state is not that of the entry {@link #applied}, and for good if an entry or a rebuild has failed. */
     private boolean isIncomplete;
     private boolean isClosed;
@@ -249,6 +250,7 @@ public final class LogReplay implements AutoCloseable {
         term = start == null ? 0 : start.term();
         timestampMs = start == null ? 0 : start.timestampMs();
         frozenIndex = -1;
+        largeEntriesBytes = 0;
         if (isContinued()) {
             seek();
         }
@@ -403,7 +405,8 @@ public final class LogReplay implements AutoCloseable {
         } finally {
             tables.arena().memory().endBatch();
         }
-        entryDirtyBytesMax = Math.max(entryDirtyBytesMax, origin.cache().dirtyBytes() - dirtyBefore);
+        final long addedBytes = origin.cache().dirtyBytes() - dirtyBefore;
+        largeEntriesBytes += addedBytes > LARGE_ENTRY_BYTES ? addedBytes : 0;
         applied = index;
         chain = reader.chain();
         commandCount += type == RecordDescriptor.COMMAND ? 1 : 0;
@@ -462,13 +465,13 @@ public final class LogReplay implements AutoCloseable {
     }
 
     /**
-     * Like {@link #isCacheFull}, but leaves out the largest entry, as the cache of a node grows for it too. That entry must fit in memory, because a
+     * Like {@link #isCacheFull}, but leaves out large entries, as the cache of a node grows for them too. They must fit in memory, because a
      * read that brings pages back from the spill file could exhaust it.
      *
      * @hidden
      */
     public boolean exceedsCache() {
-        return isCacheFull() && (origin.cache().dirtyRoomAloneBytes() + entryDirtyBytesMax <= 0 || origin.cache().spilledBytes() > 0);
+        return isCacheFull() && (origin.cache().dirtyRoomAloneBytes() + largeEntriesBytes <= 0 || origin.cache().spilledBytes() > 0);
     }
 
     /** Throws if a process has opened the directory since the replay began. Every record is verified, but that process may have changed the log. */
