@@ -95,6 +95,7 @@ public final class BTree {
         }
         beginChange();
         pending.wrap(valueBuffer, valueOffset, valueLength);
+        pending.writeAhead();
         final int guard = arena.enter();
         try {
             return Outlined.call(PUT, this, 0) != 0;
@@ -121,6 +122,7 @@ public final class BTree {
         checkValue(rest, restOffset, restLength);
         beginChange();
         pending.wrap(head, rest, restOffset, restLength);
+        pending.writeAhead();
         final int guard = arena.enter();
         try {
             Outlined.call(PUT, this, 0);
@@ -176,6 +178,7 @@ public final class BTree {
             }
             final int index = SlottedPage.count(path.pages[path.leafDepth]);
             pending.wrap(valueBuffer, valueOffset, valueLength);
+            pending.writeAhead();
             Outlined.call(REINSERT, this, ~index);
             finishChange(size + 1);
             if (isObserved()) {

@@ -109,12 +109,18 @@ final class LeafValues {
      * @return the number of bytes copied, which is less than requested only if the reader's pin was released concurrently.
      */
     static int read(final PageArena arena, final int field, final long address, final int from, final Object base, final long to, final int length) {
+        final int fromRest = readTail(field, address, from, base, to, length);
+        return fromRest + OverflowPages.read(arena, firstPage(address), pagedOffset(field, arena.pageSize()) + from, base, to, length - fromRest);
+    }
+
+    /** Copies only those bytes of a {@link #read} that are in the leaf, and returns their number. */
+    static int readTail(final int field, final long address, final int from, final Object base, final long to, final int length) {
         final int paged = pagedLength(field, address);
         final int fromPages = Math.max(0, Math.min(length, paged - from));
         final int fromRest = length - fromPages;
         if (fromRest > 0) {
             Bytes.copy(null, address + SPLIT_HEADER_LENGTH + from + fromPages - paged, base, to + fromPages, fromRest);
         }
-        return fromRest + OverflowPages.read(arena, firstPage(address), pagedOffset(field, arena.pageSize()) + from, base, to, fromPages);
+        return fromRest;
     }
 }

@@ -1,5 +1,6 @@
 package io.cairn.fsm.page;
 
+import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 
 import static io.cairn.fsm.page.PageArena.NULL_PAGE;
@@ -40,25 +41,60 @@ final class OverflowPages {
 
     /** Writes bytes to a new overflow chain and returns the id of its first page. */
     static int write(final PageArena arena, final Object base, final long address, final int length) {
-        return write(arena, base, address, 0, length);
+        return write(arena, null, base, address, length);
     }
 
-    /** @param skipped the number of bytes at the start that are not read. The caller writes them into the first page. */
-    static int write(final PageArena arena, final Object base, final long address, final int skipped, final int length) {
-        final int piece = pieceLengthMax(arena.pageSize());
-        int next = NULL_PAGE;
-        int end = length;
+    /** @param head replaces the first bytes, which are not read; may be null. */
+    static int write(final PageArena arena, final DirectBuffer head, final Object base, final long address, final int length) {
         arena.refillFreeList((int)pages(arena.pageSize(), length));
-        while (end > 0) {
+        final int first = prepend(arena, NULL_PAGE, head, base, address, 0, length);
+        PageStateException.check(first != NULL_PAGE, "an empty value does not overflow");
+        return first;
+    }
+
+    /**
+     * Like {@link #write}, but call it without a guard. It opens one for each part of the chain, so that in between the cache can reuse frames, and
+     * spill the pages that exceed the memory.
+     */
+    static int writeInSteps(final PageArena arena, final DirectBuffer head, final Object base, final long address, final int length) {
+        final int stepBytes = WINDOW_MAX * pieceLengthMax(arena.pageSize());
+        int first = NULL_PAGE;
+        for (int end = length; end > 0; ) {
+            final int begin = (end - 1) / stepBytes * stepBytes;
+            final int guard = arena.enter();
+            try {
+                if (end == length) {
+                    arena.refillFreeList((int)pages(arena.pageSize(), length));
+                }
+                first = prepend(arena, first, head, base, address, begin, end);
+            } finally {
+                arena.exit(guard);
+            }
+            end = begin;
+        }
+        return first;
+    }
+
+    /** Writes the bytes between two offsets, of which the first starts a page, in front of a chain. Returns the new first page. */
+    private static int prepend(
+        final PageArena arena, final int chain, final DirectBuffer head, final Object base, final long address, final int from, final int to) {
+        final int piece = pieceLengthMax(arena.pageSize());
+        final int headLength = head == null ? 0 : head.capacity();
+        int next = chain;
+        int end = to;
+        while (end > from) {
             final int begin = (end - 1) / piece * piece;
-            final int pageId = length < RUN_BYTES_MIN ? arena.allocateRefilled(TYPE_OVERFLOW, 0) : arena.allocateInRun(next, begin / piece + 1);
+            final int pageId = to < RUN_BYTES_MIN ? arena.allocateRefilled(TYPE_OVERFLOW, 0) : arena.allocateInRun(next, begin / piece + 1);
             initialize(arena, pageId, end - begin, next);
-            final int from = Math.max(begin, skipped);
-            Bytes.copy(base, address + from, null, arena.address(pageId) + HEADER_LENGTH + from - begin, end - from);
+            final long payload = arena.address(pageId) + HEADER_LENGTH;
+            final int skipped = begin == 0 ? headLength : 0;
+            if (skipped > 0) {
+                Bytes.copy(head.byteArray(), head.addressOffset(), null, payload, skipped);
+            }
+            Bytes.copy(base, address + begin + skipped, null, payload + skipped, end - begin - skipped);
             next = pageId;
             end = begin;
         }
-        PageStateException.check(next != NULL_PAGE, "an empty value does not overflow");
         return next;
     }
 
@@ -140,35 +176,46 @@ final class OverflowPages {
     }
 
     /** Copies up to {@code length} bytes from a chain, starting at offset {@code from}, and returns the number of bytes copied. */
+    static int read(final PageArena arena, final int firstPageId, final int from, final Object base, final long address, final int length) {
+        return read(arena, firstPageId, from, base, address, length, false);
+    }
+
+    /** @param isInSteps true if the caller holds no guard. Each part of the chain then gets its own, so that the cache can reuse its frames. */
     static int read(
-        final PageArena arena,
-        final int firstPageId,
-        final int from,
-        final Object base,
-        final long address,
-        final int length) {
+        final PageArena arena, final int firstPageId, final int from, final Object base, final long address, final int length,
+        final boolean isInSteps) {
         int pageId = firstPageId;
         int skip = from;
         int copied = 0;
         int window = WINDOW_MAX;
-        while (pageId != NULL_PAGE && copied < length) {
-            final long page = arena.address(pageId);
-            final int pieceLength = PageDescriptor.overflowLength(page);
-            if (pieceLength <= 0) {
-                // A valid overflow page is never empty. An empty one means that the reader's pin was released and the memory was freed.
-                break;
+        int guard = isInSteps ? arena.enter() : 0;
+        try {
+            for (int count = 1; pageId != NULL_PAGE && copied < length; count++) {
+                if (isInSteps && count % WINDOW_MAX == 0) {
+                    guard = arena.renewGuard(guard);
+                }
+                final long page = arena.address(pageId);
+                final int pieceLength = PageDescriptor.overflowLength(page);
+                if (pieceLength <= 0) {
+                    // A valid overflow page is never empty. An empty one means that the reader's pin was released and the memory was freed.
+                    break;
+                }
+                if (skip >= pieceLength) {
+                    skip -= pieceLength;
+                } else {
+                    final int n = Math.min(pieceLength - skip, length - copied);
+                    Bytes.copy(null, page + HEADER_LENGTH + skip, base, address + copied, n);
+                    copied += n;
+                    skip = 0;
+                }
+                final int next = PageDescriptor.overflowNext(page);
+                window = readAhead(arena.memory(), pageId, next, pages(arena.pageSize(), skip + length - copied), window);
+                pageId = next;
             }
-            if (skip >= pieceLength) {
-                skip -= pieceLength;
-            } else {
-                final int n = Math.min(pieceLength - skip, length - copied);
-                Bytes.copy(null, page + HEADER_LENGTH + skip, base, address + copied, n);
-                copied += n;
-                skip = 0;
+        } finally {
+            if (isInSteps) {
+                arena.exit(guard);
             }
-            final int next = PageDescriptor.overflowNext(page);
-            window = readAhead(arena.memory(), pageId, next, pages(arena.pageSize(), skip + length - copied), window);
-            pageId = next;
         }
         return copied;
     }

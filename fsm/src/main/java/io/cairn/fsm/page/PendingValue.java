@@ -11,6 +11,9 @@ import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
  * writes the inline bytes once the leaf has room. Owned by one tree.
  */
 final class PendingValue {
+    /** From this length on, the pages of a value could exceed the memory that the cache keeps free for one operation. */
+    private static final int AHEAD_LENGTH_MIN = 9 << 20;
+
     /** The value field to store in the leaf's slot, which encodes the storage form (see {@link LeafValues}). */
     int field;
     int inlineLength;
@@ -50,6 +53,7 @@ final class PendingValue {
     }
 
     void wrap(final DirectBuffer buffer, final int offset, final int valueLength) {
+        head = null;
         base = buffer.byteArray();
         address = buffer.addressOffset() + offset;
         length = valueLength;
@@ -57,14 +61,20 @@ final class PendingValue {
 
     /** Wraps a value in two parts. The second is at least a page long, so the first goes to an overflow chain. */
     void wrap(final DirectBuffer first, final DirectBuffer second, final int offset, final int secondLength) {
-        head = first;
         wrap(second, offset - first.capacity(), first.capacity() + secondLength);
+        head = first;
     }
 
-    /** Drops the references to the caller's arrays, so that they can be garbage collected. */
+    /** Writes the chain of a very long value. Call it before {@link #prepare}. It can spill pages only if the caller holds no guard. */
+    void writeAhead() {
+        if (length >= AHEAD_LENGTH_MIN) {
+            firstPageId = OverflowPages.writeInSteps(arena, head, base, address, length);
+        }
+    }
+
+    /** Drops the reference to the caller's array, so that it can be garbage collected. */
     void release() {
         base = null;
-        head = null;
     }
 
     void copyTo(final long target) {
@@ -79,7 +89,7 @@ final class PendingValue {
     void prepare(final int keyLength) {
         if (keyLength + length <= version1InlineMax || length == 0) {
             inline();
-        } else if (PageFormat.version(arena) == 1) {
+        } else if (PageFormat.version(arena) == 1 || length >= AHEAD_LENGTH_MIN) {
             chain();
         } else if (keyLength + length <= inlineMax) {
             inline();
@@ -106,7 +116,7 @@ final class PendingValue {
         final int sharedRest = Math.max(sharedTailLengthMin, length - halfLength);
         if (length > pieceLength && chainRest > 0 && chainRest <= restMax) {
             split(0, chainRest);
-            writeChain(pagedLength);
+            firstPageId = OverflowPages.write(arena, head, base, address, pagedLength);
         } else if (length >= halfLength * 3 / 4 && length <= sharedLengthMax && sharedRest <= restMax) {
             split(LeafValues.SHARED, sharedRest);
             firstPageId = SharedPages.write(arena, base, address, pagedLength);
@@ -123,15 +133,7 @@ final class PendingValue {
     private void chain() {
         field = ~length;
         inlineLength = Integer.BYTES;
-        writeChain(length);
-    }
-
-    private void writeChain(final int bytes) {
-        final int headLength = head == null ? 0 : head.capacity();
-        firstPageId = OverflowPages.write(arena, base, address, headLength, bytes);
-        if (head != null) {
-            Bytes.copy(head.byteArray(), head.addressOffset(), null, arena.address(firstPageId) + PageDescriptor.HEADER_LENGTH, headLength);
-        }
+        firstPageId = length >= AHEAD_LENGTH_MIN ? firstPageId : OverflowPages.write(arena, head, base, address, length);
     }
 
     private void split(final int flags, final int rest) {

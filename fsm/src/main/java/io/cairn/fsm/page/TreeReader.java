@@ -13,6 +13,8 @@ final class TreeReader {
     private final TreeRoot root;
     private final KeyBuffer key;
     private long leaf;
+    /** Copies long values outside the guard of their lookup. Null until the first. */
+    private ValueView longView;
 
     TreeReader(final PageArena arena, final TreeRoot root) {
         this.arena = arena;
@@ -30,10 +32,21 @@ final class TreeReader {
         final int guard = arena.enter();
         try {
             final long slot = findSlot(source, keyOffset, keyLength);
-            return slot == 0 ? MISSING : copyValue(arena, leaf, slot, dst, dstOffset, dstCapacity);
+            if (slot == 0) {
+                return MISSING;
+            }
+            if (dstCapacity < LongValue.LENGTH_MIN ||
+                LeafValues.length(SlottedPage.value(slot), SlottedPage.valueAddress(leaf, slot)) < LongValue.LENGTH_MIN) {
+                return copyValue(arena, leaf, slot, dst, dstOffset, dstCapacity);
+            }
+            longView = longView == null ? new ValueView() : longView;
+            longView.wrap(arena, leaf, slot);
         } finally {
             arena.exit(guard);
         }
+        final int copied = longView.copyTo(0, dst, dstOffset, dstCapacity);
+        PageStateException.check(copied == Math.min(longView.length(), dstCapacity), "an overflow chain is shorter than its value");
+        return longView.length();
     }
 
     boolean find(final DirectBuffer source, final int keyOffset, final int keyLength, final ValueView view) {

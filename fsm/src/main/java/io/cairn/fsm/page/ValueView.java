@@ -111,6 +111,8 @@ public final class ValueView {
         final int copied = Math.min(count, length - from);
         dst.boundsCheck(dstOffset, copied);
         final long address = dst.addressOffset() + dstOffset;
+        final int firstPageId;
+        final int fromRest;
         final int guard = arena.enter();
         try {
             final long inline = arena.address(leafId) + inlineOffset;
@@ -118,10 +120,15 @@ public final class ValueView {
                 Bytes.copy(null, inline + from, dst.byteArray(), address, copied);
                 return copied;
             }
-            return LeafValues.read(arena, field, inline, from, dst.byteArray(), address, copied);
+            if (copied < LongValue.LENGTH_MIN) {
+                return LeafValues.read(arena, field, inline, from, dst.byteArray(), address, copied);
+            }
+            firstPageId = LeafValues.firstPage(inline);
+            fromRest = LeafValues.readTail(field, inline, from, dst.byteArray(), address, copied);
         } finally {
             arena.exit(guard);
         }
+        return fromRest + OverflowPages.read(arena, firstPageId, from, dst.byteArray(), address, copied - fromRest, true);
     }
 
     void wrap(final PageArena pageArena, final long leaf, final long slot) {

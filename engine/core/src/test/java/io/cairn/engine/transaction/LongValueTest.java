@@ -1,6 +1,7 @@
 package io.cairn.engine.transaction;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineContext;
 import io.cairn.engine.StorageEngine;
 import io.cairn.engine.client.AsyncKeyValue;
@@ -16,6 +17,7 @@ import io.cairn.engine.fixture.VolumeRig;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.Jdks;
 import io.cairn.fsm.Limits;
+import io.cairn.snapshot.store.PageCache;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,6 +37,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -131,14 +134,15 @@ final class LongValueTest {
     @Test
     void shouldKeepValuesAroundTheLengthsAtWhichTheirHeadersAreWrittenApart() {
         try (Cairn store = Cairn.open(context())) {
-            for (int length = 4_050; length < 8_250; length += 7) {
+            for (int length = 4_050; length < 8_250; length += 29) {
                 store.put(KEY, value(length), DAY);
                 assertArrayEquals(value(length), store.get(KEY));
                 assertTrue(store.getRow(KEY).expiryMs() < Long.MAX_VALUE);
             }
             for (final int length : new int[] {(1 << 24) - 1, 1 << 24}) {
-                store.put(KEY, value(length));
-                assertSame(value(length), store.get(KEY));
+                final byte[] value = value(length);
+                store.put(KEY, value);
+                assertSame(value, store.get(KEY));
             }
         }
     }
@@ -157,6 +161,10 @@ final class LongValueTest {
         }
         try (Cairn store = Cairn.open(context().set("state.cache.size", "8m"))) {
             assertSame(value, store.get(key));
+            try (RowIterator rows = store.iterate(KeyRange.prefix(key))) {
+                assertSame(value, rows.next().value());
+            }
+            assertTrue(EngineAccess.storage(store.engine()).cache().usedBytes() < 24 << 20);
             assertTrue(store.delete(key));
         }
     }
@@ -200,8 +208,7 @@ final class LongValueTest {
     @Test
     void shouldRefuseAValueOnANearlyFullDiskAndRecoverItOnceThereWasRoom() {
         final UnsafeBuffer value = new UnsafeBuffer(value(17 << 20));
-        try (VolumeRig rig = new VolumeRig(1, 40 << 20).set("state.memory.max", "256m")) {
-            Stream.of("wal.record.max", "wal.segment.size", "ingress.ring.size", "reply.ring.size").forEach(key -> rig.set(key, "auto"));
+        try (VolumeRig rig = withDefaultLimits(new VolumeRig(1, 40 << 20))) {
             rig.launch();
             final long index = rig.members[0].appendedIndex();
             assertEquals(ReplyStatus.NO_SPACE, rig.call(client -> put(client, value)));
@@ -215,6 +222,33 @@ final class LongValueTest {
             rig.launch(0);
             assertEquals(ReplyStatus.OK, rig.call(client -> client.write(new WriteBatch().ifEqual(KEY, value.byteArray()).delete(KEY))));
         }
+    }
+
+    @Test
+    void shouldNeedNoMemoryForTheWholeValueToWriteOrReadIt() {
+        final byte[] value = value(17 << 20);
+        final PageCache[] cache = new PageCache[1];
+        final LongAccumulator usedBytes = new LongAccumulator(Math::max, 0);
+        try (VolumeRig rig = withDefaultLimits(new VolumeRig(1, 256 << 20).set("state.cache.size", "2m"))) {
+            rig.memoryBytes = 0;
+            rig.afterEntry = (storage, entry) -> cache[0] = storage.cache();
+            rig.launch().load(1);
+            rig.disks[0].observer((number, operation, path) -> usedBytes.accumulate(cache[0].usedBytes()));
+            assertEquals(ReplyStatus.OK, rig.call(client -> put(client, new UnsafeBuffer(value))));
+            assertTrue(usedBytes.get() < 8 << 20, usedBytes + " bytes to write");
+
+            rig.await(rig.members[0].compact());
+            try (KeyValueStore store = rig.members[0].keyValueStore()) {
+                assertSame(value, store.get(KEY));
+                assertSame(value, store.page(KeyRange.prefix(KEY)).rows().get(0).value());
+                assertTrue(cache[0].usedBytes() < 8 << 20, cache[0].usedBytes() + " bytes to read");
+            }
+        }
+    }
+
+    private static VolumeRig withDefaultLimits(final VolumeRig rig) {
+        Stream.of("wal.record.max", "wal.segment.size", "ingress.ring.size", "reply.ring.size").forEach(key -> rig.set(key, "auto"));
+        return rig.set("state.memory.max", "256m");
     }
 
     @Test

@@ -27,7 +27,7 @@ public final class PageRoom implements SpillSpace {
     /** An entry of up to this size always fits. The manual's allowance covers it, and the Applier is paced between entries. */
     public static final long SMALL_BYTES = 16L << 20;
 
-    /** Spilling keeps this much free: for the longest value, the pages that readers bring back, and the files being read and written. */
+    /** Spilling keeps this much free: for one operation, the pages that readers bring back, and the files being read and written. */
     private static final long MARGIN_BYTES = 32L << 20;
     /** The share of the cache that clean pages keep. */
     private static final int CLEAN_DIVISOR = 8;

@@ -3,6 +3,7 @@ package io.cairn.engine.embedded.live;
 import io.cairn.fsm.command.StoredValue;
 import io.cairn.fsm.kv.LiveState;
 import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.page.LongValue;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageMemory;
 import org.agrona.MutableDirectBuffer;
@@ -25,9 +26,16 @@ public final class LiveValues {
         final PageMemory memory = tree.memory();
         memory.awaitFrames();
         final int[] abandoned = memory.abandonedGuards();
+        final int header;
+        final LongValue longValue;
         final int guard = memory.enter();
         try {
-            return value(tree, version, tree.find(version, key, path), timeMs, expiryOut, true);
+            final long entry = tree.find(version, key, path);
+            header = headerLength(tree, version, entry, timeMs, expiryOut, true);
+            longValue = header < 0 ? null : tree.longValue(version, entry);
+            if (longValue == null) {
+                return valueAfter(header, tree, version, entry, true);
+            }
         } catch (final DamagedPageException damaged) {
             return DECLINED;
         } finally {
@@ -44,6 +52,12 @@ public final class LiveValues {
                 throw overflow;
             }
         }
+        try {
+            final byte[] value = longValue.toArray(header);
+            return value == null ? DECLINED : value;
+        } catch (final DamagedPageException damaged) {
+            return DECLINED;
+        }
     }
 
     /**
@@ -55,15 +69,25 @@ public final class LiveValues {
         final OptimisticTree tree, final long version, final byte[] key, final int keyLength, final long timeMs, final MutableDirectBuffer target,
         final int offset, final int capacity) {
         tree.memory().awaitFrames();
+        final int header;
+        final LongValue longValue;
         final int guard = tree.memory().enter();
         try {
             final long entry = tree.findPart(version, key, keyLength);
-            final int header = headerLength(tree, version, entry, timeMs, null, capacity > 0);
-            return header < 0 ? header : tree.copyValue(version, entry, header, target, offset, capacity);
+            header = headerLength(tree, version, entry, timeMs, null, capacity > 0);
+            longValue = header < 0 || capacity < LongValue.LENGTH_MIN ? null : tree.longValue(version, entry);
+            if (longValue == null) {
+                return header < 0 ? header : tree.copyValue(version, entry, header, target, offset, capacity);
+            }
         } catch (final DamagedPageException damaged) {
             return OptimisticTree.CONFLICT;
         } finally {
             tree.memory().exit(guard);
+        }
+        try {
+            return longValue.copyTo(header, target, offset, capacity);
+        } catch (final DamagedPageException damaged) {
+            return OptimisticTree.CONFLICT;
         }
     }
 
@@ -94,7 +118,10 @@ public final class LiveValues {
      */
     static byte[] value(
         final OptimisticTree tree, final long version, final long entry, final long timeMs, final long[] expiryOut, final boolean isCopied) {
-        final int header = headerLength(tree, version, entry, timeMs, expiryOut, isCopied);
+        return valueAfter(headerLength(tree, version, entry, timeMs, expiryOut, isCopied), tree, version, entry, isCopied);
+    }
+
+    private static byte[] valueAfter(final int header, final OptimisticTree tree, final long version, final long entry, final boolean isCopied) {
         if (header < 0) {
             return header == OptimisticTree.ABSENT ? null : DECLINED;
         }

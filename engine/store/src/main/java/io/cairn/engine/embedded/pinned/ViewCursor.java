@@ -11,6 +11,7 @@ import io.cairn.fsm.KeyValueReplies;
 import io.cairn.fsm.ReadView;
 import io.cairn.fsm.jit.StackProbe;
 import io.cairn.fsm.page.DamagedPageException;
+import io.cairn.fsm.page.LongValue;
 import io.cairn.fsm.page.OptimisticCursor;
 import io.cairn.fsm.page.OptimisticTree;
 import io.cairn.fsm.page.PageMemory;
@@ -31,6 +32,7 @@ final class ViewCursor {
     private static final int STEPS_PER_GUARD = 32;
     /** As much as a query of a local version returns. */
     private static final int PAGE_BYTES_MAX = 256 << 10;
+    private static final int NO_GUARD = Integer.MIN_VALUE;
     private static final byte[] NO_VALUE = new byte[0];
 
     private final OptimisticTree tree;
@@ -150,10 +152,16 @@ final class ViewCursor {
         memory.awaitFrames();
         int guard = memory.enter();
         try {
-            final Row row = isSeek ? null : copyRow();
+            final LongValue longValue = isSeek || !withValues ? null : tree.longValue(OptimisticTree.PINNED, entry);
+            if (longValue != null) {
+                memory.exit(guard);
+                guard = NO_GUARD;
+            }
+            final Row row = isSeek ? null : copyRow(longValue);
             if (!isSeek && row == null) {
                 return null;
             }
+            guard = guard == NO_GUARD ? memory.enter() : guard;
             entry = isSeek ? cursor.seek(orNull(isReversed ? bounds.high() : bounds.low())) : cursor.next();
             for (int steps = 1; !settle(); steps++) {
                 if (steps % STEPS_PER_GUARD == 0) {
@@ -165,7 +173,9 @@ final class ViewCursor {
         } catch (final DamagedPageException damaged) {
             return null;
         } finally {
-            memory.exit(guard);
+            if (guard != NO_GUARD) {
+                memory.exit(guard);
+            }
         }
     }
 
@@ -179,8 +189,8 @@ final class ViewCursor {
         return bound.length == 0 ? null : bound;
     }
 
-    private Row copyRow() {
-        final byte[] value = withValues ? tree.value(OptimisticTree.PINNED, entry, header) : NO_VALUE;
+    private Row copyRow(final LongValue longValue) {
+        final byte[] value = longValue != null ? longValue.toArray(header) : withValues ? tree.value(OptimisticTree.PINNED, entry, header) : NO_VALUE;
         return value == null ? null : new Row(key, value, expiryMs[0]);
     }
 
