@@ -142,7 +142,7 @@ class ErrorTableTest {
         row(1, "$nokey: line 2: the key is empty; use a key of 1 to 32768 bytes; the lines before it are loaded", "kv load $nokey --data-dir $data"),
         row(1, "$junk: line 1: the key is longer than 32768 bytes; use a shorter key; nothing is loaded", "kv load $junk --data-dir $data"),
         row(1, "$large: line 1: the value is longer than the configured limit; split it or raise wal.record.max",
-            "kv load $large --data-dir $data"),
+            "kv load $large --data-dir $data --set wal.record.max=1m"),
         row(1, "$escape: line 1: '\\\\q' is not a valid escape: ", "kv load $escape --escaped --data-dir $data"),
         // Damage.
         row(1, "is not the identity of a Cairn log (4096 bytes, unknown first bytes); choose an empty directory", "kv get k --data-dir $notalog"),
@@ -265,7 +265,7 @@ class ErrorTableTest {
         final String data = place("data").toString();
         final String input = "put\ta\t1\nbogus\tx\n" + "\\q".repeat(50) + "\nput\ta\nput\t\tx\nput\t" + LONG + "\tx\nincr\ta\tten\n" +
             "incr\ttext\nput\t\\q\tx\nscan\t\t0\nput\tbig\t" + "v".repeat(5 << 20) + "\n\nget\ta\n";
-        final CliRun run = CliRun.withInput(input, "kv", "batch", "--data-dir", data, "--profile", "small");
+        final CliRun run = CliRun.withInput(input, "kv", "batch", "--data-dir", data, "--profile", "small", "--set", "wal.record.max=1m");
         final List<String> answers = run.out.lines().toList();
         final List<String> expected = List.of("OK\tindex=", "ERR\tBAD_REQUEST\tunknown command 'bogus'", "ERR\tBAD_REQUEST\tunknown command '",
             "ERR\tBAD_REQUEST\twrong number of fields", "ERR\tKEY_EMPTY\t", "ERR\tKEY_TOO_LONG\t", "ERR\tBAD_REQUEST\t'ten' is not",

@@ -73,7 +73,7 @@ final class LocalWritesTest {
 
     private EngineContext context(final String mode) {
         return new EngineContext().dataDirectory(dir.resolve(mode)).profile("small").set("threading.mode", mode).set("durability", "os")
-            .set("snapshot.close.timeout", "0");
+            .set("snapshot.close.timeout", "0").set("wal.record.max", "1570k");
     }
 
     private static byte[] bytes(final Object text) {

@@ -41,7 +41,7 @@ final class TransactionTest {
     private Path dir;
 
     private StorageEngine launch() {
-        return StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small").set("durability", "os"));
+        return StorageEngine.launch(new EngineContext().dataDirectory(dir).profile("small").set("durability", "os").set("wal.record.max", "1570k"));
     }
 
     private static byte[] bytes(final Object text) {
