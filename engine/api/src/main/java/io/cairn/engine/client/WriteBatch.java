@@ -27,7 +27,7 @@ import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
  * boolean done = store.write(transfer).isApplied();
  * }</pre>
  *
- * <p>Keys and values are copied when they are added. A batch must fit in one log record ({@code wal.record.max}), and a cluster takes at most
+ * <p>Keys and values are copied when they are added. A batch must fit in one log record, which is 64 MiB on a single node. A cluster takes at most
  * {@link Limits#CLUSTER_BATCH_ROWS_MAX} operations and conditions together. The store checks that when the batch is written. The methods that take
  * buffers do not allocate once the batch has grown to its working size. Not thread-safe.
  *

@@ -22,8 +22,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
  * The limits that the pages name are those of the program.
  */
 final class LimitsTest {
-    private static final int VALUE_BYTES_MAX = CommitLimits.valueBytesMax(
-        EffectiveConfiguration.builder().systemProperties(new Properties()).conclude(), false);
+    private static final EffectiveConfiguration DEFAULTS = EffectiveConfiguration.builder().systemProperties(new Properties()).conclude();
+    private static final int VALUE_BYTES_MAX = CommitLimits.valueBytesMax(DEFAULTS, false);
 
     @TempDir
     private Path dir;
@@ -37,8 +37,10 @@ final class LimitsTest {
         final String page = Files.readString(Path.of("..", "..", "docs", "limits.md"));
         for (final String row : List.of(
             "| key | 1 to " + number(Limits.KEY_BYTES_MAX) + " bytes ",
-            "`wal.record.max`: " + number(VALUE_BYTES_MAX) + " bytes by default, at most " + (Limits.CLUSTER_VALUE_BYTES_CAP >> 20) + " MiB ",
-            "| value | " + number((1570 << 10) - VALUE_BYTES_MAX) + " bytes less than ",
+            "| " + (Limits.COMMIT_BYTES_MAX >> 20) + " MiB on a single node; ",
+            "| " + number(VALUE_BYTES_MAX) + " bytes by default, at most " + (Limits.CLUSTER_VALUE_BYTES_CAP >> 20) + " MiB ",
+            "| value | " + number((1570 << 10) - VALUE_BYTES_MAX) + " bytes less than a command: " +
+                number(CommitLimits.valueBytesMax(DEFAULTS, true)),
             "| also " + number(Limits.CLUSTER_BATCH_ROWS_MAX) + " operations and conditions together",
             "| range deletes of a batch | " + Limits.BATCH_RANGES_MAX + ", ",
             "| table name | 1 to " + Limits.TABLE_NAME_BYTES_MAX + " printable ",
@@ -75,7 +77,7 @@ final class LimitsTest {
     @Tag("full")
     void shouldStoreValuesOfExactlyTheReadmesLimits() throws IOException {
         storeAndRead(1536 << 10, "--data-dir", dir + "/data", "--profile", "small");
-        storeAndRead(8 << 20, "--data-dir", dir + "/data", "--profile", "small", "--set", "wal.record.max=9m");
+        storeAndRead(8 << 20, "--data-dir", dir + "/data", "--profile", "small");
     }
 
     @Test
