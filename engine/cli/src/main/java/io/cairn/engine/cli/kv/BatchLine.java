@@ -56,6 +56,7 @@ final class BatchLine {
 
     private final Verb verb;
     private final TableText text;
+    private final int inputBytes;
     private final ExpandableArrayBuffer request = new ExpandableArrayBuffer(128);
     private final ByteArrayOutputStream output = new ByteArrayOutputStream(64);
     private int requestLength;
@@ -66,14 +67,16 @@ final class BatchLine {
     private State state = State.QUEUED;
     private boolean isSequenceOnly;
     private boolean isInvalid;
+    private boolean isFailure;
     /** True if the session has another command under this line's sequence number, and the no-op is sent to see whether it is that one. */
     private boolean isMismatched;
     private long sequenceNumber;
     private long sentNs;
 
-    private BatchLine(final Verb verb, final TableText text) {
+    private BatchLine(final Verb verb, final TableText text, final int inputBytes) {
         this.verb = verb;
         this.text = text;
+        this.inputBytes = inputBytes;
     }
 
     /** Parses a line, given without its line terminator. An invalid line is returned already answered with an error. */
@@ -83,7 +86,7 @@ final class BatchLine {
             verbEnd++;
         }
         final String word = new String(line, 0, verbEnd, StandardCharsets.UTF_8);
-        final BatchLine parsed = new BatchLine(VERBS.getOrDefault(word, Verb.NONE), text);
+        final BatchLine parsed = new BatchLine(VERBS.getOrDefault(word, Verb.NONE), text, line.length);
         if (parsed.verb == Verb.NONE) {
             final String shown = Escapes.abbreviate(line, 0, verbEnd);
             parsed.error("BAD_REQUEST", "unknown command '" + shown + "': the first tab-separated field must be put, get, delete, cas, incr or scan");
@@ -166,6 +169,10 @@ final class BatchLine {
         return range;
     }
 
+    int inputBytes() {
+        return inputBytes;
+    }
+
     int rowsMax() {
         return rowsMax;
     }
@@ -201,6 +208,7 @@ final class BatchLine {
             return;
         }
         output.reset();
+        isFailure = false;
         if (status == ApplyStatus.UNKNOWN_TABLE) {
             error("REFUSED", "the command was rejected when first sent and changed nothing; send it with a new serial");
             return;
@@ -227,7 +235,8 @@ final class BatchLine {
         if (status == ApplyStatus.NOT_FOUND) {
             output("NIL");
         } else {
-            output("VAL\t" + text.values().field(REPLIES.value(new Bytes()).toArray(), Use.WHOLE));
+            output("VAL\t");
+            output(text.values().field(REPLIES.value(new Bytes()).toArray(), Use.WHOLE));
         }
     }
 
@@ -260,18 +269,19 @@ final class BatchLine {
 
     void error(final String code, final String reason) {
         output.reset();
+        isFailure = true;
         output("ERR\t" + code + "\t" + reason.replaceAll("[\\t\\n\\r]+", " "));
     }
 
     void onUnknownOutcome() {
         output.reset();
+        isFailure = true;
         output("UNKNOWN\tserial=" + sequenceNumber);
     }
 
     /** Returns true if the response is ERR or UNKNOWN. */
     boolean isFailure() {
-        final byte[] bytes = output.toByteArray();
-        return bytes.length > 3 && (bytes[0] == 'E' || bytes[0] == 'U');
+        return isFailure;
     }
 
     /** Returns the response, without a line terminator. */

@@ -130,7 +130,7 @@ final class KvCommands implements ReplyHandler {
             text.values().put(json, "value", value, Use.WHOLE);
             console.printLine(json.put("index", index).endObject().toString());
         } else {
-            final ByteArrayOutputStream line = new ByteArrayOutputStream(value.length + 1);
+            final ByteArrayOutputStream line = new LineBuffer(console);
             if (isRaw) {
                 line.writeBytes(value);
             } else {

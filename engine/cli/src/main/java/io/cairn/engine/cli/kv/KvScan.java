@@ -24,13 +24,14 @@ final class KvScan {
     private final boolean isKeysOnly;
     /** Null for lines. */
     private final Json json;
-    private final ByteArrayOutputStream lines = new ByteArrayOutputStream(FLUSH_BYTES * 2);
+    private final ByteArrayOutputStream lines;
     private long rowCount;
     private long omittedExpiries;
 
     KvScan(final TableText text, final Console console, final boolean isJson, final boolean isEscaped, final boolean isKeysOnly) {
         this.text = text;
         this.console = console;
+        lines = new LineBuffer(console);
         this.isEscaped = isEscaped;
         this.isKeysOnly = isKeysOnly;
         json = isJson ? new Json(console.out()).object().array("rows") : null;
