@@ -9,12 +9,15 @@ import io.cairn.engine.cli.store.StoreOptions;
 import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.ReplyStatus;
+import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.export.ExportReader;
 import io.cairn.engine.export.Importer;
 import io.cairn.engine.export.InvalidExportException;
 import io.cairn.engine.export.SelectedRecords;
 import io.cairn.engine.export.TableSelection;
 import io.cairn.fsm.ApplyStatus;
+import io.cairn.fsm.Limits;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -50,10 +53,11 @@ public final class ImportCommand extends Subcommand implements Runnable {
     @Parameters(paramLabel = "FILE", description = "The export: a file, a pipe, or - for standard input.")
     private Path file;
 
-    /** Collects the names of the selected tables and their largest value size during the verification pass. */
+    /** Collects the names of the selected tables and the sizes of their largest value and row during the verification pass. */
     private static final class Validation implements ExportReader.Visitor {
         private final List<String> tables = new ArrayList<>();
         private int valueBytesMax;
+        private int rowBytesMax;
         /** The selected rows of a file, and all its rows. Both are -1 for a pipe. */
         private long selectedRows = -1;
         private long rows = -1;
@@ -66,6 +70,7 @@ public final class ImportCommand extends Subcommand implements Runnable {
         @Override
         public void onRow(final Row row) {
             valueBytesMax = Math.max(valueBytesMax, row.value().length);
+            rowBytesMax = Math.max(rowBytesMax, row.key().length + row.value().length);
         }
     }
 
@@ -122,12 +127,31 @@ public final class ImportCommand extends Subcommand implements Runnable {
     }
 
     private void check(final Validation survey, final KvTarget target, final KeyValueStore tables) {
+        final boolean isCluster = !(target instanceof KvNode);
         if (survey.valueBytesMax > target.valueBytesMax()) {
             throw new CliFailure(file + ": has a value of " + survey.valueBytesMax + " bytes, and this store takes " + target.valueBytesMax() +
-                "; raise wal.record.max");
+                (isCluster ? " at most, as any cluster; split such values, or import into a single node" : "; raise wal.record.max"));
+        }
+        if (isCluster && survey.rowBytesMax > Limits.BASE_KEY_BYTES_MAX) {
+            checkClusterTakes(survey, tables);
         }
         tables.tableNames().stream().filter(name -> survey.tables.contains(name) && Importer.isNonEmpty(tables.table(name)))
             .forEach(this::onNonEmptyTable);
+    }
+
+    /** A client does not know the members' limits. So it offers them a row of the largest sizes, under conditions that exclude each other. */
+    private void checkClusterTakes(final Validation survey, final KeyValueStore tables) {
+        final byte[] key = {0};
+        try {
+            tables.write(new WriteBatch().ifAbsent(key).ifEqual(key, key)
+                .put(new byte[survey.rowBytesMax - survey.valueBytesMax], new byte[survey.valueBytesMax]));
+        } catch (final KeyValueException ex) {
+            if (ex.status() != ReplyStatus.TOO_LARGE && ex.status() != ApplyStatus.VALUE_TOO_LONG) {
+                throw ex;
+            }
+            throw new CliFailure(file + ": has a row of " + survey.rowBytesMax + " bytes, more than this cluster or client takes, so nothing was " +
+                "imported; raise wal.record.max on every member, and add --large-values");
+        }
     }
 
     private void onNonEmptyTable(final String name) {
