@@ -202,6 +202,7 @@ final class Coverage {
         COPY_WARNED,
         COPY_REFUSED,
         COPY_READ_BY_EVERY_READER,
+        LONG_VALUE_CHECKED,
         LEFT_TO_A_PERSON,
         HEALED
     }

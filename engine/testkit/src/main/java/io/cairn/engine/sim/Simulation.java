@@ -72,6 +72,9 @@ final class Simulation implements FeatureScenario.Host {
             if (PowerLossScenario.isPartOf(cluster.mix) && machine.isKeyValue()) {
                 new PowerLossScenario(cluster.mix, Long.rotateLeft(seed, Short.SIZE), coverage).check();
             }
+            if (cluster.mix.variant().hasLongValues() && machine.isKeyValue()) {
+                new LongValueScenario(cluster.mix, Long.rotateLeft(seed, Byte.SIZE), coverage).check();
+            }
             if (cluster.mix.variant().isSlowPath() && machine.isKeyValue()) {
                 new SlowPathScenario(shared, Long.rotateLeft(seed, Integer.SIZE), this).check();
             }

@@ -82,6 +82,11 @@ record Variant(
         return hasVolume() && settings % 3 != 0;
     }
 
+    /** Returns true if a {@link LongValueScenario} follows the run, as it does for one seed in fifty. */
+    boolean hasLongValues() {
+        return isSingleNode && !isUpgrade && settings % 7 == 1;
+    }
+
     /**
      * Returns true if some clients write on their own threads, as the stores of a single node do by default. In a run that fills a volume, the
      * {@link VolumeFiller} does.

@@ -44,6 +44,7 @@ final class RareEvents {
                 mix.partitionMeanNs() > 0 && mix.crashMeanNs() == 0 && mix.isClockDrifting() && mix.timeoutMaxMs() < 200;
             case FORMER_HOLDER_REFUSED, CRASH_BESIDE_A_LOCK, PARTITION_BESIDE_A_LOCK, BROKEN_LOCK_REPORTED -> LeaseScenario.isPartOf(mix);
             case BATCH_BOUNDED_BY_ITS_LEAVES -> variant.hasLargeBatches();
+            case LONG_VALUE_CHECKED -> variant.hasLongValues();
             case SLOW_PATH_CHECKED -> variant.isSlowPath();
             default -> true;
         };
