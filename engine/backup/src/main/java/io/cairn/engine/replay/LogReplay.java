@@ -31,6 +31,7 @@ import io.cairn.snapshot.SnapshotManifest;
 import io.cairn.snapshot.catalog.SnapshotContext;
 import io.cairn.snapshot.catalog.SnapshotFinding;
 import io.cairn.snapshot.store.LoadedSnapshot;
+import io.cairn.snapshot.store.PageCache;
 import io.cairn.snapshot.store.SnapshotArchive;
 import io.cairn.wal.LogReader;
 import io.cairn.wal.WalException;
@@ -71,7 +72,9 @@ import java.util.function.Supplier;
 public final class LogReplay implements AutoCloseable {
     /** The name that {@code EngineContext} gives the built-in state machine. */
     private static final String KEY_VALUE = "key-value";
+    /** An entry is large if it changes more than this, or than this fraction of the cache. */
     private static final long LARGE_ENTRY_BYTES = 1 << 20;
+    private static final int LARGE_ENTRY_DIVISOR = 16;
 
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
     private final EntryApplication application = new EntryApplication();
@@ -109,7 +112,7 @@ public final class LogReplay implements AutoCloseable {
     private int chain;
     private long timestampMs;
     private long commandCount;
-    /** What the entries that each added over {@link #LARGE_ENTRY_BYTES} have added to the changed pages. */
+    /** What large entries have added to the changed pages. */
     private long largeEntriesBytes;
     /** True while the state is not that of the entry {@link #applied}, and for good if an entry or a rebuild has failed. */
     private boolean isIncomplete;
@@ -392,7 +395,9 @@ public final class LogReplay implements AutoCloseable {
         timestampMs = reader.timestampMs();
         term = reader.term();
         reply.wrap(answer, 0, answer.capacity());
-        final long dirtyBefore = origin.cache().dirtyBytes();
+        final PageCache cache = origin.cache();
+        final long dirtyBefore = cache.dirtyBytes();
+        final long changedBefore = cache.changedBytes(tables.arena());
         try {
             // Only within a batch are pages spilled.
             tables.arena().memory().beginBatch();
@@ -405,8 +410,9 @@ public final class LogReplay implements AutoCloseable {
         } finally {
             tables.arena().memory().endBatch();
         }
-        final long addedBytes = origin.cache().dirtyBytes() - dirtyBefore;
-        largeEntriesBytes += addedBytes > LARGE_ENTRY_BYTES ? addedBytes : 0;
+        if (cache.changedBytes(tables.arena()) - changedBefore > Math.min(LARGE_ENTRY_BYTES, cache.capacityBytes() / LARGE_ENTRY_DIVISOR)) {
+            largeEntriesBytes += Math.max(0, cache.dirtyBytes() - dirtyBefore);
+        }
         applied = index;
         chain = reader.chain();
         commandCount += type == RecordDescriptor.COMMAND ? 1 : 0;
