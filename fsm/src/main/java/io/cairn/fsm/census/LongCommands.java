@@ -99,9 +99,9 @@ public final class LongCommands {
         return templateId == BatchDecoder.TEMPLATE_ID || templateId == DeleteRangeDecoder.TEMPLATE_ID || length > SHORT_ROW_BYTES_MAX;
     }
 
-    /** Returns true if a command reads and changes only one row. */
+    /** Returns true if a command reads and changes only one row, and has no long value. */
     public static boolean isOnOneRow(final DirectBuffer command, final int offset, final int length) {
-        return length >= MessageHeaderDecoder.ENCODED_LENGTH && switch (templateId(command, offset)) {
+        return length >= MessageHeaderDecoder.ENCODED_LENGTH && length <= SHORT_ROW_BYTES_MAX && switch (templateId(command, offset)) {
             case PutDecoder.TEMPLATE_ID, DeleteDecoder.TEMPLATE_ID, IncrementDecoder.TEMPLATE_ID, CompareAndSetDecoder.TEMPLATE_ID,
                 PutIfAbsentDecoder.TEMPLATE_ID -> true;
             default -> false;

@@ -152,6 +152,16 @@ final class LongEntriesTest {
         }
     }
 
+    @Test
+    void shouldAnswerFromTheStateBeforeThePutOfALongValue() {
+        open();
+        hold("default", 1, () -> store.put(key(ROWS), new byte[3 << 20]));
+        assertTrue(state.views().live().isFrozen());
+        assertRows(store, ROWS, OLD);
+        resume();
+        assertEquals(3 << 20, store.get(key(ROWS)).length);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"callers", "shared"})
     void shouldAnswerReadsWithATimeoutDuringALargeBatch(final String mode) {

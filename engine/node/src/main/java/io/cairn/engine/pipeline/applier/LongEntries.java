@@ -66,7 +66,7 @@ final class LongEntries {
         this.startupLastIndex = startupLastIndex;
     }
 
-    /** Returns false only for a key-value command on a single row, whose work is about that of any other. */
+    /** Returns false only for a key-value command on a single short row, whose work is about that of any other. */
     boolean mayBeSlow(final LogCursor entry) {
         final int skipped = EntryDescriptor.commandOffset(entry.flags());
         final int length = entry.payloadLength() - skipped;
