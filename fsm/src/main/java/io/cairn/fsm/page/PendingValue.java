@@ -11,9 +11,6 @@ import static io.cairn.fsm.page.PageDescriptor.SLOT_LENGTH;
  * writes the inline bytes once the leaf has room. Owned by one tree.
  */
 final class PendingValue {
-    /** From this length on, the pages of a value could exceed the memory that the cache keeps free for one operation. */
-    private static final int AHEAD_LENGTH_MIN = 9 << 20;
-
     /** The value field to store in the leaf's slot, which encodes the storage form (see {@link LeafValues}). */
     int field;
     int inlineLength;
@@ -65,9 +62,9 @@ final class PendingValue {
         head = first;
     }
 
-    /** Writes the chain of a very long value. Call it before {@link #prepare}. It can spill pages only if the caller holds no guard. */
+    /** Writes the chain of a {@link LongValue}. Call it before {@link #prepare}, and if possible without a guard. */
     void writeAhead() {
-        if (length >= AHEAD_LENGTH_MIN) {
+        if (length >= LongValue.LENGTH_MIN) {
             firstPageId = OverflowPages.writeInSteps(arena, head, base, address, length);
         }
     }
@@ -89,7 +86,7 @@ final class PendingValue {
     void prepare(final int keyLength) {
         if (keyLength + length <= version1InlineMax || length == 0) {
             inline();
-        } else if (PageFormat.version(arena) == 1 || length >= AHEAD_LENGTH_MIN) {
+        } else if (PageFormat.version(arena) == 1 || length >= LongValue.LENGTH_MIN) {
             chain();
         } else if (keyLength + length <= inlineMax) {
             inline();
@@ -133,7 +130,7 @@ final class PendingValue {
     private void chain() {
         field = ~length;
         inlineLength = Integer.BYTES;
-        firstPageId = length >= AHEAD_LENGTH_MIN ? firstPageId : OverflowPages.write(arena, head, base, address, length);
+        firstPageId = length >= LongValue.LENGTH_MIN ? firstPageId : OverflowPages.write(arena, head, base, address, length);
     }
 
     private void split(final int flags, final int rest) {
