@@ -274,7 +274,9 @@ final class Transfers implements TransferOutlet, AutoCloseable {
         if (!maySend(peer)) {
             return 0;
         }
-        if (!onRequest && incrementals.isWorthTrying(peer)) {
+        // A peer that waits before an unsendable entry has only a single node's entries, of which it can take no snapshot as a base.
+        final boolean isBeforeUnsendable = indexMin >= storage.log().firstIndex();
+        if (!onRequest && !isBeforeUnsendable && incrementals.isWorthTrying(peer)) {
             return incrementals.isIdle() ? incrementals.prepare(peer, ++transferCount, nowNs) : 0;
         }
         return sendFull(peer, indexMin, onRequest);
