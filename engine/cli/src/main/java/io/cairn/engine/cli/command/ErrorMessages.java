@@ -1,6 +1,7 @@
 package io.cairn.engine.cli.command;
 
 import io.cairn.wal.io.disk.FileRefusal;
+import picocli.CommandLine.ExecutionException;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -28,6 +29,11 @@ public final class ErrorMessages {
         }
         if (cause instanceof InvalidPathException name) {
             return oneLine(Arguments.explainInvalidPath(name));
+        }
+        final boolean isWrapper = cause instanceof ExecutionException && cause.getCause() instanceof OutOfMemoryError;
+        if (cause instanceof OutOfMemoryError || isWrapper) {
+            final String what = (isWrapper ? cause.getCause() : cause).getMessage();
+            return oneLine("out of memory (" + what + "); allow more, as with CAIRN_JVM_OPTS=-Xmx2g");
         }
         final boolean isOfThisHouse = cause.getClass().getName().startsWith("io.cairn.");
         if ((isOfThisHouse || cause instanceof IOException) && cause.getMessage() != null) {

@@ -2,7 +2,9 @@ package io.cairn.engine.cli.command;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +18,7 @@ public final class Escapes {
     /** The most bytes of a field that {@link #abbreviate} shows. */
     public static final int SHOWN_BYTES_MAX = 40;
 
+    private static final int DECODED_CHARS_MAX = 4_096;
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
     private Escapes() {
@@ -155,11 +158,13 @@ public final class Escapes {
         if (i == offset + length) {
             return true;
         }
-        try {
-            StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(source, offset, length));
-            return true;
-        } catch (final CharacterCodingException ex) {
-            return false;
-        }
+        final CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
+        final ByteBuffer bytes = ByteBuffer.wrap(source, offset, length);
+        final CharBuffer part = CharBuffer.allocate(Math.min(length, DECODED_CHARS_MAX));
+        CoderResult result;
+        do {
+            result = decoder.decode(bytes, part.clear(), true);
+        } while (result.isOverflow());
+        return !result.isError();
     }
 }

@@ -17,7 +17,12 @@ final class LineBuffer extends ByteArrayOutputStream {
     @Override
     public void write(final int value) {
         printIfFull();
-        super.write(value);
+        if (count < buf.length) {
+            // Escaping appends single bytes, for which the superclass takes a lock.
+            buf[count++] = (byte)value;
+        } else {
+            super.write(value);
+        }
     }
 
     @Override
