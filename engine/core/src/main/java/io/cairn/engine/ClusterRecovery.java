@@ -147,6 +147,10 @@ public final class ClusterRecovery {
                 "entries are missing or damaged in this directory: recover the member with the longest intact log (check with 'cairn wal verify "
                     + "DIR')");
         }
+        if (oldConfiguration.clusterId() == 0 && settings.isKeyValue()) {
+            // A member's checkpoint, which may have run as a single node since.
+            LongValueCheck.run(settings);
+        }
     }
 
     /** Describes for the operator what the recovery will do and which writes will be lost. */

@@ -1,6 +1,7 @@
 package io.cairn.engine.large;
 
 import io.cairn.engine.Backup;
+import io.cairn.engine.EngineAccess;
 import io.cairn.engine.client.EngineException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.WriteBatch;
@@ -120,6 +121,20 @@ final class SingleNodeToClusterTest {
         assertRefused("or raise wal.record.max on every member");
         cluster.set("wal.record.max", "15k");
         growAndCount(1);
+    }
+
+    @Test
+    void shouldRefuseToRecoverAMembersCheckpointThatHasTakenALongValue() {
+        cluster.launch(0);
+        cluster.put(1);
+        EngineAccess.takeCheckpoint(cluster.member(0), cluster.directory(1), cluster::cycle);
+        cluster.stop(0);
+        try (KeyValueStore store = cluster.set("wal.record.max", "15k").launchAlone(1).keyValueStore()) {
+            store.put(bytes("a"), new byte[9_000]);
+        }
+        cluster.kill(1, dir.resolve("image"));
+        final String message = assertThrows(EngineException.class, () -> cluster.set("wal.record.max", "4k").recover(1)).getMessage();
+        assertTrue(message.contains("split or delete them"), message);
     }
 
     private void assertRefused(final String text) {
