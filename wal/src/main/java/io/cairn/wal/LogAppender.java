@@ -1,11 +1,13 @@
 package io.cairn.wal;
 
 import io.cairn.wal.io.StorageException;
+import io.cairn.wal.io.disk.OpenVolumes;
 import io.cairn.wal.io.system.NativeMemory;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.BufferUtil;
+import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.agrona.UnsafeApi;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -40,6 +42,10 @@ final class LogAppender {
     private final boolean endsEmptySegments;
     private final boolean usesEndMarks;
     private final boolean suitsLargeFolios;
+    /** True if records are stored through the mapping while the process has its stores on one of the {@link #volumes}. */
+    private final boolean prefersMapping;
+    private final OpenVolumes volumes;
+    private final int stagingLength;
     private final AppendAlarm syncerAlarm = new AppendAlarm();
 
     /**
@@ -51,7 +57,7 @@ final class LogAppender {
     /**
      * The records from {@link #stagedFrom} to {@link #offset}, which are not written to the file yet. Null if records are stored through the mapping.
      */
-    private final UnsafeBuffer stagingBuffer;
+    private UnsafeBuffer stagingBuffer;
     /** Shares the staging buffer. Without one, it is null until a record needs it. */
     private LongRecordWriter longRecords;
 
@@ -96,10 +102,30 @@ final class LogAppender {
         endsEmptySegments = context.isStore();
         usesEndMarks = context.usesEndMarks();
         suitsLargeFolios = context.suitsLargeFolios();
-        stagingBuffer = context.forceMethod() == ForceMethod.PWRITE_FDATASYNC ?
-            new UnsafeBuffer(NativeMemory.allocate(Math.min(STAGE_LENGTH_MAX, context.segmentBytes()) + EndMark.LENGTH)) :
-            null;
-        longRecords = stagingBuffer == null ? null : new LongRecordWriter(stagingBuffer, usesEndMarks);
+        prefersMapping = context.forceMethod() != ForceMethod.PWRITE_FDATASYNC;
+        volumes = context.watchedVolumes();
+        stagingLength = Math.min(STAGE_LENGTH_MAX, context.segmentBytes()) + EndMark.LENGTH;
+        stage(!prefersMapping);
+    }
+
+    /** Chooses between the staging buffer and the mapping. No record may be staged. Changes nothing if it runs out of memory. */
+    private void stage(final boolean isStaging) {
+        final UnsafeBuffer buffer = isStaging ? new UnsafeBuffer(NativeMemory.allocate(stagingLength)) : null;
+        final LongRecordWriter writer = isStaging ? new LongRecordWriter(buffer, usesEndMarks) : null;
+        close();
+        stagingBuffer = buffer;
+        longRecords = writer;
+        stagedFrom = offset;
+    }
+
+    /** Leaves the mapping or returns to it, between two records. {@link SegmentEditor} has the crash argument. */
+    private void switchStaging() {
+        writeStaged();
+        try {
+            stage(stagingBuffer == null);
+        } catch (final OutOfMemoryError ignore) {
+            // The record is written as the last one was, and the next append tries again.
+        }
     }
 
     /** Positions the appender after the last record. Called during open, truncation and reset, while the Sequencer is not appending. */
@@ -158,6 +184,9 @@ final class LogAppender {
                 return status;
             }
             health.check(alignedLength <= tailLimit - offset, "a record would overwrite the footer of its segment");
+        }
+        if (prefersMapping && volumes.areSeveral() == (stagingBuffer == null)) {
+            switchStaging();
         }
         final int at = offset;
         if (usesEndMarks && at == stagedFrom) {
@@ -338,9 +367,14 @@ final class LogAppender {
             throw new WalException(WalException.Kind.IO, next.path() + ": its header cannot be read; check the disk, and open the log again");
         }
         writeStaged();
+        try {
+            next.begin(nextIndex, lastTerm, chain, generation);
+        } catch (final StorageException failure) {
+            CloseHelper.quietClose(next::close);
+            throw onWriteFailed(failure);
+        }
         tail.publishedEnd(offset);
         tail.lastIndex(nextIndex - 1);
-        next.begin(nextIndex, lastTerm, chain, generation);
         tail.next(next);
         tail(next, SegmentDescriptor.RECORDS_OFFSET);
         return 0;

@@ -269,13 +269,14 @@ public final class LogRepair {
     private void store(final Segment segment, final int at, final long from, final int recordLength, final int alignedLength) {
         segment.replaceUnreadable(context.storageIo(), at, at + alignedLength);
         segment.allocate();
-        final long target = segment.address() + at;
+        final long target = segment.editor().beginEdit(at, alignedLength);
         UnsafeApi.putLong(target + alignedLength - 8, 0L);
         UnsafeApi.copyMemory(from, target, recordLength);
         final int chain = RecordDescriptor.chain(UnsafeApi.getInt(from + RecordDescriptor.PREV_CHAIN_OFFSET), from);
         UnsafeApi.putInt(target + RecordDescriptor.DURABLE_LAG_OFFSET, RecordDescriptor.DURABLE_LAG_UNKNOWN);
         UnsafeApi.putInt(
             target + RecordDescriptor.CHAIN_OFFSET, chain ^ Crc32c.finish(segment.crcState(), RecordDescriptor.DURABLE_LAG_UNKNOWN));
+        segment.editor().endEdit();
         segment.region().force(at, alignedLength);
     }
 

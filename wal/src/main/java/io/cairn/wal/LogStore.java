@@ -180,7 +180,8 @@ public final class LogStore implements AutoCloseable {
     }
 
     private static WalContext context(final Path dir, final Options options) {
-        return new WalContext()
+        final WalContext context = options.syncsAppends ? new WalContext().forceMethod(ForceMethod.PWRITE_FDATASYNC) : new WalContext();
+        return context
             .dir(dir)
             .storageIo(options.storageIo)
             .newClusterId(ID_PREFIX << 32 | ThreadLocalRandom.current().nextLong(1L << 32))
@@ -190,7 +191,6 @@ public final class LogStore implements AutoCloseable {
             .usualRecordBytes(Math.min(USUAL_ENTRY_BYTES, SegmentDescriptor.payloadMax(options.segmentBytes)))
             .forStore()
             .recycledMax(4)
-            .forceMethod(options.syncsAppends ? ForceMethod.PWRITE_FDATASYNC : ForceMethod.MSYNC_RANGE)
             .acknowledgesUnforced(!options.syncsAppends)
             .epochClockMs(options.epochClockMs)
             .conclude();

@@ -5,6 +5,7 @@ import io.cairn.telemetry.Span;
 import io.cairn.wal.io.Advice;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.OpenVolumes;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.BufferUtil;
@@ -38,8 +39,9 @@ final class LogSyncer {
     private final StorageIo storageIo;
     private final Path dir;
     private final ForceMethod method;
-    /** The buffer from which marks are written with {@code pwrite}, or null if marks are stored through the mapping. */
-    private final ByteBuffer markSector;
+    private final OpenVolumes volumes;
+    /** The buffer from which marks are written with {@code pwrite}. */
+    private final ByteBuffer markSector = ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH);
     private final boolean writesBehind;
     private final LogMetadata metadata;
     private final SegmentActivation activation;
@@ -76,7 +78,7 @@ final class LogSyncer {
         dir = context.dir();
         method = context.forceMethod();
         writesBehind = context.isPreparationThrottled();
-        markSector = method == ForceMethod.PWRITE_FDATASYNC ? ByteBuffer.allocateDirect(SegmentDescriptor.SECTOR_LENGTH) : null;
+        volumes = context.watchedVolumes();
     }
 
     /** Sets the fsync position to the end of the last durable record. */
@@ -291,10 +293,11 @@ final class LogSyncer {
         final long sequence = marked.nextMarkSequence();
         final long at = SegmentDescriptor.MARKS_OFFSET +
             (sequence & SegmentDescriptor.MARK_COUNT - 1) * SegmentDescriptor.SECTOR_LENGTH;
-        final long address = markSector == null ? marked.address() + at : BufferUtil.address(markSector);
+        final boolean isMapped = method != ForceMethod.PWRITE_FDATASYNC && !volumes.areSeveral();
+        final long address = isMapped ? marked.address() + at : BufferUtil.address(markSector);
         UnsafeApi.putInt(address + SegmentDescriptor.MARK_END_MARKS_OFFSET, announcesEndMarks ? 1 : 0);
         SegmentDescriptor.putMark(address, marked.id(), sequence, generation, index, lastTerm, lastChain, offset);
-        if (markSector != null) {
+        if (!isMapped) {
             marked.file().write(at, markSector.clear());
         }
     }
@@ -370,13 +373,14 @@ final class LogSyncer {
     }
 
     private void putFooter(final Segment full, final long index, final long lastTerm, final int lastChain, final int offset) {
-        final long footer = full.address() + full.limit();
         full.zero(storageIo, full.limit(), full.length());
+        final long footer = full.editor().beginEdit(full.limit(), full.footerLength());
         full.index().putFooter(footer, full.footerLength(), full.id(), index, lastTerm, lastChain, offset);
+        full.editor().endEdit();
         // Sync from the end of the last record, so that zeros stored between it and the footer become durable too.
         full.region().force(offset, full.length() - offset);
         full.sealed(true);
-        full.index().onSealed(footer, offset);
+        full.index().onSealed(full.address() + full.limit(), offset);
     }
 
     /** Makes a spare that has come into use a durable part of the log. */

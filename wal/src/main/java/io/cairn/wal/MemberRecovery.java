@@ -230,7 +230,7 @@ final class MemberRecovery {
             empty.begin(log.firstIndex, context.coveredTerm(), (int)context.coveredChain(), metadata.generation());
         } else {
             // The previous entry's term and chain checksum are unknown, so zero the header. It is then treated like a damaged header.
-            UnsafeApi.setMemory(empty.address(), SegmentDescriptor.PAGE_LENGTH, (byte)0);
+            empty.editor().zero(0, SegmentDescriptor.PAGE_LENGTH);
         }
         empty.region().force(0, empty.length());
         final String name = SegmentNames.active(log.firstIndex, empty.id());

@@ -46,7 +46,7 @@ final class PreTouch {
 
     /** Returns true if pages are pre-touched for the appender. Prefetching for cursors is always enabled. */
     boolean isEnabled() {
-        return isEnabled || appender != null && tail().isUnwritten();
+        return !context.watchedVolumes().areSeveral() && (isEnabled || appender != null && tail().isUnwritten());
     }
 
     /** Returns the segment that is being appended to, or null before an appender has been set. */

@@ -5,6 +5,7 @@ import io.cairn.wal.io.MappedRegion;
 import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.OpenVolumes;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
@@ -16,7 +17,6 @@ import org.agrona.concurrent.UnsafeBuffer;
 import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
@@ -35,6 +35,7 @@ final class Segment {
 
     private final StorageFile file;
     private final MappedRegion region;
+    private final SegmentEditor editor;
     private final long address;
     private final int length;
     private final int limit;
@@ -92,17 +93,18 @@ final class Segment {
     /** The pages that the disk could not read, or null if there are none. Accessing one through the mapping crashes the process. Copy-on-write. */
     private volatile BitSet unreadable;
 
-    Segment(final StorageFile file, final MappedRegion region, final Path path, final long id) {
-        this(file, region, region.buffer().capacity(), path, id);
+    Segment(final StorageFile file, final MappedRegion region, final OpenVolumes volumes, final Path path, final long id) {
+        this(file, region, volumes, region.buffer().capacity(), path, id);
     }
 
     /** @param region null for a segment that is only judged, which reads its file and changes nothing. */
-    Segment(final StorageFile file, final MappedRegion region, final int length, final Path path, final long id) {
+    Segment(final StorageFile file, final MappedRegion region, final OpenVolumes volumes, final int length, final Path path, final long id) {
         this.file = file;
         this.region = region;
         this.path = path;
         this.id = id;
         this.length = length;
+        editor = new SegmentEditor(file, region, volumes);
         address = region == null ? 0 : region.buffer().addressOffset();
         limit = length - SegmentDescriptor.footerLength(length);
         crcState = Crc32c.stateOf(id);
@@ -112,7 +114,8 @@ final class Segment {
     void putPreparedHeader(final long clusterId, final long createdMs, final boolean allowsEndMarks) {
         version = allowsEndMarks ? SegmentDescriptor.VERSION : SegmentDescriptor.VERSION_WITHOUT_END_MARKS;
         isAllocated = true;
-        SegmentDescriptor.putHeader(address, version, length, id, clusterId, createdMs);
+        SegmentDescriptor.putHeader(editor.beginEdit(0, SegmentDescriptor.SECTOR_LENGTH), version, length, id, clusterId, createdMs);
+        editor.endEdit();
         index = new LogIndex(length);
     }
 
@@ -141,7 +144,10 @@ final class Segment {
         if (baseIndex != SegmentDescriptor.NOT_BEGUN) {
             throw new IllegalStateException(path + ": begun twice, at " + baseIndex + " and " + base);
         }
-        SegmentDescriptor.putBase(address, base, term, chain, generation);
+        final long header = editor.beginEdit(0, SegmentDescriptor.SECTOR_LENGTH);
+        UnsafeApi.copyMemory(address, header, SegmentDescriptor.SECTOR_LENGTH);
+        SegmentDescriptor.putBase(header, base, term, chain, generation);
+        editor.endEdit();
         baseIndex = base;
         prevTerm = term;
         prevChain = chain;
@@ -201,9 +207,11 @@ final class Segment {
     /** Rewrites a damaged header and fsyncs it. A crash leaves either the damaged header or the new one. */
     void rebuildHeader(final long clusterId, final long generation, final long createdMs) {
         allocate();
-        SegmentDescriptor.putHeader(address, version, length, id, clusterId, createdMs);
-        SegmentDescriptor.putBase(address, baseIndex, prevTerm, prevChain, generation);
-        UnsafeApi.setMemory(address + SegmentDescriptor.SECTOR_LENGTH, SegmentDescriptor.PAGE_LENGTH - SegmentDescriptor.SECTOR_LENGTH, (byte)0);
+        final long header = editor.beginEdit(0, SegmentDescriptor.PAGE_LENGTH);
+        SegmentDescriptor.putHeader(header, version, length, id, clusterId, createdMs);
+        SegmentDescriptor.putBase(header, baseIndex, prevTerm, prevChain, generation);
+        UnsafeApi.setMemory(header + SegmentDescriptor.SECTOR_LENGTH, SegmentDescriptor.PAGE_LENGTH - SegmentDescriptor.SECTOR_LENGTH, (byte)0);
+        editor.endEdit();
         region.force(0, SegmentDescriptor.PAGE_LENGTH);
         headerDamaged = false;
     }
@@ -234,6 +242,10 @@ final class Segment {
 
     MappedRegion region() {
         return region;
+    }
+
+    SegmentEditor editor() {
+        return editor;
     }
 
     long address() {
@@ -326,22 +338,7 @@ final class Segment {
     void zero(final StorageIo storageIo, final int from, final int until) {
         replaceUnreadable(storageIo, from, until);
         allocate();
-        zero(file, region, from, until);
-    }
-
-    /**
-     * Zeroes a range through a mapping, unless a page of it has become unreadable. Writes then replace the whole pages, and fail for a part of an
-     * unreadable one.
-     */
-    static void zero(final StorageFile file, final MappedRegion region, final int from, final int until) {
-        if (region.tryLoad(from, until - from)) {
-            UnsafeApi.setMemory(region.buffer().addressOffset() + from, until - from, (byte)0);
-            return;
-        }
-        final ByteBuffer zeros = ByteBuffer.allocate(SegmentDescriptor.PAGE_LENGTH);
-        for (int at = from; at < until; at += zeros.limit()) {
-            file.write(at, zeros.clear().limit(Math.min(until - at, zeros.capacity() - at % zeros.capacity())));
-        }
+        editor.zero(from, until);
     }
 
     /** Returns false if the header or the marks have become unreadable since the spare was prepared, so that using it would crash the process. */
@@ -358,7 +355,7 @@ final class Segment {
             final int next = pages == null ? -1 : pages.nextSetBit(from / SegmentDescriptor.PAGE_LENGTH);
             final int end = next < 0 ? until : Math.min(until, next * SegmentDescriptor.PAGE_LENGTH);
             if (end > from) {
-                region.markDirty(from, end - from);
+                editor.markDirty(from, end);
             }
             from = end == until ? until : pages.nextClearBit(next) * SegmentDescriptor.PAGE_LENGTH;
         }

@@ -6,6 +6,7 @@ import io.cairn.wal.io.OpenMode;
 import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.OpenVolumes;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.CloseHelper;
 import org.agrona.UnsafeApi;
@@ -23,6 +24,7 @@ final class SegmentDirectory {
     private final Path dir;
     private final long clusterId;
     private final boolean isWritable;
+    private final OpenVolumes volumes;
     private final ChunkedFileReader headerReader;
 
     SegmentDirectory(final StorageIo storageIo, final Path dir, final long clusterId) {
@@ -31,6 +33,16 @@ final class SegmentDirectory {
 
     /** @param isWritable false to open segments for reading, without mapping them. */
     SegmentDirectory(final StorageIo storageIo, final Path dir, final long clusterId, final boolean isWritable) {
+        this(storageIo, dir, clusterId, isWritable, new OpenVolumes());
+    }
+
+    /** For the segments of a log that is being opened. */
+    SegmentDirectory(final WalContext context, final long clusterId) {
+        this(context.storageIo(), context.dir(), clusterId, true, context.watchedVolumes());
+    }
+
+    private SegmentDirectory(final StorageIo storageIo, final Path dir, final long clusterId, final boolean isWritable, final OpenVolumes volumes) {
+        this.volumes = volumes;
         this.storageIo = storageIo;
         this.dir = dir;
         this.clusterId = clusterId;
@@ -147,7 +159,7 @@ final class SegmentDirectory {
                 file.close();
             }
         }
-        final Segment segment = new Segment(file, region, path, SegmentNames.segmentId(name));
+        final Segment segment = new Segment(file, region, volumes, path, SegmentNames.segmentId(name));
         segment.unreadable(headerReader.unreadablePages());
         if (checkHeader(path, address, region.buffer().capacity(), segment.id()) == null &&
             UnsafeApi.getLong(address + SegmentDescriptor.BASE_INDEX_OFFSET) == SegmentNames.baseIndex(name)) {
@@ -200,7 +212,7 @@ final class SegmentDirectory {
         if (reason[0] != null) {
             return null;
         }
-        final Segment segment = new Segment(file, region, length, path, id);
+        final Segment segment = new Segment(file, region, volumes, length, path, id);
         segment.loadHeader(address);
         segment.activated(SegmentNames.isActive(name));
         return segment;
@@ -291,7 +303,7 @@ final class SegmentDirectory {
             if (!isValidLength(file.size()) || checkHeader(file.path(), headerOf(file), file.size(), id) != null) {
                 return false;
             }
-            final Segment segment = new Segment(file, null, (int)file.size(), file.path(), id);
+            final Segment segment = new Segment(file, null, volumes, (int)file.size(), file.path(), id);
             return segment.isFooterValid(headerReader.open(file, segment.length()).addressOf(segment.limit(), segment.footerLength()));
         }
     }

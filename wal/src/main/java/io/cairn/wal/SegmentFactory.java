@@ -10,6 +10,7 @@ import io.cairn.wal.io.StorageException;
 import io.cairn.wal.io.StorageFile;
 import io.cairn.wal.io.StorageIo;
 import io.cairn.wal.io.disk.FileRefusal;
+import io.cairn.wal.io.disk.OpenVolumes;
 import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.CloseHelper;
 
@@ -45,6 +46,8 @@ import static io.cairn.wal.PreparationThrottle.SLICE_LENGTH;
  * <p>If commits wait for fsyncs, however, each of them would also wait for the dirty segment to be written. The segment is then fsynced slice by
  * slice within the {@link IoBudget}, without pauses if the appender is about to need it, and stays clean until it is pre-touched.
  *
+ * <p>While the process has stores on several {@link OpenVolumes}, writes take the place of all stores, and no page is faulted in for the appender.
+ *
  * <p><b>A lack of file descriptors</b> is transient. Opening the file is the first step that touches it, so a failed open leaves the directory as it
  * was, and a crash finds nothing new. No file has carried the id, which is therefore used again. Renames and deletes need no descriptor, and the
  * directory can be fsynced through the descriptor that its lock holds, so no fsync is skipped or repeated.
@@ -55,6 +58,7 @@ final class SegmentFactory {
     private final WalContext context;
     private final StorageIo storageIo;
     private final Path dir;
+    private final OpenVolumes volumes;
     private final long clusterId;
     private final LogMetadata metadata;
     private final LogHealth health;
@@ -86,6 +90,7 @@ final class SegmentFactory {
         this.onNoDescriptor = onNoDescriptor;
         storageIo = context.storageIo();
         dir = context.dir();
+        volumes = context.watchedVolumes();
         isKeptClean = context.isPreparationThrottled() && !context.acknowledgesUnforced();
     }
 
@@ -133,15 +138,15 @@ final class SegmentFactory {
             region.advise(Advice.RANDOM);
             if (isTouched && !canCreateUntouched()) {
                 // Writing the blocks in advance makes later fsyncs cheaper. That is worth writing the segment twice only if commits wait for fsyncs.
-                dirtyPages(file, region);
+                dirtyPages(file, region, true);
             }
-            final Segment segment = new Segment(file, region, temporary, id);
+            final Segment segment = new Segment(file, region, volumes, temporary, id);
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
             segment.unwritten(!isTouched && !canCreateUntouched());
             region.advise(Advice.DONT_NEED);
             file.force();
             if (isTouched && PreTouch.isEnabled(context) && !isKeptClean) {
-                dirtyPages(file, region);
+                dirtyPages(file, region, false);
             }
             renameToSpare(segment);
             syncDirectory(segment);
@@ -160,26 +165,39 @@ final class SegmentFactory {
         }
     }
 
-    private void dirtyPages(final StorageFile file, final MappedRegion region) {
+    /** @param isBlank false if the file has its header and is fsynced, so that only stores through the mapping would gain. */
+    private void dirtyPages(final StorageFile file, final MappedRegion region, final boolean isBlank) {
         final int length = region.buffer().capacity();
         for (int at = 0; at < length; at += SLICE_LENGTH) {
             final int until = Math.min(length, at + SLICE_LENGTH);
-            if (!writeZeros(file, region, at, until - at) && !region.populate(at, until - at)) {
+            if (volumes.areSeveral()) {
+                if (!isBlank) {
+                    return;
+                }
+                zero(file, region, at, until - at);
+            } else if (!writeZeros(file, region, at, until - at) && !region.populate(at, until - at)) {
                 PreTouch.touchPages(region.buffer().addressOffset(), at, until);
             }
             endSlice(file, region);
         }
     }
 
+    private void zero(final StorageFile file, final MappedRegion region, final int at, final int length) {
+        if (!writeZeros(file, region, at, length)) {
+            region.prefetch(at, 2 * SLICE_LENGTH);
+            new SegmentEditor(file, region, volumes).zero(at, at + length);
+        }
+    }
+
     /**
-     * Zeroes a slice with a write that may create large folios. Returns false if the caller must use the mapping instead. That is always so for the
+     * Zeroes a slice with a write that may create large folios. Returns false if the caller must use single pages instead. That is always so for the
      * first slice, whose header and marks are synced through the mapping and need small pages.
      */
     private boolean writeZeros(final StorageFile file, final MappedRegion region, final int at, final int length) {
         if (at == 0 || !context.suitsLargeFolios() || !file.cacheZeros(at, length)) {
             return false;
         }
-        if (context.forceMethod() != ForceMethod.PWRITE_FDATASYNC && !region.populate(at, length)) {
+        if (context.forceMethod() != ForceMethod.PWRITE_FDATASYNC && !volumes.areSeveral() && !region.populate(at, length)) {
             PreTouch.touchPages(region.buffer().addressOffset(), at, at + length);
         }
         return true;
@@ -264,14 +282,10 @@ final class SegmentFactory {
             storageIo.rename(path, temporary);
             current = temporary;
             for (int at = 0; at < usedBytes; at += SLICE_LENGTH) {
-                final int length = Math.min(SLICE_LENGTH, usedBytes - at);
-                if (!writeZeros(file, region, at, length)) {
-                    region.prefetch(at, 2 * SLICE_LENGTH);
-                    Segment.zero(file, region, at, at + length);
-                }
+                zero(file, region, at, Math.min(SLICE_LENGTH, usedBytes - at));
                 endSlice(file, region);
             }
-            final Segment segment = new Segment(file, region, temporary, id);
+            final Segment segment = new Segment(file, region, volumes, temporary, id);
             segment.putPreparedHeader(clusterId, context.epochClockMs().getAsLong(), context.usesEndMarks());
             if (context.forceMethod() != ForceMethod.MSYNC_RANGE) {
                 // Fsync the zeros now. Otherwise the first commit's fdatasync would have to write them all.

@@ -58,6 +58,7 @@ public final class WriteAheadLog implements AutoCloseable {
     private final StorageIo storageIo;
     private final Path dir;
     private final DirectoryLock lock;
+    private final AutoCloseable volume;
     private final long clusterId;
     /** Constant once the log is open, and then never 0. */
     private long incarnation;
@@ -99,6 +100,7 @@ public final class WriteAheadLog implements AutoCloseable {
         lock = LogFormat.lock(storageIo, dir);
         boolean isOpen = false;
         try {
+            volume = context.volumes().enter(storageIo, dir);
             final LogIdentity identity = LogFormat.readOrFormat(context, report);
             clusterId = identity.clusterId();
             stableFile = StableFile.open(storageIo, dir, health);
@@ -132,7 +134,7 @@ public final class WriteAheadLog implements AutoCloseable {
     }
 
     private void recover(final LogIdentity identity) {
-        final SegmentDirectory directory = new SegmentDirectory(storageIo, dir, clusterId);
+        final SegmentDirectory directory = new SegmentDirectory(context, clusterId);
         final String bootId = storageIo.bootId();
         report.recordShutdown(!metadata.isClean(), !bootId.equals(metadata.bootId()), metadata.acknowledgedBeforeSync());
         // After a clean close every stored record was durable, but for that of the close, which states only what is. Then recordOpen fsyncs them.
@@ -686,6 +688,7 @@ public final class WriteAheadLog implements AutoCloseable {
             opened.add(segment::close);
         }
         opened.add(stableFile);
+        opened.add(volume);
         opened.add(lock);
         CloseHelper.closeAll(opened);
     }

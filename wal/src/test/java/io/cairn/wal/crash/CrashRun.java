@@ -7,6 +7,7 @@ import io.cairn.wal.io.FaultPlan;
 import io.cairn.wal.io.OperationObserver;
 import io.cairn.wal.io.SimulatedCrash;
 import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.disk.OpenVolumes;
 import io.cairn.wal.layout.Crc32c;
 import io.cairn.wal.layout.RecordDescriptor;
 import io.cairn.wal.layout.SegmentDescriptor;
@@ -48,6 +49,7 @@ final class CrashRun {
     private SimulatedStorageIo disk;
     private LogModel model = new LogModel();
     private WriteAheadLog log;
+    private Runnable atCrashPoint = () -> { };
     private boolean watching;
     private boolean injecting;
     private int states = SEEDS;
@@ -67,6 +69,15 @@ final class CrashRun {
     CrashRun asMember() {
         checker.asMember();
         return this;
+    }
+
+    CrashRun sharing(final OpenVolumes volumes) {
+        checker.share(volumes);
+        return this;
+    }
+
+    void atEachCrashPoint(final Runnable action) {
+        atCrashPoint = action;
     }
 
     CrashRun sizingByLoad() {
@@ -444,6 +455,7 @@ final class CrashRun {
         if (watching) {
             return;
         }
+        atCrashPoint.run();
         watching = true;
         for (int i = 0; i < states; i++) {
             final Kind kind = random.nextInt(3) == 0 ? Kind.PROCESS_CRASH : Kind.POWER_LOSS;

@@ -7,6 +7,7 @@ import io.cairn.wal.WalFinding;
 import io.cairn.wal.WalVerifier;
 import io.cairn.wal.WriteAheadLog;
 import io.cairn.wal.io.SimulatedStorageIo;
+import io.cairn.wal.io.disk.OpenVolumes;
 import io.cairn.wal.layout.Crc32c;
 
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ final class LogChecker {
     private final int segmentBytes;
     private final boolean inline;
     private SplittableRandom settings;
+    private OpenVolumes volumes;
     private boolean member;
     private boolean isSizedByLoad;
 
@@ -38,6 +40,11 @@ final class LogChecker {
     LogChecker asMember() {
         member = true;
         return this;
+    }
+
+    /** From now on every opening counts itself among these volumes, and leaves the method to the log unless it is pwrite. */
+    void share(final OpenVolumes shared) {
+        volumes = shared;
     }
 
     void sizeByLoad() {
@@ -54,13 +61,16 @@ final class LogChecker {
     }
 
     WriteAheadLog open(final SimulatedStorageIo disk) {
-        return new WriteAheadLog(new WalContext()
+        final WalContext context = new WalContext().volumes(volumes).segmentBytes(segmentBytes + draw(2, 0) * 16 * 1024);
+        final ForceMethod drawn = ForceMethod.values()[draw(3, method.ordinal())];
+        if (volumes == null || drawn == ForceMethod.PWRITE_FDATASYNC) {
+            context.forceMethod(drawn);
+        }
+        return new WriteAheadLog(context
             .dir(DIR)
             .storageIo(disk)
-            .segmentBytes(segmentBytes + draw(2, 0) * 16 * 1024)
             .sizingByLoad(isSizedByLoad)
             .recordBytesMax(PAYLOAD_MAX)
-            .forceMethod(ForceMethod.values()[draw(3, method.ordinal())])
             .clusterId(CLUSTER_ID)
             .preTouchPages(draw(3, 1))
             .segmentsAhead(1 + draw(3, 0))

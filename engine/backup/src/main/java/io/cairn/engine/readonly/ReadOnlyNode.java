@@ -32,6 +32,7 @@ import io.cairn.snapshot.catalog.SnapshotVerifier;
 import io.cairn.threads.Threads;
 import io.cairn.wal.LogFormat;
 import io.cairn.wal.io.StorageIo;
+import io.cairn.wal.io.disk.OpenVolumes;
 import io.cairn.wal.platform.OperatingSystem;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.EpochClock;
@@ -162,6 +163,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
 
     private void replayBackup(final EffectiveConfiguration configuration, final StorageIo io, final LogReplayContext context, final ReadPoint until) {
         checkMachine(dir, StoredMachine.nameOf(io, dir, dir));
+        open.push(OpenVolumes.of(io).enter(io, dir));
         final BackupCatalog catalog = new BackupCatalog(io, dir, ReadPace.NONE);
         openReplay(until == null ? context : context.to(until.indexIn(catalog)));
         replayAll(configuration, io, "restore the backup");
@@ -180,6 +182,7 @@ public final class ReadOnlyNode implements Version.Source, AutoCloseable {
                 throw new EngineException(dir + ": there is no store to read; name the data directory of a single node");
             }
         }
+        open.push(OpenVolumes.of(io).enter(io, io.exists(wal) ? wal : dir));
         if (excludesWriter(isSalvaging)) {
             open.push(io.lockShared(dir));
             if (!io.list(wal).isEmpty()) {

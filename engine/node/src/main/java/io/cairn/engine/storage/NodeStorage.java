@@ -187,7 +187,7 @@ public final class NodeStorage implements AutoCloseable {
     public static WalContext walContext(final NodeSettings settings) {
         final EffectiveConfiguration configuration = settings.configuration();
         final int recordBytesMax = settings.commitBytesMax();
-        return new WalContext()
+        return withForceMethod(new WalContext(), configuration)
             .dir(walDirectory(settings))
             .storageIo(settings.storageIo())
             .newClusterId(settings.newClusterId())
@@ -201,7 +201,6 @@ public final class NodeStorage implements AutoCloseable {
             .recycledMax(SPARE_SEGMENTS_MAX)
             .preTouchPages((int)(configuration.sizeBytes(ConfigKeys.WAL_PRETOUCH) / 4096))
             .throttlePreparation(settings.backgroundThreads())
-            .forceMethod(forceMethod(configuration))
             .acknowledgesUnforced(configuration.choice(ConfigKeys.DURABILITY, Durability.class) != Durability.GROUP)
             .epochClockMs(settings.epochClock()::time);
     }
@@ -210,16 +209,16 @@ public final class NodeStorage implements AutoCloseable {
      * Maps the setting {@code wal.force.method} to the log's fsync method.
      *
      * <p>For {@code auto}, group commit uses pwrite and fdatasync, which is fastest when every command waits for an fsync. At the other durability
-     * levels only the cost of an append matters, so the log writes through its memory mapping and avoids a system call of about a microsecond per
-     * batch.
+     * levels only the cost of an append matters, so the log keeps its default. That writes through the memory mapping where this is safe, and
+     * avoids a system call of about a microsecond per batch.
      */
-    private static ForceMethod forceMethod(final EffectiveConfiguration configuration) {
+    private static WalContext withForceMethod(final WalContext context, final EffectiveConfiguration configuration) {
         return switch (configuration.choice(ConfigKeys.WAL_FORCE_METHOD, ForceChoice.class)) {
             case AUTO -> configuration.choice(ConfigKeys.DURABILITY, Durability.class) == Durability.GROUP ?
-                ForceMethod.PWRITE_FDATASYNC : ForceMethod.MSYNC_RANGE;
-            case MSYNC -> ForceMethod.MSYNC_RANGE;
-            case FDATASYNC -> ForceMethod.FDATASYNC;
-            case PWRITE -> ForceMethod.PWRITE_FDATASYNC;
+                context.forceMethod(ForceMethod.PWRITE_FDATASYNC) : context;
+            case MSYNC -> context.forceMethod(ForceMethod.MSYNC_RANGE);
+            case FDATASYNC -> context.forceMethod(ForceMethod.FDATASYNC);
+            case PWRITE -> context.forceMethod(ForceMethod.PWRITE_FDATASYNC);
         };
     }
 
