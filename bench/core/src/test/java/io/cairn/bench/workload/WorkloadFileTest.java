@@ -139,6 +139,8 @@ final class WorkloadFileTest {
     @CsvSource(delimiter = '|', value = {
         "batch.size = 100;value.size = 64k|wal.record.max=1570k|'batch.size = 100': a batch takes up to 6.26 MiB, and wal.record.max is 1.53 MiB",
         "batch.size = 100;value.size = 64k|wal.record.max=9m|",
+        "batch.size = 100;value.size = 64k|wal.record.max=auto|",
+        "batch.size = 100;value.size = 1m|wal.record.max=auto|wal.record.max is 64",
         "batch.size = 4096|wal.record.max=1570k|lower batch.size",
         "batch.size = 3000|wal.record.max=1570k|",
         "value.size = 100 99%, 1m 1%|wal.record.max=1570k|lower batch.size",
