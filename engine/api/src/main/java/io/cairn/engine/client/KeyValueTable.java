@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * An ordered table of keys and values. Keys have 1 to 32,768 bytes and are compared as unsigned bytes. Values are limited by configuration, to
- * about 1.5 MiB by default. Operations have a blocking form and an asynchronous form that returns a future.
+ * An ordered table of keys and values. Keys have 1 to 32,768 bytes and are compared as unsigned bytes. By default a value has up to nearly 64 MiB
+ * on a single node, and 1.5 MiB in a cluster. Operations have a blocking form and an asynchronous form that returns a future.
  *
  * <p>Thread-safe. The caller may reuse its arrays and buffers as soon as a method returns or throws, even if the future is incomplete. The commands
  * of one thread take effect in the order they were made. Reads are linearizable: they see every command acknowledged before they began.
