@@ -35,7 +35,7 @@ final class OptimisticTreeTest {
         public void close() {
             extents.forEach(extent -> new UnsafeBuffer(extent).setMemory(0, extent.capacity(), (byte)0));
         }
-    }, PAGE_SIZE, 256, 8_192);
+    }, PAGE_SIZE, 256, 65_536);
     private final Tables tables = new Tables(arena);
     private final BTree tree = tables.create("t");
     private final PageVersions versions = new PageVersions(arena, 0);
@@ -143,6 +143,27 @@ final class OptimisticTreeTest {
         };
 
         assertEquals(OptimisticTree.CONFLICT, reader.copyValue(1, reader.find(1, key.byteArray()), 0, target, 0, 1));
+    }
+
+    @Test
+    void shouldCopyALongValuePastOtherWritesButNotOnceItsPagesAreReused() {
+        final UnsafeBuffer key = new UnsafeBuffer(new byte[] {7});
+        final byte[] value = new byte[LongValue.LENGTH_MIN];
+        random.nextBytes(value);
+        tree.put(key, 0, 1, new UnsafeBuffer(value), 0, value.length);
+        versions.publish(1);
+        final LongValue found = reader.longValue(1, reader.find(1, key.byteArray()));
+
+        tree.put(new UnsafeBuffer(new byte[] {8}), 0, 1, key, 0, 1);
+        versions.publish(2);
+        assertArrayEquals(Arrays.copyOfRange(value, 3, value.length), found.toArray(3));
+
+        for (int version = 3; version < 6; version++) {
+            tree.put(key, 0, 1, new UnsafeBuffer(new byte[value.length]), 0, value.length);
+            versions.publish(version);
+        }
+        assertNull(found.toArray(0));
+        assertEquals(OptimisticTree.CONFLICT, found.copyTo(0, new UnsafeBuffer(value), 0, value.length));
     }
 
     @Test
