@@ -517,7 +517,7 @@ public final class Pipeline implements AutoCloseable {
             hasEnded = true;
             path.clients().signalEnd();
             RingMemory.release(path.ingress().buffer());
-        path.clients().longCommands().release();
+            path.clients().longCommands().release();
             RingMemory.release(path.queries().buffer());
         }
     }
