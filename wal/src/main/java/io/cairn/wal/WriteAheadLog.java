@@ -219,6 +219,8 @@ public final class WriteAheadLog implements AutoCloseable {
         syncer.positionAt(
             unsealed, unsealed.firstRecordOffset(), unsealed.firstRecordIndex() - 1, unsealed.prevTerm(), unsealed.prevChain(), generation);
         syncer.sync(tail.isSealed());
+        // The Syncer must reach the tail even across segments without entries, because a compaction may free any segment before a named one.
+        syncer.sealEnded();
         if (tail.isSealed()) {
             syncer.positionAt(tail, end, last, recovered.end.term(), (int)recovered.end.chain(), generation);
         }
