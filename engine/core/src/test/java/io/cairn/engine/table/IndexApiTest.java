@@ -1,6 +1,7 @@
 package io.cairn.engine.table;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.EngineContext;
 import io.cairn.engine.client.Codec;
 import io.cairn.engine.client.DuplicateKeyException;
 import io.cairn.engine.client.Index;
@@ -17,7 +18,9 @@ import io.cairn.engine.table.IndexModel.User;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -187,13 +190,15 @@ final class IndexApiTest {
     }
 
     @Test
-    void shouldRefuseToDeleteMoreRowsOfAnIndexThanACommitHolds() {
+    void shouldRefuseToDeleteMoreRowsOfAnIndexThanACommitHolds(@TempDir final Path dir) {
         final Index<byte[], Integer> bySize = Index.of("size", KeyCodec.INT, value -> value.length);
-        final TypedTable<String, byte[]> rows = cairn.table("long-keys", KeyCodec.STRING, Codec.BYTES, List.of(bySize));
-        rows.putAll(LongStream.range(0, 200).mapToObj(key -> Map.entry(key + "x".repeat(10_000), new byte[1])).toList());
-        final KeyValueException refusal = assertThrows(KeyValueException.class, () -> rows.by(bySize).deleteRange(KeyRange.all()));
-        assertTrue(refusal.getMessage().contains("atMost"), refusal.getMessage());
-        assertEquals(200, rows.count());
+        try (Cairn limited = Cairn.open(new EngineContext().dataDirectory(dir).set("durability", "os").set("wal.record.max", "1570k"))) {
+            final TypedTable<String, byte[]> rows = limited.table("long-keys", KeyCodec.STRING, Codec.BYTES, List.of(bySize));
+            rows.putAll(LongStream.range(0, 200).mapToObj(key -> Map.entry(key + "x".repeat(10_000), new byte[1])).toList());
+            final KeyValueException refusal = assertThrows(KeyValueException.class, () -> rows.by(bySize).deleteRange(KeyRange.all()));
+            assertTrue(refusal.getMessage().contains("atMost"), refusal.getMessage());
+            assertEquals(200, rows.count());
+        }
     }
 
     @Test
