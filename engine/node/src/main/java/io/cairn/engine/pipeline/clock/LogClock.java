@@ -49,6 +49,8 @@ public final class LogClock {
     private boolean isResyncing;
     /** True if log time is established: on a single node, by a stored offset, by leading, or by a fresh entry from the leader. */
     private boolean isKnown;
+    /** True while log time has only run on from this node's own log. It may then lag, but is not ahead, so an old entry must not set it back. */
+    private boolean isFromOwnLog;
     /** True if log time comes from entries that are known not to have been delayed in transit. */
     private boolean isConfirmed;
     /** The timestamp and arrival time of the first in a series of consistent entries; 0 if there is none. */
@@ -69,6 +71,7 @@ public final class LogClock {
         isKnown = !isMember || storedOffsetMs != ClockFile.UNKNOWN;
         isConfirmed = !isMember;
         isWallTrusted = isKnown || timestampMs == 0;
+        isFromOwnLog = !isWallTrusted;
     }
 
     /** Sets whether log time runs at half speed while it is ahead of the wall clock, and catches up in {@link #beginTerm} if it is behind. */
@@ -88,6 +91,7 @@ public final class LogClock {
     public void markUnknown() {
         lastEntryMs = 0;
         isKnown = false;
+        isFromOwnLog = false;
     }
 
     /**
@@ -131,7 +135,7 @@ public final class LogClock {
         if (isNew) {
             confirm(entryMs);
         }
-        if (isNew || !isKnown) {
+        if (isNew || !isKnown && !isFromOwnLog) {
             timestampMs = entryMs;
             fractionNs = 0;
         } else {

@@ -37,6 +37,20 @@ final class LogClockTest {
     }
 
     @Test
+    void shouldNotBeSetBackByOldEntriesAfterARestartWithoutAnOffset() {
+        final LogClock clock = new LogClock(START_MS, ClockFile.UNKNOWN, true);
+        clock.update(START_MS, nowNs, false);
+        assertEquals(START_MS + 5_000, clock.update(START_MS + 5_000, nowNs + 5_000 * NS_PER_MS, false));
+        clock.onEntry(START_MS + 10, false);
+        clock.onSnapshotInstalled(START_MS + 20);
+        assertEquals(START_MS + 5_000, clock.timestampMs());
+
+        clock.markUnknown();
+        clock.onEntry(START_MS - HOUR_MS, false);
+        assertEquals(START_MS - HOUR_MS, clock.timestampMs());
+    }
+
+    @Test
     void shouldTellWhenTheNextMillisecondBeginsWhicheverWayItSlews() {
         final SplittableRandom random = new SplittableRandom(1);
         final LogClock clock = single(0, 0);
