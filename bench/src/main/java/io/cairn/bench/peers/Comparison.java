@@ -6,6 +6,7 @@ import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.SeriesComparison;
 import io.cairn.bench.report.Summary;
+import io.cairn.bench.workload.WorkloadOutcome;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,6 +25,8 @@ public final class Comparison {
     public static final String DURABILITY = "durability";
     /** The operation that is judged by its tail, because only some of its calls meet a batch. */
     public static final String READ_BESIDE_BATCHES = "read beside batches";
+    /** The start of the operations that delete a range. They are judged by p50 alone, because a store has too few ranges for a tail. */
+    public static final String DELETE_RANGE = "delete a range of ";
     /** Result field that holds the deployment shape; see {@link Peer#deployment}. */
     static final String SHAPE = Result.SHAPE;
 
@@ -75,7 +78,12 @@ public final class Comparison {
 
     private void compare(final List<Result> cairn, final List<Result> peer) {
         final Result sample = cairn.get(0);
-        add(sample.series(), comparedMetrics(sample, peer.get(0)), cairn, peer);
+        final List<String> metrics = new ArrayList<>(comparedMetrics(sample, peer.get(0)));
+        // The latency of a saturated store gets no factor, so its rate tells by how much it is behind.
+        if (sample.hasOwnRate() && !metrics.contains(Summary.RATE) && (Result.areSaturated(cairn) || Result.areSaturated(peer))) {
+            metrics.add(0, Summary.RATE);
+        }
+        add(sample.series(), metrics, cairn, peer);
         if (sample.extraFields().containsKey(Footprint.DISK)) {
             add("memory, " + sample.mode(), List.of(Footprint.MEMORY), cairn, peer);
             add("disk, " + sample.mode(), List.of(Footprint.DISK), cairn, peer);
@@ -113,12 +121,15 @@ public final class Comparison {
         final boolean hasUnpacedThreads = cairn.rate() == null && cairn.extraFields().containsKey(THREADS);
         final boolean isPipelined = cairn.extraFields().get("inFlight") instanceof final Number window && window.intValue() > 1;
         if (hasUnpacedThreads || isPipelined) {
-            return List.of(Summary.RATE, "p99");
+            if (WorkloadOutcome.ALL.equals(cairn.operation())) {
+                return List.of(Summary.RATE);
+            }
+            return List.of(cairn.hasOwnRate() ? Summary.RATE : "p50", "p99");
         }
         if (cairn.extraFields().containsKey(THREADS)) {
             return List.of("p50", "p99", "p99.9");
         }
-        return cairn.count() == 1 ? List.of("p50") : List.of("p50", "p99");
+        return cairn.count() == 1 || cairn.operation().startsWith(DELETE_RANGE) ? List.of("p50") : List.of("p50", "p99");
     }
 
     /** Groups the results of all runs by series and then by product. */

@@ -131,6 +131,31 @@ final class ComparisonTest {
     }
 
     @Test
+    void shouldGiveAClosedMixOneRateAndJudgeItsCallsByLatency() {
+        final Result[] results = Stream.of("cairn", "other").flatMap(store -> Stream.of("all", "get", "put", "put of the writers").map(call ->
+            new Result(call, "closed", null, 1_000, 1_000, latency(1, 2, 3), null,
+                Map.of(Result.VARIANT, store, Comparison.THREADS, 4, call.matches("get|put") ? Result.SHARE_OF_MIX : "other", 0.5))))
+            .toArray(Result[]::new);
+
+        assertEquals(List.of("achievedRate", "p50 p99", "p50 p99", "achievedRate p99"), metricNames(results));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000, p50 p99", "600, achievedRate p50 p99"})
+    void shouldJudgeAFixedRateOnlyIfAStoreDidNotKeepIt(final long achieved, final String expected) {
+        final Result[] results = Map.of("cairn", 1_000L, "other", achieved).entrySet().stream().map(store ->
+            new Result("put", "open", 1_000L, store.getValue(), store.getValue(), latency(200_000_000, 400_000_000, 400_000_000), null,
+                Map.of(Result.VARIANT, store.getKey()))).toArray(Result[]::new);
+
+        assertEquals(List.of(expected), metricNames(results));
+    }
+
+    private static List<String> metricNames(final Result... results) {
+        return new Comparison(runs(results), List.of("cairn"), List.of()).lines().stream()
+            .map(line -> String.join(" ", line.metrics().stream().map(MetricComparison::metric).toList())).toList();
+    }
+
+    @Test
     void shouldCompareOnlyTheSameShapeAndDurability() {
         final List<String> table = table(runs(
             deployed("cairn", "three processes", "os"), deployed("same", "three processes", "os"), deployed("one-jvm", "one JVM", "os"),

@@ -20,9 +20,10 @@ public final class Caveats {
     private Caveats() {
     }
 
-    /** Returns the recorded caveats, followed by those that can be read from the figures. */
+    /** Returns the warnings of different work, the recorded caveats, and the others that can be read from the figures. */
     static List<String> collect(final Document document) {
-        final Set<String> caveats = new LinkedHashSet<>(document.texts(FIELD));
+        final Set<String> caveats = new LinkedHashSet<>(workWarnings(SeriesComparison.readAll(document)));
+        caveats.addAll(document.texts(FIELD));
         final Set<String> shortfalls = document.results().stream().flatMap(result -> result.rateWarnings().stream()).collect(Collectors.toSet());
         document.findings().stream()
             .filter(finding -> finding.startsWith(MachineFacts.BUSY_WARNING_PREFIX) || finding.startsWith(MachineFacts.IN_MEMORY)
@@ -41,6 +42,10 @@ public final class Caveats {
         return List.copyOf(caveats);
     }
 
+    private static List<String> workWarnings(final List<SeriesComparison> comparisons) {
+        return comparisons.stream().flatMap(comparison -> comparison.workWarning().stream()).toList();
+    }
+
     /** Returns the findings that are not shown as caveats. */
     static List<String> otherFindings(final Document document) {
         final List<String> caveats = collect(document);
@@ -49,7 +54,7 @@ public final class Caveats {
 
     /** Returns the caveats of all documents, each with its document's name if there are several. */
     static List<String> collect(final Differences differences) {
-        final List<String> caveats = new ArrayList<>();
+        final List<String> caveats = new ArrayList<>(workWarnings(differences.comparisons()));
         for (int i = 0; i < differences.documents().size(); i++) {
             final String prefix = differences.prefix(i);
             collect(differences.documents().get(i)).forEach(caveat -> caveats.add(prefix + caveat));

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -113,11 +114,20 @@ public record Differences(List<Document> documents, List<String> names, double t
         if (baseRuns.stream().allMatch(run -> run.latency() != null) && otherRuns.stream().allMatch(run -> run.latency() != null)) {
             figures.addAll(PERCENTILES);
         }
-        figures.add(Summary.RATE);
+        if (figures.isEmpty() || baseRuns.get(0).hasOwnRate() && otherRuns.get(0).hasOwnRate() && !repeatsYcsbRate(base)) {
+            figures.add(Summary.RATE);
+        }
         final List<Latency> groupCommits = Stream.of(documents.get(0), document)
             .flatMap(one -> Baseline.groupCommitRuns(one.baselines(), base, one.durability()).stream()).toList();
         return new Pair(base.label(), name,
             figures.stream().map(figure -> MetricComparison.of(figure, otherRuns, baseRuns, groupCommits, tolerancePercent)).toList(), null);
+    }
+
+    /** A YCSB mix is a variant, and has no result of its own. The rate of its first operation stands for it, since the shares are fixed. */
+    private boolean repeatsYcsbRate(final Result base) {
+        final Document first = documents.get(0);
+        return String.valueOf(first.command()).startsWith("ycsb") && first.results().subList(0, first.results().indexOf(base)).stream()
+            .anyMatch(earlier -> Objects.equals(earlier.extraFields().get(Result.VARIANT), base.extraFields().get(Result.VARIANT)));
     }
 
     /** Returns the legend that explains the ranges and when a comparison is a tie. */
@@ -130,6 +140,8 @@ public record Differences(List<Document> documents, List<String> names, double t
             + Figures.threeDigits(tolerancePercent).replaceFirst("\\.0+$", "")
             + " %. Undecided: the ranges overlap, a plain group commit had as long a tail, or the machine's pauses decide it."
             + " Too few calls: a run had under "
-            + MetricComparison.CALLS_ABOVE_MIN + " above the percentile.";
+            + MetricComparison.CALLS_ABOVE_MIN + " above the percentile."
+            + " Saturated: a store did not keep the rate, so its latency gets no factor."
+            + " Different work: the shares of missed rows, or of refused calls, are over " + Work.TOLERANCE_PERCENT + " points apart.";
     }
 }

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 
 /** Says how long the process was paused and why, and gives the percentiles between the pauses. It is silent if the pauses can decide none. */
 final class PauseReport {
-    static final String LEGEND = "Medians of the runs. *: the pauses decide this percentile, so it gets no winner.";
+    static final String LEGEND = "Medians of the runs. *: the pauses decide this percentile; only a gap beyond them has a winner.";
 
     private static final List<String> SHOWN = List.of("p50", "p99", "p99.9");
     /** A longer table would push the figures off the first screen. */

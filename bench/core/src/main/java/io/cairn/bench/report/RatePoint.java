@@ -65,7 +65,8 @@ record RatePoint(Result total, List<Result> runs, PauseEffect pauses, long bound
     }
 
     String describeState() {
-        return state() == State.UNREACHED ? "not reached: " + Figures.count(total.achievedRate()) + "/s" : state().words;
+        final String shortfall = Result.areSaturated(runs) ? "saturated at " : "not reached: ";
+        return state() == State.UNREACHED ? shortfall + Figures.count(total.achievedRate()) + "/s" : state().words;
     }
 
     /** Returns the share of pauses beside the cores that were used, or nothing if they do not matter. */

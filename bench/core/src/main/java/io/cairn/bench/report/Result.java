@@ -45,12 +45,18 @@ public record Result(
     public static final String OFFERED_RATE = "offeredRate";
     /** Field of {@link #extraFields} beside {@link #OFFERED_RATE}: how many of those calls write. */
     public static final String WRITE_RATE = "offeredWriteRate";
+    /** Field of {@link #extraFields} for one kind of call among several that the same threads make: its share of their calls. */
+    public static final String SHARE_OF_MIX = "shareOfMix";
+    /** Field of {@link #extraFields} beside {@link #SHARE_OF_MIX} at a fixed rate: the share of that rate which the whole mix achieved. */
+    public static final String MIX_ACHIEVED_SHARE = "mixAchievedShare";
     public static final String BYTES = "bytes";
     /** Compilation has settled if it takes at most this share of one core. */
     public static final double COMPILER_CORES_SETTLED = 0.05;
 
     /** The fields of {@link #extraFields} that count something, and so add up over runs. */
-    private static final Set<String> COUNTS = Set.of("unsent", "backPressured", "missed", "refused", "snapshots", "flushes", "compactions");
+    private static final Set<String> COUNTS = Set.of(
+        "unsent", "backPressured", Work.MISSED, Work.REFUSED, Work.ROWS_ASKED, Work.ROWS_FOUND, "snapshots", "flushes", "compactions");
+    private static final double ACHIEVED_SHARE_MIN = 0.98;
     private static final Pattern READS = Pattern.compile("(get|multiget|query|scan|count|read|restart)\\b.*");
 
     /**
@@ -168,9 +174,39 @@ public record Result(
         return withExtraFields(fields);
     }
 
-    /** Returns a warning if an open loop achieved less than 98 % of its target rate, and otherwise an empty list. */
+    /** Returns false if the rate only repeats another figure: that of the whole mix, or the time of a single call. */
+    public boolean hasOwnRate() {
+        return !extraFields.containsKey(SHARE_OF_MIX) && (count != 1 || latency == null);
+    }
+
+    /**
+     * Returns true if one run of an open loop fell short of its rate, and its calls queued. With a steady shortfall, p90 is most of the time that is
+     * missing. It is far less after one short stall at the end of a run, or for a rare kind of call that was drawn too seldom.
+     */
+    public boolean isSaturated() {
+        if (!isShortOfRate()) {
+            return false;
+        }
+        final double missingNs = (1 - achievedShare()) * 1e9 * count / Math.max(achievedRate, Double.MIN_NORMAL);
+        return latency == null || 4.0 * latency.percentile("p90") >= missingNs;
+    }
+
+    private boolean isShortOfRate() {
+        return rate != null && achievedShare() < ACHIEVED_SHARE_MIN;
+    }
+
+    private double achievedShare() {
+        return extraFields.get(MIX_ACHIEVED_SHARE) instanceof final Number ofMix ? ofMix.doubleValue() : achievedRate / rate;
+    }
+
+    /** Returns true if most runs of a series were saturated. */
+    public static boolean areSaturated(final List<Result> runs) {
+        return 2 * runs.stream().filter(Result::isSaturated).count() > runs.size();
+    }
+
+    /** Returns a warning if an open loop achieved less than 98 % of its rate, and otherwise an empty list. */
     public List<String> rateWarnings() {
-        return rate == null || achievedRate >= 0.98 * rate ? List.of() :
+        return !isShortOfRate() ? List.of() :
             List.of(label() + ": only " + Figures.count(achievedRate) + "/s were achieved, so latency is mostly queueing");
     }
 

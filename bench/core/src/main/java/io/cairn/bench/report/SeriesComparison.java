@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
+import java.util.Optional;
 
 /**
  * Compares one series of two products, or of two files.
@@ -31,6 +31,12 @@ public record SeriesComparison(String series, String ownName, String otherName, 
         return ownName.startsWith(otherName + ':');
     }
 
+    /** Returns the warning that the two did different work, if they did. */
+    Optional<String> workWarning() {
+        return metrics.get(0).differentWork()
+            .map(difference -> series + ": " + ownName + " and " + otherName + " did different work, so it gets no factor: " + difference);
+    }
+
     /** Says who is compared with whom. */
     static String title(final List<SeriesComparison> comparisons) {
         final long variants = comparisons.stream().filter(SeriesComparison::isOfVariant).count();
@@ -53,17 +59,20 @@ public record SeriesComparison(String series, String ownName, String otherName, 
         return json;
     }
 
+    private static List<Result> runsOf(final Document document, final String label) {
+        return document.runs().stream().flatMap(List::stream).filter(run -> run.label().equals(label)).toList();
+    }
+
     private static SeriesComparison fromJson(final Object value, final Document document) {
         if (!(value instanceof final Map<?, ?> json) || !(json.get("runs") instanceof final Number runs)
             || !(json.get("figures") instanceof final Map<?, ?> figures) || figures.isEmpty()
             || !figures.values().stream().allMatch(Map.class::isInstance)) {
             throw new IllegalArgumentException(FIELD + ": each needs runs and figures");
         }
-        // Files of earlier releases have the number of calls only in the runs.
-        final long calls = MetricComparison.fewestCalls(document.runs().stream().flatMap(List::stream).filter(run ->
-            Stream.of("cairn", "peer").anyMatch(side -> run.label().equals(json.get("series") + ", " + json.get(side)))));
+        final List<Result> own = runsOf(document, json.get("series") + ", " + json.get("cairn"));
+        final List<Result> other = runsOf(document, json.get("series") + ", " + json.get("peer"));
         final List<MetricComparison> metrics = new ArrayList<>();
-        figures.forEach((name, figure) -> metrics.add(MetricComparison.fromJson(name.toString(), (Map<?, ?>) figure, runs.intValue(), calls)));
+        figures.forEach((name, figure) -> metrics.add(MetricComparison.fromJson(name.toString(), (Map<?, ?>) figure, runs.intValue(), own, other)));
         return new SeriesComparison(String.valueOf(json.get("series")), String.valueOf(json.get("cairn")), String.valueOf(json.get("peer")),
             Objects.toString(json.get("durability"), null), metrics);
     }

@@ -26,7 +26,8 @@ record Standing(String own, String other, List<Item> items) {
         final long ahead = count(Verdict.BETTER);
         final long behind = count(Verdict.WORSE);
         if (ahead + behind == 0) {
-            return own + " against " + other + (inconclusiveCount() == 0 ? ": a tie" : ": undecided");
+            final String open = count(Verdict.DIFFERENT_WORK) > 0 ? "different work" : count(Verdict.SATURATED) > 0 ? "saturated" : "undecided";
+            return own + " against " + other + ": " + (inconclusiveCount() == 0 ? "a tie" : open);
         }
         if (ahead == 0 || behind == 0) {
             return (behind == 0 ? own + " is ahead of " + other : other + " is ahead of " + own) + " in " + (ahead + behind) + " of "
@@ -43,9 +44,9 @@ record Standing(String own, String other, List<Item> items) {
         return items.stream().filter(item -> item.metric.verdict().isInconclusive()).count();
     }
 
-    /** Returns the figure with this verdict whose medians are furthest apart, and beyond the tolerance. */
+    /** Returns the figure with this verdict whose medians are furthest apart, among those beyond the tolerance that have a factor. */
     Optional<Item> largest(final Verdict verdict) {
-        return items.stream().filter(item -> item.metric.verdict() == verdict && !item.metric.isWithinTolerance())
+        return items.stream().filter(item -> item.metric.verdict() == verdict && item.metric.hasFactor() && !item.metric.isWithinTolerance())
             .max(Comparator.comparingDouble(item -> item.metric.factor()));
     }
 }

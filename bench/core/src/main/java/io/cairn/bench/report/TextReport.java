@@ -256,7 +256,7 @@ public final class TextReport {
                     "to " + withRange(metric.ownSpread(), metric::format, hasRanges),
                     metric.ratio() + (metric.ratioRange().isEmpty() ? "" : " (" + metric.ratioRange() + ')'),
                     metric.verdict() + (metric.baseline() == null ? "" : " (" + metric.baselineRange() + ')')
-                        + (metric.paused() == null ? "" : " (" + metric.paused().describe() + ')')));
+                        + (metric.obstacle().isEmpty() ? "" : " (" + metric.obstacle() + ')')));
             }
         }
         out.append("\nagainst ").append(differences.names().get(0)).append(". ").append(differences.rule()).append('\n');

@@ -12,6 +12,9 @@ final class Tally {
     long unsent;
     /** Number of reads that found their key absent. */
     long missed;
+    /** Number of rows that the reads asked for, and that they returned. */
+    long rowsAsked;
+    long rowsFound;
 
     /**
      * Records one call. A call that completes after the measured duration counts towards latency, so that starvation is visible, but not towards the
@@ -31,6 +34,8 @@ final class Tally {
         latencies.add(other.latencies);
         completed += other.completed;
         missed += other.missed;
+        rowsAsked += other.rowsAsked;
+        rowsFound += other.rowsFound;
         unsent += other.unsent;
     }
 }

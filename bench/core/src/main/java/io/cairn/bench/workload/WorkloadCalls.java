@@ -38,6 +38,8 @@ final class WorkloadCalls {
     private byte[] key;
     private byte[] value;
     private byte[] endKey;
+    private int rowsAsked;
+    private int rowsFound;
 
     WorkloadCalls(
         final Workload workload, final SharedStore.Client client, final KeyNumbers numbers, final IntSupplier chooser, final long seed,
@@ -60,6 +62,8 @@ final class WorkloadCalls {
 
     void prepare(final Mix.Operation next) {
         operation = next;
+        rowsAsked = 0;
+        rowsFound = 0;
         if (operation == Mix.Operation.COMMAND || operation == Mix.Operation.QUERY) {
             value = client.nextRequest(operation == Mix.Operation.QUERY);
         } else if (operation == Mix.Operation.BATCH) {
@@ -127,14 +131,23 @@ final class WorkloadCalls {
         return isPut() ? key.length + value.length : 0;
     }
 
+    /** Returns how many rows the last call asked for. */
+    int rowsAsked() {
+        return rowsAsked;
+    }
+
+    int rowsFound() {
+        return rowsFound;
+    }
+
     /** Makes the prepared call. Returns false if it read a key that is absent, where the workload allows that, or if a machine refused it. */
     boolean execute() throws Exception {
         switch (operation) {
             case GET -> {
-                return check(client.get(key));
+                return check(counted(client.get(key)));
             }
             case SCAN -> {
-                final List<KeyValueTable.Row> rows = client.scan(key, workload.scanRows());
+                final List<KeyValueTable.Row> rows = counted(client.scan(key, workload.scanRows()));
                 return check(rows.isEmpty() || !Arrays.equals(rows.get(0).key(), key) ? null : rows.get(0).value());
             }
             case TRANSACTION -> {
@@ -157,9 +170,21 @@ final class WorkloadCalls {
         return true;
     }
 
+    private byte[] counted(final byte[] found) {
+        rowsAsked++;
+        rowsFound += found == null ? 0 : 1;
+        return found;
+    }
+
+    private List<KeyValueTable.Row> counted(final List<KeyValueTable.Row> rows) {
+        rowsAsked = workload.scanRows();
+        rowsFound = rows.size();
+        return rows;
+    }
+
     private void putAndIterate() throws Exception {
         client.put(key, value);
-        final List<KeyValueTable.Row> rows = client.iterate(key, workload.scanRows());
+        final List<KeyValueTable.Row> rows = counted(client.iterate(key, workload.scanRows()));
         if (rows.isEmpty() || !Arrays.equals(rows.get(0).key(), key) || !Arrays.equals(rows.get(0).value(), value)) {
             throw new IllegalStateException("an iterator does not show the preceding put of key " + number);
         }
@@ -176,7 +201,7 @@ final class WorkloadCalls {
         boolean hasAll = true;
         for (int i = 0; i < count; i++) {
             number = manyNumbers[i];
-            hasAll &= check(values.get(i));
+            hasAll &= check(counted(values.get(i)));
         }
         return hasAll;
     }

@@ -7,6 +7,7 @@ import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.Summary;
+import io.cairn.bench.report.Work;
 import io.cairn.bench.timeline.LatencyTrace;
 import io.cairn.bench.timeline.PhaseTrace;
 import org.HdrHistogram.Histogram;
@@ -24,10 +25,8 @@ public final class WorkloadOutcome {
     public static final String TIMER_DELAY = "timerDelayNs";
     /** Result field at a fixed rate: the number of calls that were due but never made. */
     public static final String UNSENT = "unsent";
-    /** Result field where keys come and go: the number of reads that found their key absent. */
-    public static final String MISSED = "missed";
-    /** Result field of a custom state machine: the number of calls that it answered with an error status of its own. */
-    public static final String REFUSED = "refused";
+    /** The operation of the result that covers a mix of several. */
+    public static final String ALL = "all";
     /** In a {@link CallSample}, the calls of the mix have the ordinal of their operation, and those of the extra writers have this number. */
     static final int WRITERS_SERIES = Mix.Operation.values().length;
 
@@ -82,17 +81,30 @@ public final class WorkloadOutcome {
     public Result total(final String mode, final Map<String, Object> fields) {
         final Tally total = new Tally();
         tallies.values().forEach(total::add);
-        final String name = tallies.size() == 1 ? name(workload.mix().operations().get(0)) : "all";
+        final String name = tallies.size() == 1 ? name(workload.mix().operations().get(0)) : ALL;
         return withPauses(result(name, mode, 1, total, fields), series -> series != WRITERS_SERIES);
     }
 
     /**
-     * Returns one result per operation of the mix, followed by one for the extra writer threads, if any. The parameters are those of {@link #total}.
+     * Returns the {@link #total} if the mix has several operations, one result for each operation, and one for the extra writer threads, if any. The
+     * parameters are those of {@link #total}.
      */
-    public List<Result> byOperation(final String mode, final Map<String, Object> fields) {
+    public List<Result> results(final String mode, final Map<String, Object> fields) {
         final List<Result> results = new ArrayList<>();
-        tallies.forEach((operation, tally) -> results.add(
-            withPauses(result(name(operation), mode, workload.mix().share(operation), tally, fields), series -> series == operation.ordinal())));
+        if (tallies.size() > 1) {
+            results.add(total(mode, fields));
+        }
+        tallies.forEach((operation, tally) -> {
+            final double share = workload.mix().share(operation);
+            final Map<String, Object> more = new LinkedHashMap<>(fields);
+            if (tallies.size() > 1) {
+                more.put(Result.SHARE_OF_MIX, share);
+                if (workload.rate() > 0) {
+                    more.put(Result.MIX_ACHIEVED_SHARE, results.get(0).achievedRate() / workload.rate());
+                }
+            }
+            results.add(withPauses(result(name(operation), mode, share, tally, more), series -> series == operation.ordinal()));
+        });
         if (workload.writers() > 0) {
             final Mix.Operation call = workload.writersCall();
             final String name = name(call) + (tallies.containsKey(call) ? " of the writers" : "");
@@ -123,10 +135,14 @@ public final class WorkloadOutcome {
         more.put(Summary.CORES, cores());
         more.put(Result.COMPILER_CORES, (double) compilerNs / Math.max(1, elapsedNs));
         if (workload.removesKeys() || workload.isAscending()) {
-            more.put(MISSED, tally.missed);
+            more.put(Work.MISSED, tally.missed);
+        }
+        if (tally.rowsAsked > 0) {
+            more.put(Work.ROWS_ASKED, tally.rowsAsked);
+            more.put(Work.ROWS_FOUND, tally.rowsFound);
         }
         if (workload.isOfMachine()) {
-            more.put(REFUSED, tally.missed);
+            more.put(Work.REFUSED, tally.missed);
         }
         if (isPaced) {
             more.put(TIMER_DELAY, timerDelays.getValueAtPercentile(50));

@@ -385,6 +385,8 @@ public final class WorkloadRunner {
             final Tally tally = tallies[calls.operation().ordinal()];
             tally.record(toNs - fromNs, toNs - endNs < 0);
             tally.missed += isMissed ? 1 : 0;
+            tally.rowsAsked += calls.rowsAsked();
+            tally.rowsFound += calls.rowsFound();
             trace.record(calls.operation().traced, fromNs, toNs);
             sample.record(isWriter ? WorkloadOutcome.WRITERS_SERIES : calls.operation().ordinal(), fromNs, toNs - fromNs);
         }

@@ -26,19 +26,28 @@ final class MeasuredRuns {
     static final String RATIO = "ratio";
     /** The metric that counts Cairn's snapshots and RocksDB's flushes. */
     static final String BACKGROUND = "background";
-    /** The metric that counts the latencies of a run. It is stored for every series of which a percentile is published. */
-    static final String CALLS = "calls";
+    /** The metric that counts the latencies of a run. */
+    static final String CALLS = Work.CALLS;
     /** The product under which the runs of the plain group commit are stored. */
     static final String GROUP_COMMIT = "group-commit";
 
     /** Ends the metric that is stored if the machine's pauses decide a product's figure. Its value is the one between them, or 0 if unknown. */
     static final String BETWEEN_PAUSES = " between pauses";
 
+    /** The metric that is stored, with the value 1, for a product that did not keep the rate of a series. */
+    static final String SATURATED = "saturated";
+
     private static final List<String> FIELDS = List.of(Summary.CORES, "diskBytes", "memoryBytes", "snapshotWrittenNs");
+    /** What a verdict on any metric of a series depends on. */
+    private static final List<String> CIRCUMSTANCES = Stream.concat(Stream.of(CALLS, SATURATED), Work.FIELDS.stream()).toList();
     private static final Map<String, Double> NS_PER_UNIT = Map.of("us", 1e3, "ms", 1e6, "s", 1e9);
 
     /** One figure of a benchmark, for all products. */
     record Figure(String benchmark, String series, String metric) {
+        Figure with(final String otherMetric) {
+            return new Figure(benchmark, series, otherMetric);
+        }
+
         /** Matches a measured figure against this one, whose series may have one {@code *}. Returns the text that it stands for. */
         Optional<String> match(final Figure measured) {
             final Matcher matcher = Pattern.compile(Pattern.quote(series).replace("*", "\\E(.*)\\Q") + "()").matcher(measured.series);
@@ -69,9 +78,9 @@ final class MeasuredRuns {
 
     void write(final Path file, final Predicate<Figure> isUsed) throws IOException {
         final List<String> lines = new ArrayList<>();
-        final Predicate<Figure> isNeeded = isUsed.or(figure -> CALLS.equals(figure.metric())
-            && Latency.KEYS.stream().anyMatch(key -> isUsed.test(new Figure(figure.benchmark(), figure.series(), key))))
-            .or(figure -> isUsed.test(new Figure(figure.benchmark(), figure.series(), figure.metric().replace(BETWEEN_PAUSES, ""))));
+        final Set<Figure> usedSeries = values.keySet().stream().filter(isUsed).map(figure -> figure.with("")).collect(Collectors.toSet());
+        final Predicate<Figure> isNeeded = isUsed.or(figure -> CIRCUMSTANCES.contains(figure.metric()) && usedSeries.contains(figure.with("")))
+            .or(figure -> isUsed.test(figure.with(figure.metric().replace(BETWEEN_PAUSES, ""))));
         sources.forEach((benchmark, source) -> {
             lines.add(String.join("\t", benchmark, source.commit(), source.command()));
             values.keySet().stream().filter(figure -> figure.benchmark().equals(benchmark)).filter(isNeeded).forEach(figure ->
@@ -89,15 +98,24 @@ final class MeasuredRuns {
         return values.keySet().stream().filter(figure -> pattern.match(figure).isPresent()).findFirst();
     }
 
-    /** Returns the fewest calls in any run of the figure's series. Without a count, no verdict is withheld. */
-    long fewestCalls(final Figure figure) {
-        return values.getOrDefault(new Figure(figure.benchmark(), figure.series(), CALLS), Map.of()).values().stream().flatMap(List::stream)
+    /** Returns the fewest calls in any run of two products. Without a count, no verdict is withheld. */
+    long fewestCalls(final Figure figure, final String product, final String other) {
+        return Stream.of(product, other).flatMap(name -> of(figure.with(CALLS), name).stream())
             .mapToLong(Double::longValue).min().orElse(Long.MAX_VALUE);
     }
 
-    /** Returns the value between the pauses, for each product whose figure they decide. */
-    Map<String, List<Double>> betweenPauses(final Figure figure) {
-        return values.getOrDefault(new Figure(figure.benchmark(), figure.series(), figure.metric() + BETWEEN_PAUSES), Map.of());
+    /** Returns what is known of a product that has the figure. */
+    Side side(final Figure figure, final String product) {
+        final Map<String, Long> counts = new LinkedHashMap<>();
+        CIRCUMSTANCES.forEach(field -> of(figure.with(field), product).forEach(value -> counts.merge(field, value.longValue(), Long::sum)));
+        final boolean isSaturated = counts.remove(SATURATED) != null;
+        final List<Double> between = of(figure.with(figure.metric() + BETWEEN_PAUSES), product);
+        return new Side(Spread.summarize(of(figure, product).stream().mapToDouble(Double::doubleValue)), new Work(counts), isSaturated,
+            between.isEmpty() ? Side.Pauses.HARMLESS : Side.Pauses.DECISIVE, between.isEmpty() ? 0 : between.get(0).longValue());
+    }
+
+    private List<Double> of(final Figure figure, final String product) {
+        return values.getOrDefault(figure, Map.of()).getOrDefault(product, List.of());
     }
 
     /** Returns the runs of each product. */
@@ -131,6 +149,7 @@ final class MeasuredRuns {
     private void addCapacityPauses(final String benchmark, final String name, final Map<String, Object> figure) {
         Json.fields(figure.get("products")).forEach((product, json) -> addPauses(new Figure(benchmark, name, TIME), product,
             figure.get("percentile").toString(), PauseEffect.of(Result.fromJson(Json.object(PauseEffect.FIELD, json)))));
+        Json.list(figure.get(SATURATED)).forEach(product -> add(benchmark, name, SATURATED, product.toString(), 1));
     }
 
     private void addPauses(final Figure figure, final String product, final String percentile, final PauseEffect effect) {
@@ -154,12 +173,14 @@ final class MeasuredRuns {
         document.runs().stream().flatMap(List::stream).forEach(result -> {
             final String product = result.extraFields().getOrDefault(Result.VARIANT, "cairn").toString();
             final String series = result.series();
-            add(benchmark, series, Summary.RATE, product, result.achievedRate());
+            if (result.hasOwnRate()) {
+                add(benchmark, series, Summary.RATE, product, result.achievedRate());
+            }
             if (result.latency() != null) {
                 add(benchmark, series, CALLS, product, result.recordedCount());
                 Latency.KEYS.forEach(key -> add(benchmark, series, key, product, result.latency().percentile(key)));
             }
-            FIELDS.stream().filter(result.extraFields()::containsKey).forEach(
+            Stream.concat(FIELDS.stream(), Work.FIELDS.stream()).filter(result.extraFields()::containsKey).forEach(
                 key -> add(benchmark, series, key, product, result.extraFields().get(key)));
             Stream.of("snapshots", "flushes").filter(result.extraFields()::containsKey)
                 .forEach(key -> add(benchmark, series, BACKGROUND, product, result.extraFields().get(key)));
@@ -169,6 +190,9 @@ final class MeasuredRuns {
             final String product = result.extraFields().getOrDefault(Result.VARIANT, "cairn").toString();
             final PauseEffect effect = PauseEffect.ofRuns(document.runsOf(result));
             PauseEffect.PERCENTILES.forEach(key -> addPauses(new Figure(benchmark, result.series(), key), product, key, effect));
+            if (Result.areSaturated(document.runsOf(result))) {
+                add(benchmark, result.series(), SATURATED, product, 1);
+            }
             if (withBaseline.add(result.series())) {
                 Baseline.groupCommitRuns(document.baselines(), result, document.durability())
                     .forEach(run -> Latency.KEYS.forEach(key -> add(benchmark, result.series(), key, GROUP_COMMIT, run.percentile(key))));

@@ -33,7 +33,7 @@ final class PauseReportTest {
     private static Document document(final PauseEffect ofCairn, final PauseEffect ofPeer) {
         final List<Result> cairn = runs("cairn", 8 * MS, ofCairn);
         final List<Result> peer = runs("rocksdb", 12 * MS, ofPeer);
-        final SeriesComparison comparison = new SeriesComparison("put", "cairn", "rocksdb", "group",
+        final SeriesComparison comparison = new SeriesComparison(cairn.get(0).series(), "cairn", "rocksdb", "group",
             List.of(MetricComparison.of("p50", cairn, peer, List.of(), 3), MetricComparison.of("p99", cairn, peer, List.of(), 3)));
         final Document document = new Document("run", null, null, Map.of(), Map.of(), List.of(Result.merge(cairn), Result.merge(peer)), List.of(),
             IntStream.range(0, 3).mapToObj(run -> List.of(cairn.get(run), peer.get(run))).toList(),

@@ -19,6 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /**
@@ -105,7 +106,7 @@ class PublishedFiguresTest {
             sample.add("kv", "get", MeasuredRuns.CALLS, "a", 998 + run);
         }
 
-        final String table = FigureTable.parse(List.of("t | gets | cairn=Cairn | a=A", "  get | kv | get | p99")).get(0).render(sample, false);
+        final String table = FigureTable.parse(List.of("t | gets | cairn=Cairn | a=A", "  get | kv | get | p99")).get(0).render(sample);
 
         assertTrue(table.endsWith(" | undecided, too few calls |\n"), table);
     }
@@ -121,9 +122,44 @@ class PublishedFiguresTest {
         measured.write(directory.resolve("runs.tsv"), new MeasuredRuns.Figure("kv", "get", "p99")::equals);
 
         final String table = FigureTable.parse(List.of("t | gets | cairn=Cairn | a=A", "  get | kv | get | p99")).get(0)
-            .render(MeasuredRuns.read(directory.resolve("runs.tsv")), false);
+            .render(MeasuredRuns.read(directory.resolve("runs.tsv")));
 
-        assertTrue(table.contains("| 1.00 ms | 9.00 ms, 500 µs between pauses | undecided, the machine's pauses decide it |"), table);
+        assertTrue(table.contains("| 1.00 ms (1.00–1.00) | 9.00 ms (9.00–9.00), 500 µs between pauses | "
+            + "undecided, the machine's pauses decide it |"), table);
+    }
+
+    @Test
+    void shouldNameTheBestPeerAmongTheProductsOfEachBriefRow() {
+        final MeasuredRuns sample = new MeasuredRuns();
+        Map.of("cairn", 400, "aeron-cluster", 100, "jraft", 200, "cairn-processes", 50, "aeron-processes", 150).forEach((product, rate) ->
+            List.of(rate - 1, rate, rate + 1).forEach(value -> sample.add("cluster", "put", Summary.RATE, product, value)));
+        final String head = "t | | cairn.*=Cairn | aeron-.*=Aeron | jraft=JRaft";
+
+        final String table = FigureTable.parse(List.of(head, "  one JVM | cluster | put | achievedRate | (?!.*-processes).*",
+            "  processes | cluster | put | achievedRate | .*-processes")).get(0).renderBrief(sample);
+
+        assertEquals(List.of("| | Cairn | best peer | result |", "|---|---|---|---|", "| one JVM | 400 | JRaft: 200 | win, 2.00 × |",
+            "| processes | 50.0 | Aeron: 150 | **loss**, 3.00 × |"), table.lines().toList());
+        assertThrows(IllegalArgumentException.class,
+            () -> FigureTable.parse(List.of(head, "  ambiguous | cluster | put | achievedRate")).get(0).renderBrief(sample));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', value = {"calls; 10000; 100; tie", "missed; 9900; 900; different work", "saturated; 1; 50; saturated"})
+    void shouldRefuseABriefRowThatIsNeitherAWinNorALoss(final String field, final long count, final long peerNs, final String verdict) {
+        final MeasuredRuns sample = new MeasuredRuns();
+        for (int run = 0; run < 3; run++) {
+            Map.of("cairn", 100L, "a", peerNs).forEach((product, ns) -> {
+                sample.add("kv", "get", "p50", product, ns);
+                sample.add("kv", "get", MeasuredRuns.CALLS, product, 10_000);
+            });
+            sample.add("kv", "get", field, "a", count);
+        }
+        final FigureTable table = FigureTable.parse(List.of("t | | cairn=Cairn | a=A", "  get | kv | get | p50")).get(0);
+
+        final String message = assertThrows(IllegalArgumentException.class, () -> table.renderBrief(sample)).getMessage();
+
+        assertTrue(message.contains("neither a win nor a loss (" + verdict + ')'), message);
     }
 
     private static Result get(final String product, final long ns, final List<String> decided) {
@@ -147,10 +183,10 @@ class PublishedFiguresTest {
         List.of(2, 3).forEach(times -> sample.add("tail", "all, open 500/s", MeasuredRuns.BACKGROUND, "cairn", times));
 
         final String table = FigureTable.parse(List.of("t | tail | cairn=Cairn | a=A", "  at * | tail | all, open */s | p99",
-            "  snapshots | tail | all, open */s | background")).get(0).render(sample, false);
+            "  snapshots | tail | all, open */s | background")).get(0).render(sample);
 
-        assertTrue(table.endsWith("| at 500 | 4.50 ms | 1.50 ms | undecided, median **behind**; plain group commit 5.00 ms (1.00–9.00) |\n"
-            + "| snapshots | 2–3 | | |\n"), table);
+        assertTrue(table.endsWith("| at 500 | 4.50 ms (4.00–5.00) | 1.50 ms (1.00–2.00) | undecided, median **behind**; "
+            + "plain group commit 5.00 ms (1.00–9.00) |\n| snapshots | 2–3 | | |\n"), table);
     }
 
     @ParameterizedTest
@@ -166,8 +202,7 @@ class PublishedFiguresTest {
         Map.of("cairn", cairn, "a", first, "b", second).forEach((product, values) ->
             Arrays.stream(values.split(" ")).forEach(value -> sample.add("kv", "get", metric, product, Double.valueOf(value))));
 
-        final String table = FigureTable.parse(List.of("t | gets | cairn=Cairn | a=A | b=B", "  get | kv | get | " + metric)).get(0)
-            .render(sample, false);
+        final String table = FigureTable.parse(List.of("t | gets | cairn=Cairn | a=A | b=B", "  get | kv | get | " + metric)).get(0).render(sample);
 
         assertTrue(table.endsWith(" | " + verdict + " |\n"), table);
     }
@@ -176,7 +211,8 @@ class PublishedFiguresTest {
         return TABLE.matcher(Files.readString(ROOT.resolve(page))).replaceAll(match -> {
             final FigureTable table = tables.stream().filter(one -> one.name().equals(match.group(2))).findFirst()
                 .orElseThrow(() -> new AssertionError("tables.txt does not define the table " + match.group(2) + " of " + page));
-            return Matcher.quoteReplacement(match.group(1) + '\n' + table.render(runs, BENCHMARKS.equals(page)) + '\n' + match.group(3));
+            final String rendered = README.equals(page) ? table.renderBrief(runs) : table.render(runs);
+            return Matcher.quoteReplacement(match.group(1) + '\n' + rendered + '\n' + match.group(3));
         });
     }
 

@@ -7,6 +7,7 @@ import io.cairn.bench.report.Latency;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.TextReport;
 import io.cairn.bench.report.Timeline;
+import io.cairn.bench.report.Work;
 import io.cairn.bench.timeline.TimelineRecorder;
 import io.cairn.engine.client.KeyValueTable.Row;
 import org.junit.jupiter.api.Test;
@@ -28,6 +29,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -131,6 +133,7 @@ final class WorkloadRunnerTest {
         assertEquals(0, result.latency().p50());
         assertEquals(100 * MS, result.latency().p90(), 2 * MS);
         assertEquals(200 * MS, result.latency().max(), MS);
+        assertFalse(result.isSaturated());
     }
 
     @Test
@@ -142,7 +145,7 @@ final class WorkloadRunnerTest {
         try (TimelineRecorder timelines = TimelineRecorder.start()) {
             for (int run = 1; run <= 3; run++) {
                 final WorkloadOutcome outcome = run("mix = get\nduration = 100ms\nwarmup = 0");
-                runs.add(outcome.byOperation("closed", Map.of()));
+                runs.add(outcome.results("closed", Map.of()));
                 timelines.add("run " + run, false, false, outcome.trace());
             }
             final Result merged = Result.merge(runs.stream().map(results -> results.get(0)).toList());
@@ -182,15 +185,17 @@ final class WorkloadRunnerTest {
         assertEquals(100, result.achievedRate(), 1);
         assertEquals(1_000 - calls.get(), result.extraFields().get(WorkloadOutcome.UNSENT));
         assertTrue(result.latency().p50() > 1_000 * MS, "most calls were never made, and waited for over a second");
+        assertTrue(result.isSaturated());
     }
 
     @Test
     void shouldDrawOperationsByTheirShares() throws Exception {
         final List<Result> results =
-            run("mix = get 70%, scan 10%, put 20%\nscan.rows = 2\nvalue.kind = json\nrate = 2000\nduration = 1s").byOperation("", Map.of());
+            run("mix = get 70%, scan 10%, put 20%\nscan.rows = 2\nvalue.kind = json\nrate = 2000\nduration = 1s").results("", Map.of());
 
-        assertEquals(List.of("get", "scan of 2", "put"), results.stream().map(Result::operation).toList());
+        assertEquals(List.of("all", "get", "scan of 2", "put"), results.stream().map(Result::operation).toList());
         results.forEach(result -> assertEquals(result.rate(), result.count(), 60));
+        assertEquals(List.of(true, false, false, false), results.stream().map(Result::hasOwnRate).toList());
     }
 
     @Test
@@ -201,9 +206,9 @@ final class WorkloadRunnerTest {
 
         for (int run = 0; run < 2; run++) {
             for (final Result result : new WorkloadRunner(store, workload, 1, nowNs::get, nowNs::addAndGet).start(new SplittableRandom(run)).finish()
-                .byOperation("", Map.of())) {
+                .results("", Map.of())) {
                 counts.merge(result.operation(), result.count(), Long::sum);
-                assertEquals(0L, result.extraFields().get(WorkloadOutcome.MISSED));
+                assertEquals(0L, result.extraFields().get(Work.MISSED));
             }
         }
 
@@ -223,10 +228,19 @@ final class WorkloadRunnerTest {
     @Test
     void shouldCountReadsOfDeletedKeys() throws Exception {
         final Result gets =
-            run("mix = get 50%, delete 50%\nkey.size = 12\nrate = 10k\nduration = 10ms\nwarmup = 5s").byOperation("", Map.of()).get(0);
+            run("mix = get 50%, delete 50%\nkey.size = 12\nrate = 10k\nduration = 10ms\nwarmup = 5s").results("", Map.of()).get(1);
 
         assertEquals(0, store.rows.size());
-        assertEquals(gets.count(), gets.extraFields().get(WorkloadOutcome.MISSED));
+        assertEquals(gets.count(), gets.extraFields().get(Work.MISSED));
+        assertEquals(List.of(gets.count(), 0L), Stream.of(Work.ROWS_ASKED, Work.ROWS_FOUND).map(gets.extraFields()::get).toList());
+    }
+
+    @Test
+    void shouldCountTheRowsThatScansReturn() throws Exception {
+        final Result scans = run("mix = scan\nscan.rows = 600\nrate = 1000\nduration = 1s\nwarmup = 0").total("", Map.of());
+
+        assertEquals(600_000L, scans.extraFields().get(Work.ROWS_ASKED));
+        assertEquals(300_000, (Long) scans.extraFields().get(Work.ROWS_FOUND), 20_000, "a scan from a random key meets the end halfway");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.cairn.bench.peers.capacity;
 
 import io.cairn.bench.report.Json;
+import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.PauseEffect;
 import io.cairn.bench.report.PauseWarnings;
 import io.cairn.bench.report.Result;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Keeps the calls behind each figure that is a percentile, and tells what the machine's pauses did to it. Not thread-safe. */
 public final class CallPercentiles {
@@ -20,7 +22,7 @@ public final class CallPercentiles {
 
     /** Adds one run of a figure, and returns its value in microseconds. */
     double add(final String figure, final String product, final String percentile, final Result calls) {
-        final Result named = new Result(figure, "", null, calls.achievedRate(), calls.count(), calls.latency(), null,
+        final Result named = new Result(figure, "", calls.rate(), calls.achievedRate(), calls.count(), calls.latency(), null,
             Map.of(Result.VARIANT, product, Result.SHAPE, "embedded"));
         percentiles.put(figure, percentile);
         runs.computeIfAbsent(figure, name -> new LinkedHashMap<>()).computeIfAbsent(product, name -> new ArrayList<>())
@@ -45,7 +47,18 @@ public final class CallPercentiles {
             .anyMatch(effect -> effect != null && PauseEffect.canDecide(effect.share(), percentiles.get(figure)));
     }
 
-    public boolean isDecided(final String figure, final String product) {
+    /** Returns why two products' values of a figure get no ratio, if it is a percentile and there is a reason. */
+    public Optional<String> insteadOfRatio(final String figure, final String product, final String other) {
+        final Map<String, List<Result>> products = runs.getOrDefault(figure, Map.of());
+        if (!products.containsKey(product) || !products.containsKey(other)) {
+            return Optional.empty();
+        }
+        final MetricComparison comparison = MetricComparison.of(
+            percentiles.get(figure), products.get(product), products.get(other), List.of(), MetricComparison.TOLERANCE_IN_TURNS_PERCENT);
+        return Optional.ofNullable(!comparison.hasFactor() ? "saturated" : comparison.isExplainedByPauses() ? "undecided" : null);
+    }
+
+    private boolean isDecided(final String figure, final String product) {
         final PauseEffect effect = effect(figure, product);
         return effect != null && effect.decides(percentiles.get(figure));
     }
@@ -64,13 +77,14 @@ public final class CallPercentiles {
         return PauseEffect.ofRuns(runs.getOrDefault(figure, Map.of()).getOrDefault(product, List.of()));
     }
 
-    /** Returns for each figure its {@code percentile}, and the effect on all runs of each of its {@code products}. */
+    /** Returns for each figure its {@code percentile}, the effect on all runs of each of its {@code products}, and the {@code saturated}. */
     public Map<String, Object> toJson() {
         final Map<String, Object> json = new LinkedHashMap<>();
         runs.forEach((figure, products) -> {
             final Map<String, Object> effects = new LinkedHashMap<>();
             products.forEach((product, results) -> effects.put(product, summarize(results).extraFields().get(PauseEffect.FIELD)));
-            json.put(figure, Json.object("percentile", percentiles.get(figure), "products", effects));
+            json.put(figure, Json.object("percentile", percentiles.get(figure), "products", effects,
+                "saturated", products.keySet().stream().filter(product -> Result.areSaturated(products.get(product))).toList()));
         });
         return json;
     }

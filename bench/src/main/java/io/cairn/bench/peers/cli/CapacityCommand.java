@@ -40,6 +40,7 @@ import java.util.stream.Stream;
             + "in a new JVM with a heap of 128 MiB (more from 2 GiB of data on), without fsync, on the data of the service workload (360 bytes a "
             + "row), loaded in batches of 200.",
         "Rows: open (launch to first get, after a clean close and after SIGKILL), restart (the same after SIGKILL at the end of a load), "
+            + "reopen (close after a load, fsync and open to the first get, as one sum), "
             + "archived (opening with a class archive, which every product gets), "
             + "start (p90 and p99 of the first seconds after a clean start with a cold page cache, at 4,000 calls/s, half of them fsynced puts), "
             + "after-load (gets of one thread in twelve parts of the two minutes after a load under a memory limit), "
@@ -57,7 +58,7 @@ final class CapacityCommand extends BenchCommand {
     private static final List<String> VALUES = List.of("random", "json");
 
     @Option(names = "--rows", paramLabel = "NAME", split = ",", defaultValue = "open,space,memory",
-        description = "Some of open, start, restart, compacted, space, steady, speed, load, bulk, after-load, memory, large, calls and "
+        description = "Some of open, reopen, start, restart, compacted, space, steady, speed, load, bulk, after-load, memory, large, calls and "
             + "archived (default: ${DEFAULT-VALUE}).")
     private List<String> rows;
 
@@ -223,8 +224,8 @@ final class CapacityCommand extends BenchCommand {
         run.metrics().forEach((figure, byProduct) -> {
             out.printf(head, figure);
             columns.forEach(product -> out.printf(cell, summary(figure, byProduct.get(product))));
-            final boolean isDecided = percentiles.isDecided(figure, "cairn") || percentiles.isDecided(figure, CapacityRun.BASELINE);
-            final String ratio = isDecided ? "undecided" : ratio(byProduct.get("cairn"), byProduct.get(CapacityRun.BASELINE));
+            final String ratio = percentiles.insteadOfRatio(figure, "cairn", CapacityRun.BASELINE)
+                .orElseGet(() -> ratio(byProduct.get("cairn"), byProduct.get(CapacityRun.BASELINE)));
             out.println(hasRatios ? String.format("%18s", ratio) : "");
             if (percentiles.isReached(figure)) {
                 out.printf(head, "  between pauses (*: the pauses decide it)");

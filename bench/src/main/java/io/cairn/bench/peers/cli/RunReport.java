@@ -12,11 +12,13 @@ import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Figures;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.MachineFacts;
+import io.cairn.bench.report.MetricComparison;
 import io.cairn.bench.report.RateSweep;
 import io.cairn.bench.report.Result;
 import io.cairn.bench.report.SeriesComparison;
 import io.cairn.bench.report.Spread;
 import io.cairn.bench.report.Summary;
+import io.cairn.bench.report.Work;
 import io.cairn.bench.workload.Workload;
 import io.cairn.bench.workload.WorkloadOutcome;
 import io.cairn.engine.config.ConfigKeys;
@@ -44,12 +46,12 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
         final List<String> caveats = new ArrayList<>();
         addLoadFindings(results, findings, caveats);
         findings.addAll(compareWithBaseline());
-        for (final Result result : results) {
-            if (result.extraFields().get(WorkloadOutcome.MISSED) instanceof final Long missed && missed > 0 && !"all".equals(result.operation())) {
+        for (final Result result : results.stream().filter(one -> !WorkloadOutcome.ALL.equals(one.operation())).toList()) {
+            if (result.extraFields().get(Work.MISSED) instanceof final Long missed && missed > 0) {
                 findings.add(result.label() + ": " + Figures.count(missed) + " of " + Figures.count(result.count())
                     + " calls did not find their key");
             }
-            if (result.extraFields().get(WorkloadOutcome.REFUSED) instanceof final Long refused && refused > 0 && !"all".equals(result.operation())) {
+            if (result.extraFields().get(Work.REFUSED) instanceof final Long refused && refused > 0) {
                 findings.add(result.label() + ": the machine answered " + Figures.count(refused) + " calls with an error status");
             }
         }
@@ -143,13 +145,23 @@ record RunReport(Workload workload, List<Peer> peers, PeersRun run, RunStores st
             one -> WorkloadPeer.BARE.equals(one.sample().extraFields().get(Result.VARIANT))).toList()) {
             summaries.stream().filter(one -> one.sample().series().equals(bare.sample().series())
                 && stores.configurations().containsKey(one.sample().extraFields().get(Result.VARIANT)))
-                .forEach(one -> findings.add(one.sample().label() + ": " + ratio(one, bare, Summary.RATE) + " the rate of the bare loop, and "
-                    + ratio(one, bare, "p99") + " its p99 (medians of the runs)"));
+                .forEach(one -> findings.add(one.sample().label() + ": " + ratios(runsOf(one), runsOf(bare)) + " (medians of the runs)"));
         }
         return findings;
     }
 
-    private static String ratio(final Summary own, final Summary other, final String figure) {
-        return Figures.ratio(own.spread(figure).median() / Math.max(1, other.spread(figure).median()));
+    private List<Result> runsOf(final Summary summary) {
+        return run.runs().stream().flatMap(List::stream).filter(result -> result.label().equals(summary.sample().label())).toList();
+    }
+
+    private static String ratios(final List<Result> own, final List<Result> bare) {
+        final boolean hasRate = own.get(0).hasOwnRate();
+        final MetricComparison first = MetricComparison.of(hasRate ? Summary.RATE : "p50", own, bare, List.of(), 0);
+        final MetricComparison tail = MetricComparison.of("p99", own, bare, List.of(), 0);
+        if (!first.hasFactor()) {
+            return "not comparable with the bare loop: " + first.obstacle();
+        }
+        return first.ratio() + " the " + (hasRate ? "rate" : "p50") + " of the bare loop, and "
+            + (tail.hasFactor() ? tail.ratio() + " its p99" : tail.obstacle());
     }
 }

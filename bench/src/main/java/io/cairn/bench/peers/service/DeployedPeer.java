@@ -78,7 +78,7 @@ public final class DeployedPeer extends Peer {
 
     private List<Result> run(final String label, final Workload workload, final int threads, final SplittableRandom seeds)
         throws InterruptedException {
-        return WorkloadRunner.run(store, workload, threads, seeds).byOperation(label, Json.object(Comparison.DURABILITY, Turn.durability(true)));
+        return WorkloadRunner.run(store, workload, threads, seeds).results(label, Json.object(Comparison.DURABILITY, Turn.durability(true)));
     }
 
     @Override

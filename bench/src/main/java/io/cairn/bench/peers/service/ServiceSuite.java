@@ -47,11 +47,11 @@ public record ServiceSuite(
             .map(row -> WorkloadFile.builtIn(row).withSetting("distribution", distribution)).toList();
     }
 
-    /** Runs one row of the suite and returns one result for each of its operation types. */
+    /** Runs one row of the suite and returns the results of its mix and of each operation. */
     static List<Result> measure(final SharedStore store, final Workload row, final int threads, final SplittableRandom seeds)
         throws InterruptedException {
         final Map<String, Object> fields = Json.object("row", row.name(), Comparison.DURABILITY, Turn.durability(row.isSynced()));
-        return WorkloadRunner.run(store, row, threads, seeds).byOperation(describe(row, threads), fields);
+        return WorkloadRunner.run(store, row, threads, seeds).results(describe(row, threads), fields);
     }
 
     /** Describes a row's threads, put share and durability. The text distinguishes series of the same operation in reports. */

@@ -143,11 +143,7 @@ public final class WorkloadPeer extends Peer {
             fields.put(Result.WRITE_RATE, load.writeRate());
         }
         final WorkloadOutcome outcome = run(turn, sized(load, turn), threads, seeds, label, fields);
-        final List<Result> results = new ArrayList<>();
-        if (workload.mix().operations().size() > 1) {
-            results.add(outcome.total(mode, fields));
-        }
-        results.addAll(outcome.byOperation(mode, fields));
+        final List<Result> results = outcome.results(mode, fields);
         if (!turn.isWarmUp()) {
             onOutcome.accept(label, outcome);
         }
