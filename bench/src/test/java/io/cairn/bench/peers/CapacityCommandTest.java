@@ -54,6 +54,12 @@ final class CapacityCommandTest {
         assertTrue(text.toString().contains(reason), text::toString);
     }
 
+    @Test
+    void shouldSumCloseFsyncAndReopenForEveryProduct() {
+        assertEquals(0, run("--rows reopen --keys 2k --data-dir " + directory), text::toString);
+        assertTrue(text.toString().lines().anyMatch(line -> line.matches("close, fsync and reopen to first get, ms( +[0-9,]+){3}")), text::toString);
+    }
+
     @Tag("soak")
     @Test
     void shouldOpenEveryProductWithAClassArchiveOnlyFromJars() throws IOException {

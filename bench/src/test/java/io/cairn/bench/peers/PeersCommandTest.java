@@ -4,6 +4,7 @@ import io.cairn.bench.cli.CommandLines;
 import io.cairn.bench.report.Document;
 import io.cairn.bench.report.Json;
 import io.cairn.bench.report.PauseEffect;
+import io.cairn.bench.report.Result;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -66,7 +67,7 @@ final class PeersCommandTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"log", "kv", "cluster", "streams", "topology", "service", "batches"})
+    @ValueSource(strings = {"log", "kv", "cluster", "streams", "topology", "service", "batches", "ranges"})
     void shouldSayWhoIsThereAndHowEachIsConfigured(final String suite) {
         assertEquals(0, run("--list --suite " + suite), err.toString());
         final List<String> lines = out.toString().lines().toList();
@@ -144,8 +145,8 @@ final class PeersCommandTest {
         final Document document = measure("peers --threads 3 --distribution zipfian --threading shared --keys 1200 --duration 20ms --runs 1");
 
         assertEquals(Map.of(), document.extraFields().get("passedOver"));
-        assertEquals(3 * 14, document.results().size());
-        assertEquals(2 * 16, ((List<?>) document.extraFields().get("comparisons")).size());
+        assertEquals(3 * 16, document.results().size());
+        assertEquals(2 * 18, ((List<?>) document.extraFields().get("comparisons")).size());
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +put, 3 threads with fsync +rocksdb .* durability group .*")));
         assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +put, 3 threads without fsync +lmdb .* durability os .*")));
         for (final String series : List.of("put and iterator of 10", "transaction of 2")) {
@@ -162,6 +163,14 @@ final class PeersCommandTest {
         for (final String series : List.of("read beside batches", "append all rows", "delete adjacent ranges", "memory", "peak disk")) {
             assertTrue(out.toString().lines().anyMatch(line -> line.matches(" +" + series + ", without fsync +lmdb .*")), out.toString());
         }
+    }
+
+    @Test
+    void shouldDeleteRangesOfEverySizeThatTheKeysAllow() throws IOException {
+        final Document document = measure("peers --suite ranges --durability os --keys 4k --duration 10ms --runs 1");
+
+        assertEquals(List.of(80L, 80L, 80L, 2L, 2L, 2L), document.results().stream().map(Result::count).toList());
+        assertTrue(out.toString().contains("lmdb (delete a range of 20,000 rows and get) was skipped"), out.toString());
     }
 
     @Tag("soak")

@@ -27,7 +27,7 @@ public final class CapacityRun {
     /** The names of the available benchmarks. {@code measureLarge} measures only Cairn. */
     public static final List<String> ROWS =
         List.of("open", "start", "restart", "compacted", "space", "steady", "speed", "load", "bulk", "after-load", "memory", "large", "calls",
-            "archived");
+            "archived", "reopen");
 
     /** Product name for Cairn with {@code snapshot.fallback=false}, whatever the profile and the other settings say. */
     public static final String NO_FALLBACK = "no-fallback";
@@ -139,6 +139,7 @@ public final class CapacityRun {
         try {
             switch (row) {
                 case "open" -> open(run);
+                case "reopen" -> measureReopen();
                 case "start" -> measureStartup();
                 case "archived" -> measureWithClassArchive();
                 case "after-load" -> measureAfterLoad();
@@ -177,6 +178,15 @@ public final class CapacityRun {
         }
         try (StoreProcess store = start()) {
             recordMetric("launch to first get after SIGKILL, ms", sendRequest(store, "open") / NS_PER_MS);
+        }
+    }
+
+    private void measureReopen() throws IOException {
+        try (StoreProcess store = start("create")) {
+            // An fsync could otherwise wait for what the turn before has left to write.
+            store.sync();
+            sendRequest(store, "load");
+            recordMetric("close, fsync and reopen to first get, ms", sendRequest(store, "reopen") / NS_PER_MS);
         }
     }
 

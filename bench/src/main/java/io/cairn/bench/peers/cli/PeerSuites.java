@@ -5,6 +5,7 @@ import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.peers.Peer;
 import io.cairn.bench.peers.Suite;
 import io.cairn.bench.peers.capacity.BatchesPeer;
+import io.cairn.bench.peers.capacity.RangesPeer;
 import io.cairn.bench.peers.cluster.ClusterPeer;
 import io.cairn.bench.peers.kv.KvSuite;
 import io.cairn.bench.peers.log.LogPeer;
@@ -30,12 +31,14 @@ import java.util.Map;
  */
 final class PeerSuites {
     private static final String BATCHES = "batches";
+    private static final String RANGES = "ranges";
     private static final List<String> SERVICE_OPTIONS = List.of("--threads", "--distribution", "--threading", "--set");
     /** Keys that the user may not override, because that would make the comparison unfair or carry data from one turn to the next. */
     static final List<String> FIXED_KEYS = List.of("durability", "wal.dir", "snapshot.dir");
 
     @Option(names = "--suite", paramLabel = "NAME",
-        description = "service, kv, batches, log, cluster, deployed, streams or topology (default: kv; service if one of its options is given).")
+        description = "service, kv, batches, ranges, log, cluster, deployed, streams or topology "
+            + "(default: kv; service if one of its options is given).")
     private String suiteName;
 
     @Option(names = "--only", paramLabel = "NAME", split = ",",
@@ -48,7 +51,7 @@ final class PeerSuites {
     private List<String> rows = new ArrayList<>();
 
     @Option(names = "--durability", paramLabel = "LEVEL",
-        description = "kv, batches, log, cluster: measure only with fsync (group) or only without (os); by default both.")
+        description = "kv, batches, ranges, log, cluster: measure only with fsync (group) or only without (os); by default both.")
     private Durability durability;
 
     @Option(names = "--threads", paramLabel = "N", split = ",",
@@ -83,6 +86,8 @@ final class PeerSuites {
             service(commandLine).suite(),
             new Suite(BATCHES, "one thread appends sorted batches of up to 100,000 rows and deletes ranges, another reads 1,000 times a second, "
                 + "16-byte keys, 8-byte values", List.of(), plan -> BatchesPeer.all(plan)),
+            new Suite(RANGES, "one thread deletes ranges of 25, 1,000 and 20,000 rows, each timed with the next get, 16-byte keys, 100-byte values",
+                List.of(), plan -> RangesPeer.all(plan)),
             new Suite("deployed", "three processes with fsync, mutual TLS and the datagrams of a network, whose client all threads share",
                 List.of(), plan -> DeployedPeer.all()));
         final List<String> names = suites.stream().map(Suite::name).toList();
@@ -123,7 +128,7 @@ final class PeerSuites {
 
     /** Returns the number of keys without {@code --keys} and {@code --quick}. */
     long defaultKeys() {
-        return BATCHES.equals(suiteName) ? 5_000_000 : 1_000_000;
+        return BATCHES.equals(suiteName) ? 5_000_000 : RANGES.equals(suiteName) ? 400_000 : 1_000_000;
     }
 
     /** Returns the durabilities to measure: true means with fsync, false without. */

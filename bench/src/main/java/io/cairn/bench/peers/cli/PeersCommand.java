@@ -40,7 +40,7 @@ import java.util.concurrent.TimeUnit;
         "Compares Cairn with its alternatives, each in its best documented configuration: in alternating runs, with the same client, sizes, "
             + "durability and durations. The report shows losses as well as wins.",
         "Suites: service (many threads share an embedded store), kv (one thread), log (appending records), cluster (replicated commands), "
-            + "batches (reads beside large batches), "
+            + "batches (reads beside large batches), ranges (range deletes of three sizes), "
             + "deployed (a cluster with TLS, cold and warm, with etcd if it is on the PATH), "
             + "streams (state stores of Kafka Streams, also by 'cairn-bench streams'), "
             + "topology (an application of Kafka Streams on a broker that is started for it); each takes minutes."
@@ -62,7 +62,7 @@ final class PeersCommand extends DirectoryCommand {
     private boolean isQuick;
 
     @Option(names = "--keys", paramLabel = "N", converter = Converters.Count.class,
-        description = "Keys in the state of each key-value store (default: 1m; 100k with --quick; five times as many for batches).")
+        description = "Keys in the state of each key-value store (default: 1m; 5m for batches; 400k for ranges; a tenth with --quick).")
     private Long keys;
 
     @Option(names = "--rate", paramLabel = "N", defaultValue = "10k", converter = Converters.Count.class,

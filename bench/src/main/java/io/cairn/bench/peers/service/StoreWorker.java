@@ -17,9 +17,12 @@ import io.cairn.wal.io.MappedStorageIo;
 import org.rocksdb.CompressionType;
 
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,6 +32,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The child process of a capacity benchmark. It runs one store on the data of the service workload, without fsync unless it is opened with "open
@@ -155,9 +159,12 @@ public final class StoreWorker {
             case "compact" -> store.compact();
             case "verify" -> verify();
             case "backup" -> ((SharedCairn) store).engine().backup(directory.resolveSibling("backup")).join();
-            case "close" -> {
-                client.close();
-                store.close();
+            case "close" -> close();
+            case "reopen" -> {
+                close();
+                forceFiles();
+                open(false);
+                read(1);
             }
             default -> throw new IllegalArgumentException("unknown command " + words[0]);
         }
@@ -167,6 +174,21 @@ public final class StoreWorker {
     private void open(final boolean isSynced) throws Exception {
         store.open(directory, isSynced);
         client = store.newClient();
+    }
+
+    private void close() throws Exception {
+        client.close();
+        store.close();
+    }
+
+    private void forceFiles() throws IOException {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            for (final Path path : paths.filter(one -> Files.isRegularFile(one) || Files.isDirectory(one)).toList()) {
+                try (FileChannel channel = FileChannel.open(path)) {
+                    channel.force(true);
+                }
+            }
+        }
     }
 
     /** Puts one batch, and starts a thread that reads those few keys at a fixed rate, so that they stay in the cache. */
