@@ -49,6 +49,8 @@ public record Result(
     public static final String SHARE_OF_MIX = "shareOfMix";
     /** Field of {@link #extraFields} beside {@link #SHARE_OF_MIX} at a fixed rate: the share of that rate which the whole mix achieved. */
     public static final String MIX_ACHIEVED_SHARE = "mixAchievedShare";
+    /** Field of {@link #extraFields} in a series that measures the pause of a snapshot: the time that writing it took. */
+    public static final String SNAPSHOT_WRITTEN = "snapshotWrittenNs";
     public static final String BYTES = "bytes";
     /** Compilation has settled if it takes at most this share of one core. */
     public static final double COMPILER_CORES_SETTLED = 0.05;
@@ -181,10 +183,11 @@ public record Result(
 
     /**
      * Returns true if one run of an open loop fell short of its rate, and its calls queued. With a steady shortfall, p90 is most of the time that is
-     * missing. It is far less after one short stall at the end of a run, or for a rare kind of call that was drawn too seldom.
+     * missing. It is far less after one short stall at the end of a run, or for a rare kind of call that was drawn too seldom. The pause of a
+     * snapshot may fill its whole series, but ends with the snapshot, so it is no saturation either.
      */
     public boolean isSaturated() {
-        if (!isShortOfRate()) {
+        if (!isShortOfRate() || extraFields.containsKey(SNAPSHOT_WRITTEN)) {
             return false;
         }
         final double missingNs = (1 - achievedShare()) * 1e9 * count / Math.max(achievedRate, Double.MIN_NORMAL);

@@ -37,7 +37,7 @@ final class MeasuredRuns {
     /** The metric that is stored, with the value 1, for a product that did not keep the rate of a series. */
     static final String SATURATED = "saturated";
 
-    private static final List<String> FIELDS = List.of(Summary.CORES, "diskBytes", "memoryBytes", "snapshotWrittenNs");
+    private static final List<String> FIELDS = List.of(Summary.CORES, "diskBytes", "memoryBytes", Result.SNAPSHOT_WRITTEN);
     /** What a verdict on any metric of a series depends on. */
     private static final List<String> CIRCUMSTANCES = Stream.concat(Stream.of(CALLS, SATURATED), Work.FIELDS.stream()).toList();
     private static final Map<String, Double> NS_PER_UNIT = Map.of("us", 1e3, "ms", 1e6, "s", 1e9);

@@ -103,6 +103,8 @@ final class MisleadingVerdictsTest {
 
         assertEquals("200 × faster", compare("p99", own, run("peer", 10_000, MS, 2_000 * MS)).verdictText());
         assertEquals("30.0 × faster", compare("p99", own, run("peer", 9_700, MS, 300 * MS)).verdictText(), "the run ended during the stall");
+        final Result writing = run("peer", 9_000, 400 * MS, 650 * MS, Result.SNAPSHOT_WRITTEN, 650 * MS);
+        assertEquals("65.0 × faster", compare("max", own, writing).verdictText(), "the pause of a snapshot filled the series");
     }
 
     @Test
