@@ -46,4 +46,18 @@
       <outputDirectory>engine/bin</outputDirectory>
     </file>
   </files>
+  <fileSets>
+    <!-- The manual, which the help of the commands cites. -->
+    <fileSet>
+      <directory>..</directory>
+      <outputDirectory></outputDirectory>
+      <includes>
+        <include>README.md</include>
+        <include>docs/**</include>
+      </includes>
+      <excludes>
+        <exclude>**/target/**</exclude>
+      </excludes>
+    </fileSet>
+  </fileSets>
 </assembly>

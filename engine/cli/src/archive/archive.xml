@@ -40,7 +40,7 @@
       <outputDirectory>service</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
-    <!-- The manual, which the service files and error messages cite. The pages on Cairn's internals stay with the source. -->
+    <!-- The manual, which the service files and error messages cite. -->
     <fileSet>
       <directory>../..</directory>
       <outputDirectory></outputDirectory>
@@ -50,12 +50,6 @@
       </includes>
       <excludes>
         <exclude>**/target/**</exclude>
-        <exclude>docs/architecture.md</exclude>
-        <exclude>docs/contributing.md</exclude>
-        <exclude>docs/decisions/**</exclude>
-        <exclude>docs/formats/**</exclude>
-        <exclude>docs/proof.md</exclude>
-        <exclude>docs/raft.md</exclude>
       </excludes>
     </fileSet>
   </fileSets>

@@ -71,12 +71,6 @@ final class ArchiveTest {
         assertEquals("Turin\n", run(home, "bin/cairn", "kv", "get", "city", "--data-dir", "data", "--profile", "small"));
         assertTrue(run(home, "engine/bin/cairn", "doctor").contains(", flags present\n"));
         assertTrue(Files.exists(home.resolve("service/cairn.service")));
-        for (final String page : List.of("README.md", "docs/configuration.md", "docs/kubernetes.md", "docs/latency.svg")) {
-            assertTrue(Files.exists(home.resolve(page)), page);
-        }
-        for (final String internal : List.of("architecture.md", "contributing.md", "decisions", "formats", "proof.md", "raft.md")) {
-            assertTrue(Files.notExists(home.resolve("docs").resolve(internal)), internal);
-        }
         final Set<String> cited = citedPages(home);
         assertTrue(cited.containsAll(List.of("docs/embedding.md", "docs/kubernetes.md")), cited::toString);
         cited.forEach(page -> assertTrue(Files.exists(home.resolve(page)), page + " is cited, but not in the archive"));

@@ -168,6 +168,8 @@ final class DocumentationTest {
             }
             final Path target = link.isEmpty() ? page.file() : page.file().resolveSibling(link);
             assertTrue(Files.exists(target), page + " links to " + link);
+            final Path inRepository = Page.root().relativize(target.normalize());
+            assertTrue(inRepository.startsWith("docs") || inRepository.startsWith("README.md"), "no archive has " + link + " of " + page);
             assertTrue(anchor.isEmpty() || Page.of(target.toString()).anchors().contains(anchor), page + " links to " + link + "#" + anchor);
         }
     }
