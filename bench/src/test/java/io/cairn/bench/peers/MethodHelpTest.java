@@ -57,9 +57,9 @@ final class MethodHelpTest {
 
     @Test
     void shouldAddNothingToACommandWithoutAMethod() {
-        final CommandLine.Help report = new CommandLine.Help(
-            CommandLines.create().getSubcommands().get("report").getCommandSpec(), CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF));
-        assertTrue(help("report", "--help").endsWith(report.optionList().replace(System.lineSeparator(), "\n")));
+        final CommandLine.Help wal = new CommandLine.Help(
+            CommandLines.create().getSubcommands().get("wal").getCommandSpec(), CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF));
+        assertTrue(help("wal", "--help").endsWith(wal.optionList().replace(System.lineSeparator(), "\n")));
     }
 
     private static List<Path> methods(final String directory) throws IOException {
