@@ -129,10 +129,10 @@ public final class ConfigKeys {
     /** A snapshot starts when the new log reaches this multiple of the size of the last snapshot's chain. */
     public static final ConfigKey SNAPSHOT_TRIGGER_RATIO = register(
         ConfigKey.decimal("snapshot.trigger.ratio", "4").between("0.1", "1000").zeroIsOff()
-            .auto().doc("A snapshot starts when the log since the last one is this many times the size of its chain on disk (and at least 64m), but "
-                + "with auto usually earlier, at 1.5 times the stored state. 0 also turns off snapshot.trigger.replay, snapshot.trigger.idle and "
-                + "snapshot.close.timeout while they are auto. auto is 4, or 1.5 times the stored state if that is less; 1.35 times while a "
-                + "fallback is kept. So a number above 1.5 usually takes more disk than auto.")
+            .auto().doc("A snapshot starts when the new log is this many times the size of the snapshot files, or with auto 1.5 "
+                + "times the stored state. With auto, that usually comes before the ratio of 4, so set less than 1.5 to save disk. "
+                + "With a fallback, 1.5 becomes 1.35. The new log must be at least 64m. 0 also turns off snapshot.trigger.replay, "
+                + "snapshot.trigger.idle and snapshot.close.timeout while they are auto.")
             .cost("Lower keeps the disk in proportion to the state; higher writes fewer snapshots."));
 
     /** The time after which a new snapshot starts, if anything has changed. */
@@ -171,8 +171,9 @@ public final class ConfigKeys {
 
     /** The number of snapshots to retain. */
     public static final ConfigKey SNAPSHOT_RETAIN = register(ConfigKey.integer("snapshot.retain", "2").between("2", "1000")
-        .doc("Number of snapshots to keep, but 2 keeps only the newest unless snapshot.fallback is on. Each keeps the older files that it needs. "
-            + "The fallback is kept in addition. A node that is short of disk space keeps only the newest and the fallback.")
+        .doc("Keep this many snapshots if it is 3 or more, and otherwise only the newest. With snapshot.fallback, 2 keeps two, and the fallback is "
+            + "kept in addition. Each keeps the older files that it needs. A node that is short of disk space keeps only the newest and the "
+            + "fallback.")
         .cost("Each takes up to the size of the state on disk, and delays the removal of old files."));
 
     /** Whether snapshots may be incremental. */
