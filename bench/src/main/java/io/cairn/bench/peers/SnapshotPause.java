@@ -13,7 +13,7 @@ import java.util.Map;
  */
 public final class SnapshotPause {
     private static final String STATE = "stateBytes";
-    private static final String DURATION = "snapshotNs";
+    private static final String DURATION = Result.SNAPSHOT_DURATION;
     private static final String JITTER = "jitterNsMax";
 
     private SnapshotPause() {

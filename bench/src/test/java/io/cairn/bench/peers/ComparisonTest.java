@@ -83,6 +83,14 @@ final class ComparisonTest {
             + "longest jitter meanwhile: 120 µs", SnapshotPause.findings(comparison.merged()).get(1).replaceAll("\\.0+(?= )", ""));
     }
 
+    @Test
+    void shouldNotCallAStoreSaturatedThatPausesForItsWholeSnapshot() {
+        final Result[] results = Stream.of("cairn", "other").map(store -> new Result("put", "open", 2_000L, 1_845, 1_284,
+            latency(589_000_000, 650_000_000, 650_000_000), null, pause(store, 650).extraFields())).toArray(Result[]::new);
+
+        assertEquals(List.of("max p99.9"), metricNames(results));
+    }
+
     private static Result pause(final String peer, final long ms) {
         final Map<String, Object> more = SnapshotPause.fields(1_024, ms * 10_000_000, ms * 1_000);
         more.put(Result.VARIANT, peer);

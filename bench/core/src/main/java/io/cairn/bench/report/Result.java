@@ -51,6 +51,8 @@ public record Result(
     public static final String MIX_ACHIEVED_SHARE = "mixAchievedShare";
     /** Field of {@link #extraFields} in a series that measures the pause of a snapshot: the time that writing it took. */
     public static final String SNAPSHOT_WRITTEN = "snapshotWrittenNs";
+    /** The same as {@link #SNAPSHOT_WRITTEN}, under the name that the cluster suite gives it. */
+    public static final String SNAPSHOT_DURATION = "snapshotNs";
     public static final String BYTES = "bytes";
     /** Compilation has settled if it takes at most this share of one core. */
     public static final double COMPILER_CORES_SETTLED = 0.05;
@@ -187,7 +189,7 @@ public record Result(
      * snapshot may fill its whole series, but ends with the snapshot, so it is no saturation either.
      */
     public boolean isSaturated() {
-        if (!isShortOfRate() || extraFields.containsKey(SNAPSHOT_WRITTEN)) {
+        if (!isShortOfRate() || extraFields.containsKey(SNAPSHOT_WRITTEN) || extraFields.containsKey(SNAPSHOT_DURATION)) {
             return false;
         }
         final double missingNs = (1 - achievedShare()) * 1e9 * count / Math.max(achievedRate, Double.MIN_NORMAL);

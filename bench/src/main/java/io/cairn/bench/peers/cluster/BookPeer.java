@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  */
 public final class BookPeer extends Peer {
     /** Result field: the time from the request until the last member had written its snapshot. */
-    public static final String SNAPSHOT_TIME = "snapshotWrittenNs";
+    public static final String SNAPSHOT_TIME = Result.SNAPSHOT_WRITTEN;
     /** Result field: the processor time of all members for each order. The client is left out, because its generator never sleeps. */
     public static final String PROCESSOR_TIME = "processorPerOrderNs";
     /** Result field, on Linux: how often a thread of a member has slept, for each order. */
