@@ -65,6 +65,8 @@ final class ArchiveIT {
             "--profile", "small", "--keys", "1k", "--rate", "1k", "--warm-up", "100ms", "--duration", "100ms", "--runs", "1");
         assertEquals(0, code, output());
         assertTrue(output().lines().anyMatch(line -> line.contains("put")), output());
+        assertTrue(output().contains("not measured: put the jar of org.rocksdb:rocksdbjni into lib/"), output());
+        assertTrue(Files.deleteIfExists(home.resolve(output().strip().replaceFirst("(?s).*Charts and details: ", ""))), output());
     }
 
     @Test

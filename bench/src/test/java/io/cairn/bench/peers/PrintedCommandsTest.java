@@ -89,8 +89,8 @@ final class PrintedCommandsTest {
         assertEquals(measure, printed(file, "to measure", "cairn-bench"));
         assertTrue(words(measure).contains(directory.resolve("my disk").toString()), measure);
         assertEquals(words(tuneCommand(options)), words(printed(file, "command", "cairn-bench")));
-        final String report =
-            run(measure + " --duration 5ms --warm-up 1ms --runs 1 --no-timeline" + (measure.startsWith("latency") ? " --rows put-open" : ""));
+        final String report = run(measure + " --duration 5ms --warm-up 1ms --runs 1 --no-timeline --html '" + directory.resolve("page.html") + "'"
+            + (measure.startsWith("latency") ? " --rows put-open --verbose" : ""));
         assertTrue(report.contains("profile small · durability " + durability), report);
     }
 

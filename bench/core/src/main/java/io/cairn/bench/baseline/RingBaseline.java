@@ -19,14 +19,11 @@ public final class RingBaseline {
     private static final int MESSAGE_TYPE = 1;
     private static final int RING_BYTES = 1 << 16;
     private static final int WARM_UP_DIVISOR = 4;
-    private static final int READ_LIMIT = 64;
-    private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
     private final int messageBytes;
     private final OneToOneRingBuffer requests = newRing();
     private final OneToOneRingBuffer replies = newRing();
     private final Histogram histogram = LatencyRecorder.newHistogram();
-    private final Histogram rateHistogram = LatencyRecorder.newHistogram();
     private final UnsafeBuffer message;
     private final BackgroundLoop echo = new BackgroundLoop("ring-floor-echo", this::echoOnce);
     private final MessageHandler onRequest = this::reply;
@@ -51,46 +48,12 @@ public final class RingBaseline {
 
     /** Measures round trips between the calling thread and a temporary echo thread. The first quarter of the duration is an unrecorded warm-up. */
     public void measure(final long durationNs) {
-        withEchoThread(() -> {
-            pingPong(durationNs / WARM_UP_DIVISOR, false);
-            pingPong(durationNs - durationNs / WARM_UP_DIVISOR, true);
-        });
-    }
-
-    /**
-     * Measures round trips at a fixed rate, each from its scheduled time. This is the latency that an open loop would see from an infinitely fast
-     * engine, including the machine's stalls of either thread.
-     */
-    public void measureAtRate(final long ratePerSecond, final long durationNs) {
-        withEchoThread(() -> sendOnSchedule(NANOS_PER_SECOND / ratePerSecond, durationNs));
-    }
-
-    private void withEchoThread(final Runnable measurement) {
         echo.start();
         try {
-            measurement.run();
+            pingPong(durationNs / WARM_UP_DIVISOR, false);
+            pingPong(durationNs - durationNs / WARM_UP_DIVISOR, true);
         } finally {
             echo.stop();
-        }
-    }
-
-    private void sendOnSchedule(final long intervalNs, final long durationNs) {
-        final MessageHandler onReply = (type, buffer, index, length) ->
-            rateHistogram.recordValue(Math.min(System.nanoTime() - buffer.getLong(index), LatencyRecorder.HIGHEST_NS));
-        final long startNs = System.nanoTime();
-        long dueNs = startNs;
-        final long expected = rateHistogram.getTotalCount() + Math.max(1, durationNs / intervalNs);
-        while (rateHistogram.getTotalCount() < expected) {
-            while (dueNs - startNs < durationNs && System.nanoTime() - dueNs >= 0) {
-                message.putLong(0, dueNs);
-                if (!requests.write(MESSAGE_TYPE, message, 0, messageBytes)) {
-                    break;
-                }
-                dueNs += intervalNs;
-            }
-            if (replies.read(onReply, READ_LIMIT) == 0) {
-                Thread.onSpinWait();
-            }
         }
     }
 
@@ -130,11 +93,6 @@ public final class RingBaseline {
         while (!replies.write(type, buffer, index, length)) {
             Thread.onSpinWait();
         }
-    }
-
-    /** Returns the results of {@link #measureAtRate}, in nanoseconds from each message's scheduled time. */
-    public Histogram histogramAtRate() {
-        return rateHistogram;
     }
 
     /** Returns the results of {@link #measure}, in nanoseconds. */

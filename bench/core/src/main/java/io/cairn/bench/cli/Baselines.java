@@ -28,8 +28,7 @@ public final class Baselines implements AutoCloseable {
     private static final int FSYNCS_PER_SLICE = 300;
     private static final long SLICE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long RING_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(400);
-    private static final long RATE_SLICE_NS = TimeUnit.SECONDS.toNanos(1);
-    /** Highest rate per second for the fixed-rate baselines. At higher rates the ring's two threads are never idle between messages. */
+    /** Highest rate per second for the plain group commit. */
     static final long RATE_MAX = 1_000_000;
     private static final long JITTER_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(700);
 
@@ -41,7 +40,6 @@ public final class Baselines implements AutoCloseable {
     /** The slices of each baseline by its name, and of each method of fsync, because the fastest is known only at the end. */
     private final Map<String, BaselineRuns> slices = new HashMap<>();
     private final long sliceMaxNs;
-    private long rate;
 
     /** No slice is longer than a run, which takes {@code runNs}. With two or more members, concurrent fsyncs by all of them are measured too. */
     public Baselines(final Path directory, final int recordBytes, final int members, final long runNs) {
@@ -52,15 +50,6 @@ public final class Baselines implements AutoCloseable {
             concurrentFsync = members < 2 ? null : new ConcurrentFsync(directory, recordBytes, members);
         } catch (final IOException ex) {
             throw new BenchException("the disk baseline cannot be measured in " + directory + ": " + Failures.reason(ex), ex);
-        }
-    }
-
-    /** Measures the ring round trip at the rate of the open loop. */
-    void measureRate(final long ratePerSecond) {
-        if (ratePerSecond <= RATE_MAX) {
-            rate = ratePerSecond;
-            ring.measureAtRate(ratePerSecond, Math.min(RATE_SLICE_NS, sliceMaxNs));
-            slices(Baseline.RING_AT_RATE).endRun(ring.histogramAtRate());
         }
     }
 
@@ -100,9 +89,6 @@ public final class Baselines implements AutoCloseable {
         }
         final List<Baseline> baselines = new ArrayList<>();
         baselines.add(Baseline.of(Baseline.RING_ROUND_TRIP, ring.histogram(), "messageBytes", RING_MESSAGE_BYTES));
-        if (rate > 0) {
-            baselines.add(Baseline.of(Baseline.RING_AT_RATE, ring.histogramAtRate(), "rate", rate));
-        }
         final String fastest = name(fsync.fastest());
         baselines.add(
             Baseline.of(Baseline.FSYNC, fsync.histogram(fsync.fastest()), "method", fastest, "recordBytes", fsync.recordBytes(), "methods", methods));

@@ -210,7 +210,7 @@ final class ClusterCommand extends DirectoryCommand {
                 meter.measureSlice();
                 meter.groupCommits().measureAtRatesOf(
                     series.stream().map(Series::result).toList(), Figures.name(cluster.durability), durationNs);
-                measureAeron(aeronRoundTrips);
+                measureAeron(cluster.transport, durationNs, aeronRoundTrips);
                 aeronRuns.endRun(aeronRoundTrips);
                 rig.resume();
                 final List<Result> results = new ArrayList<>();
@@ -221,8 +221,7 @@ final class ClusterCommand extends DirectoryCommand {
                 }
                 byRun.add(results);
             }
-            baselines.add(aeronRuns.addTo(Baseline.of(
-                Baseline.AERON_ROUND_TRIP, aeronRoundTrips, "messageBytes", MESSAGE_BYTES, "transport", Figures.name(cluster.transport))));
+            baselines.add(aeronRuns.addTo(aeronBaseline(cluster.transport, aeronRoundTrips)));
             baselines.addAll(meter.results());
         }
         target.close();
@@ -235,8 +234,12 @@ final class ClusterCommand extends DirectoryCommand {
         return new EmbeddedTarget(rig.client().newClient(), cluster.data().bytes(), (int) cluster.keys, cluster.inFlightMax(), 1);
     }
 
-    private void measureAeron(final Histogram roundTrips) {
-        final boolean isIpc = cluster.transport == ClusterOptions.Transport.IPC;
+    static Baseline aeronBaseline(final ClusterOptions.Transport transport, final Histogram roundTrips) {
+        return Baseline.of(Baseline.AERON_ROUND_TRIP, roundTrips, "messageBytes", MESSAGE_BYTES, "transport", Figures.name(transport));
+    }
+
+    static void measureAeron(final ClusterOptions.Transport transport, final long durationNs, final Histogram roundTrips) {
+        final boolean isIpc = transport == ClusterOptions.Transport.IPC;
         final int port = isIpc ? 0 : LoopbackPorts.findFree(2);
         try (InvokedDriver driver = new InvokedDriver();
             AeronBaseline aeron = new AeronBaseline(

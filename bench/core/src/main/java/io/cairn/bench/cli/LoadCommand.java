@@ -2,6 +2,7 @@ package io.cairn.bench.cli;
 
 import io.cairn.bench.embedded.EmbeddedEngine;
 import io.cairn.bench.load.KeyChooser;
+import io.cairn.bench.load.LoadSession;
 import io.cairn.bench.load.OperationMix;
 import io.cairn.bench.load.PhaseOutcome;
 import io.cairn.bench.load.Series;
@@ -94,11 +95,15 @@ abstract class LoadCommand extends DirectoryCommand {
                     final List<Baseline> baselines = Stream.concat(measured.baselines().stream(), baseline.results().stream()).toList();
                     final Document document = timelines.addTo(bench.document(
                         spec.name(), directory, measured.configuration(), series, baselines, measured.byRun(), measured.findings()));
-                    output.write(out(), document);
+                    write(document);
                     return Bench.exitCode(series, bench.target());
                 }
             }
         }
+    }
+
+    void write(final Document document) {
+        output.write(out(), document);
     }
 
     /** Loads the keys with a separate, non-batching client and returns the rate in puts per second. */
@@ -119,16 +124,16 @@ abstract class LoadCommand extends DirectoryCommand {
         final List<List<Result>> byRun = new ArrayList<>();
         for (int run = 1; run <= runs; run++) {
             if (beforeRun != null) {
-                progress.show("run " + run + " of " + runs + ": baselines");
+                showRun(run, "baselines");
                 beforeRun.run();
             }
             final List<Result> results = new ArrayList<>();
             final KeyChooser keys = data.chooser();
             for (final Phase phase : phases) {
-                progress.show("run " + run + " of " + runs + ": " + phase.name());
+                showRun(run, phase.name());
                 final PhaseOutcome outcome = phase.load().apply(keys);
                 final Histogram jitter = beforeRun == null ? null : bench.drainJitter();
-                timelines.add(phase.name() + ", run " + run, bench.isSynced(), true, bench.session().trace());
+                addTimeline(phase.name(), run, bench.isSynced(), bench.session());
                 phase.series().forEach(series -> results.add(series.add(outcome, jitter)));
             }
             byRun.add(results);
@@ -138,6 +143,18 @@ abstract class LoadCommand extends DirectoryCommand {
             }
         }
         return byRun;
+    }
+
+    void addTimeline(final String phase, final int run, final boolean isSynced, final LoadSession session) {
+        timelines.add(phase + ", run " + run, isSynced, true, session.trace());
+    }
+
+    void showRun(final int run, final String work) {
+        show("run " + run + " of " + runs + ": " + work);
+    }
+
+    void show(final String work) {
+        progress.show(work);
     }
 
     /** Measures the plain group commit beside the fsynced writes of one run, for as long as the longest series took. */

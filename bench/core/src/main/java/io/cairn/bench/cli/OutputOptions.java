@@ -17,10 +17,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Command-line options for writing the report to files, in addition to standard output. */
 public final class OutputOptions {
+    /** The system property with the directory for a page that no option names. The launcher sets it in a checkout. Otherwise it is temporary. */
+    private static final String PAGE_DIRECTORY = "cairn.bench.pages";
+
     @Option(names = "--json", paramLabel = "FILE", description = "Write everything that was measured as JSON.")
     Path json;
 
@@ -68,10 +72,15 @@ public final class OutputOptions {
 
     /** Prints the text report and writes the requested files. */
     public void write(final PrintWriter out, final Document measured) {
+        write(out, measured, OutputOptions::text, false);
+    }
+
+    /** The same with another text. If the page is wanted and {@code --html} names no file, it is written to a default place. */
+    void write(final PrintWriter out, final Document measured, final Function<Document, String> text, final boolean isPageWanted) {
         IntervalHistogram.setLogging(false);
         final Document document = loadWarning == null ? measured : measured.withCaveat(loadWarning);
-        out.print(text(document));
-        if (json != null || html != null || hgrm != null || hlog != null) {
+        out.print(text.apply(document));
+        if (isPageWanted || json != null || html != null || hgrm != null || hlog != null) {
             out.println();
         }
         write(out, json, () -> Json.write(document.toJson()));
@@ -79,7 +88,26 @@ public final class OutputOptions {
         if (hgrm != null || hlog != null) {
             writeHistograms(out, HistogramFiles.byLabel(document));
         }
+        if (isPageWanted && html == null) {
+            writeDefaultPage(out, document);
+        }
         out.flush();
+    }
+
+    private static void writeDefaultPage(final PrintWriter out, final Document document) {
+        final String directory = System.getProperty(PAGE_DIRECTORY);
+        try {
+            final Path page = directory == null ? Files.createTempFile("cairn-" + document.command() + '-', ".html") :
+                Path.of(directory, document.command() + ".html").toAbsolutePath();
+            Files.writeString(page, HtmlReport.render(List.of(document), List.of("")));
+            final Path here = Path.of("").toAbsolutePath();
+            out.println("Charts and details: " + (page.startsWith(here) ? here.relativize(page) : page));
+        } catch (final IOException ex) {
+            throw new BenchException("the page cannot be written in " + (directory == null ? System.getProperty("java.io.tmpdir") : directory) + ": "
+                + Failures.reason(ex) + "; name a file with --html", ex);
+        } finally {
+            out.flush();
+        }
     }
 
     /** Returns the text of a report in the layout that suits standard output. */

@@ -111,8 +111,15 @@ public final class LoadSession {
      */
     public PhaseOutcome closedLoop(
         final OperationMix mix, final KeyChooser keys, final int window, final long durationNs, final long operationsMax) {
+        return closedLoop(mix, keys, window, durationNs, operationsMax, () -> { });
+    }
+
+    /** The same, with an action that runs just before the first operation, such as one that starts background work. */
+    public PhaseOutcome closedLoop(
+        final OperationMix mix, final KeyChooser keys, final int window, final long durationNs, final long operationsMax, final Runnable onStart) {
         final ClosedLoop loop = new ClosedLoop(target, clock, recorder, mix, keys, Math.min(window, inFlightMax));
         return measure(loop, () -> {
+            onStart.run();
             loop.start(durationNs, operationsMax, DRAIN_TIMEOUT_NS);
             run(loop);
         });

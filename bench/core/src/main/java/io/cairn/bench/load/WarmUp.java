@@ -35,19 +35,25 @@ public final class WarmUp {
 
     /** The same for a round of several parts. Each must have settled, because a report judges each phase by itself. */
     public static <E extends Exception> void untilCompiled(final long warmUpNs, final List<Round<E>> parts) throws E {
+        untilCompiled(warmUpNs, TOTAL_NS_MAX, parts);
+    }
+
+    /** The same, but no further round starts after {@code totalNsMax}. */
+    public static <E extends Exception> void untilCompiled(final long warmUpNs, final long totalNsMax, final List<Round<E>> parts) throws E {
         if (warmUpNs < REPEATED_NS_MIN) {
             for (final Round<E> part : parts) {
                 part.run();
             }
         } else {
-            untilCompiled(parts, SystemNanoClock.INSTANCE, new CompilerTime()::totalNs);
+            untilCompiled(parts, Math.min(totalNsMax, TOTAL_NS_MAX), SystemNanoClock.INSTANCE, new CompilerTime()::totalNs);
         }
     }
 
-    static <E extends Exception> void untilCompiled(final List<Round<E>> parts, final NanoClock clock, final LongSupplier compilerNs) throws E {
+    static <E extends Exception> void untilCompiled(
+        final List<Round<E>> parts, final long totalNsMax, final NanoClock clock, final LongSupplier compilerNs) throws E {
         final long startNs = clock.nanoTime();
         boolean hasSettled = false;
-        for (int rounds = 0; !hasSettled && rounds < ROUNDS_MAX && clock.nanoTime() - startNs < TOTAL_NS_MAX; rounds++) {
+        for (int rounds = 0; !hasSettled && rounds < ROUNDS_MAX && clock.nanoTime() - startNs < totalNsMax; rounds++) {
             hasSettled = true;
             for (final Round<E> part : parts) {
                 final long compiledBeforeNs = compilerNs.getAsLong();

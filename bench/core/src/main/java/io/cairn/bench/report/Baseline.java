@@ -16,8 +16,8 @@ import java.util.Optional;
 public record Baseline(String name, Latency latency, Map<String, Object> extraFields) {
     /** Round trip between two threads over two ring buffers. */
     public static final String RING_ROUND_TRIP = "ringRoundTrip";
-    /** Ring buffer round trip at a fixed rate, timed from each message's scheduled time. */
-    public static final String RING_AT_RATE = "ringAtRate";
+    /** Copy of one value from or to its place in memory. */
+    public static final String MEMORY_COPY = "memoryCopy";
     /** Round trip of a message through Aeron alone. */
     public static final String AERON_ROUND_TRIP = "aeronRoundTrip";
     /** Write and fsync of one record, using the fastest method. */
@@ -58,8 +58,7 @@ public record Baseline(String name, Latency latency, Map<String, Object> extraFi
         }
         return switch (name) {
             case RING_ROUND_TRIP -> "ring round trip";
-            case RING_AT_RATE -> "ring at " + (
-                extraFields.get("rate") instanceof final Number rate ? Figures.count(rate.longValue()) + "/s" : "a rate");
+            case MEMORY_COPY -> "copy in memory";
             case AERON_ROUND_TRIP -> "Aeron round trip (" + extraFields.get("transport") + ")";
             case FSYNC -> extraFields.get("method") instanceof final String method ? "fsync (" + method + ")" : "fsync";
             case CONCURRENT_FSYNC -> "fsync, " + extraFields.get("threads") + " at once";

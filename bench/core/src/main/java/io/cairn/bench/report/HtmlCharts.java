@@ -84,10 +84,13 @@ final class HtmlCharts {
 
     /**
      * Returns the baselines that are nearest to what the series do: the disk's for fsynced writes, a message's round trip for other writes, and the
-     * jitter for reads. A chart of several products has only the disk's. The tables have all of them.
+     * jitter for reads. A chart of several products has only the disk's, and one of {@code latency} its row's floor. The tables have all of them.
      */
     private List<Baseline> baselines(final List<Result> results) {
         final Document document = documents.get(0);
+        if (document.extraFields().containsKey(LatencyConclusion.PEER)) {
+            return new LatencyConclusion(document).floorOf(results.get(0)).stream().toList();
+        }
         final List<Baseline> groupCommits =
             results.stream().flatMap(result -> Baseline.groupCommit(document.baselines(), result, document.durability()).stream()).toList();
         final boolean hasProducts = measured.stream().map(result -> result.extraFields().get(Result.VARIANT))
@@ -98,8 +101,9 @@ final class HtmlCharts {
         }
         if (!hasProducts) {
             others.add(Baseline.AERON_ROUND_TRIP);
-            results.stream().filter(result -> !result.isRead())
-                .forEach(result -> others.add(result.rate() == null ? Baseline.RING_ROUND_TRIP : Baseline.RING_AT_RATE));
+            if (results.stream().anyMatch(result -> !result.isRead() && result.rate() == null)) {
+                others.add(Baseline.RING_ROUND_TRIP);
+            }
             others.addAll(List.of(Baseline.JITTER_UNDER_LOAD, Baseline.JITTER));
         }
         final Stream<Baseline> named = others.stream().flatMap(name -> document.baselines().stream().filter(one -> one.name().equals(name)));

@@ -20,9 +20,12 @@ public final class HtmlReport {
     private final Differences differences;
     private final List<Document> documents;
     private final List<String> names;
+    /** Null unless the page shows a single result of {@code latency}. */
+    private final LatencyConclusion latency;
     private final StringBuilder out = new StringBuilder(1 << 16);
 
-    private HtmlReport(final Differences differences) {
+    private HtmlReport(final Differences differences, final LatencyConclusion latency) {
+        this.latency = latency;
         this.differences = differences;
         documents = differences.documents();
         names = differences.names();
@@ -39,7 +42,11 @@ public final class HtmlReport {
 
     /** Renders the documents of a comparison, using its tolerance. */
     public static String render(final Differences differences) {
-        return new HtmlReport(differences).page();
+        if (differences.documents().size() > 1 || !LatencyConclusion.appliesTo(differences.documents().get(0))) {
+            return new HtmlReport(differences, null).page();
+        }
+        final LatencyConclusion latency = new LatencyConclusion(differences.documents().get(0));
+        return new HtmlReport(new Differences(List.of(latency.withPeer()), differences.names(), Differences.TOLERANCE_PERCENT), latency).page();
     }
 
     private String page() {
@@ -47,13 +54,14 @@ public final class HtmlReport {
         out.append("<main>\n<header>\n<h1>").append(escape(title())).append("</h1>\n<p class=\"chips\">");
         chips(first);
         out.append("</p>\n");
-        if (isShared(Document::durability) && first.extraFields().get("durabilityMeaning") instanceof final String meaning) {
+        if (latency == null && isShared(Document::durability) && first.extraFields().get("durabilityMeaning") instanceof final String meaning) {
             out.append("<p class=\"note\">Durability ").append(escape(String.valueOf(first.durability()))).append(": ").append(escape(meaning))
                 .append(".</p>\n");
         }
         out.append("</header>\n");
         final HtmlRates rates = new HtmlRates(differences);
-        out.append(rates.headline()).append(HtmlOverview.renderCaveats(Caveats.collect(differences))).append(rates.charts());
+        out.append(latency != null ? HtmlLatency.answer(latency) :
+            rates.headline() + HtmlOverview.renderCaveats(Caveats.collect(differences)) + rates.charts());
         if (documents.size() > 1) {
             out.append(HtmlOverview.renderCards(differences.comparisons()));
             settings();
@@ -76,21 +84,22 @@ public final class HtmlReport {
 
     /** Renders who is ahead, then the charts that show it, and only then each compared figure. */
     private void verdictAndCharts(final Document document) {
-        final List<SeriesComparison> peers = SeriesComparison.readAll(document);
-        final List<SeriesComparison> compared = "latency".equals(document.command()) ? new LatencyConclusion(document).comparisons() : peers;
-        out.append(compared.isEmpty() ? "" : HtmlOverview.renderCards(compared));
-        if (TuneConclusion.appliesTo(document)) {
+        final List<SeriesComparison> peers = latency == null ? SeriesComparison.readAll(document) : latency.comparisons();
+        if (latency != null) {
+            out.append(HtmlLatency.details(latency));
+        } else if (TuneConclusion.appliesTo(document)) {
             out.append(HtmlOverview.renderTuning(new TuneConclusion(document)));
         } else if (peers.isEmpty()) {
             cards(document);
+        } else {
+            out.append(HtmlOverview.renderCards(peers));
         }
         document.texts(Document.NOTES).forEach(note -> out.append("<p class=\"trust remark\">").append(escape(note)).append(".</p>\n"));
         final PauseReport pauses = new PauseReport(document);
         out.append(pauses.fitsFirstScreen() ? pauses.html("") : "");
         out.append(new HtmlCharts(differences).render());
-        if (!compared.isEmpty()) {
-            renderComparison(peers.isEmpty() ? "Cairn against this machine without it" : SeriesComparison.title(peers),
-                Differences.rule(MetricComparison.TOLERANCE_IN_TURNS_PERCENT), compared);
+        if (!peers.isEmpty()) {
+            renderComparison(SeriesComparison.title(peers), Differences.rule(MetricComparison.TOLERANCE_IN_TURNS_PERCENT), peers);
         }
     }
 
@@ -103,10 +112,13 @@ public final class HtmlReport {
         if (document.profile() != null && isShared(Document::profile)) {
             chip("profile", document.profile());
         }
-        if (document.durability() != null && isShared(Document::durability)) {
+        // The rows of latency differ in their durability and load, and its answer names the data.
+        if (latency == null && document.durability() != null && isShared(Document::durability)) {
             chip("durability", document.durability());
         }
-        for (final String key : List.of("mix", "threads", "rate", "threading", "keys", "keyBytes", "valueBytes", "value.size")) {
+        final List<String> keys =
+            latency != null ? List.of("threading") : List.of("mix", "threads", "rate", "threading", "keys", "keyBytes", "valueBytes", "value.size");
+        for (final String key : keys) {
             if (document.configuration().get(key) != null && isShared(one -> show(one.configuration().get(key)))) {
                 chip(splitCamelCase(key), show(document.configuration().get(key)));
             }
@@ -209,7 +221,8 @@ public final class HtmlReport {
     }
 
     private void renderFindings() {
-        final List<String> findings = documents.stream().flatMap(document -> Caveats.otherFindings(document).stream()).toList();
+        final List<String> findings = latency != null ? TextReport.findings(documents.get(0)) :
+            documents.stream().flatMap(document -> Caveats.otherFindings(document).stream()).toList();
         if (!findings.isEmpty()) {
             out.append(Html.panel("Findings", "<ul>" + Html.tags("li", findings) + "</ul>\n"));
         }

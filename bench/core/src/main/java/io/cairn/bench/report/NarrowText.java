@@ -75,11 +75,15 @@ final class NarrowText {
 
     /** Breaks the lines that are too long, and indents their continuations. A single word that is too long stays whole. */
     static String wrap(final String text) {
+        return wrap(text, WIDTH);
+    }
+
+    static String wrap(final String text, final int width) {
         final List<String> lines = new ArrayList<>();
         text.lines().forEach(line -> {
-            final String indent = " ".repeat(Math.min(WIDTH / 2, line.length() - line.stripLeading().length()) + GAP);
+            final String indent = " ".repeat(Math.min(width / 2, line.length() - line.stripLeading().length()) + GAP);
             String rest = line;
-            for (int end = breakOf(rest, indent.length()); end > 0; end = breakOf(rest, indent.length())) {
+            for (int end = breakOf(rest, indent.length(), width); end > 0; end = breakOf(rest, indent.length(), width)) {
                 lines.add(rest.substring(0, end).stripTrailing());
                 rest = indent + rest.substring(end).stripLeading();
             }
@@ -89,19 +93,19 @@ final class NarrowText {
     }
 
     /** Returns the space at which to break a line, or -1. A clause's end is preferred, and a number keeps its unit and an option its value. */
-    private static int breakOf(final String line, final int indent) {
-        if (line.length() <= WIDTH) {
+    private static int breakOf(final String line, final int indent, final int width) {
+        if (line.length() <= width) {
             return -1;
         }
-        final int clauseEnd = line.lastIndexOf("; ", WIDTH - 1) + 1;
-        if (clauseEnd > WIDTH / 2) {
+        final int clauseEnd = line.lastIndexOf("; ", width - 1) + 1;
+        if (clauseEnd > width / 2) {
             return clauseEnd;
         }
-        for (int at = line.lastIndexOf(' ', WIDTH); at > indent; at = line.lastIndexOf(' ', at - 1)) {
+        for (int at = line.lastIndexOf(' ', width); at > indent; at = line.lastIndexOf(' ', at - 1)) {
             if (!line.substring(line.lastIndexOf(' ', at - 1) + 1, at).matches("\\(?[\\d.,]*\\d|--\\S+")) {
                 return at;
             }
         }
-        return line.indexOf(' ', WIDTH);
+        return line.indexOf(' ', width);
     }
 }

@@ -28,6 +28,9 @@ public final class TextReport {
 
     /** Renders one document with each row on one line, however long, because scripts match those. Every line ends with a line feed. */
     public static String render(final Document document) {
+        if (LatencyConclusion.appliesTo(document)) {
+            return LatencyScreen.render(document) + '\n' + new TextReport(false).renderSingle(new LatencyConclusion(document).withPeer());
+        }
         return new TextReport(false).renderSingle(document);
     }
 
@@ -60,7 +63,8 @@ public final class TextReport {
         appendTitle(document);
         final RateSweep sweep = new RateSweep(document);
         out.append(sweep.headline(""));
-        warnings(Caveats.collect(document));
+        // The answer of latency stands above, and has each doubt in its row.
+        warnings(LatencyConclusion.appliesTo(document) ? List.of() : Caveats.collect(document));
         if (!sweep.lines().isEmpty()) {
             columns(sweep.rows());
             out.append("Medians of the runs. 99% between: the p99 between pauses. –: too few calls.\n\n");
@@ -107,14 +111,15 @@ public final class TextReport {
         spread(document);
         spikes(Timeline.readAll(document));
         paragraph(ComparisonTable.lines(SeriesComparison.readAll(document)));
-        paragraph(Caveats.otherFindings(document));
-        if ("latency".equals(document.command())) {
-            final LatencyConclusion summary = new LatencyConclusion(document);
-            out.append('\n');
-            columns(summary.rows());
-            out.append(summary.trust()).append('\n');
-        }
+        paragraph(findings(document));
         return out.toString();
+    }
+
+    /** Returns what is listed below the figures. For latency, that includes the caveats, because they do not stand above them. */
+    static List<String> findings(final Document document) {
+        final List<String> caveats = LatencyConclusion.appliesTo(document) ? Caveats.collect(document) : List.of();
+        return Stream.concat(Caveats.otherFindings(document).stream(),
+            caveats.stream().filter(caveat -> !caveat.startsWith(MachineFacts.BUSY_WARNING_PREFIX))).toList();
     }
 
     private static List<List<String>> baselineRows(final String prefix, final Document document) {

@@ -2,6 +2,7 @@ package io.cairn.bench.baseline;
 
 import io.cairn.bench.cluster.InvokedDriver;
 import io.cairn.bench.load.JitterMeter;
+import io.cairn.bench.load.KeyChooser;
 import io.cairn.bench.load.LatencyRecorder;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Tag;
@@ -60,13 +61,12 @@ final class BaselineTest {
     }
 
     @Test
-    void shouldCountEveryRoundTripFromWhenItWasDue() {
-        final RingBaseline ring = new RingBaseline(64);
-        ring.measureAtRate(10_000, 20_000_000);
-        ring.measureAtRate(10_000, 20_000_000);
-        assertEquals(400, ring.histogramAtRate().getTotalCount());
-        assertTrue(ring.histogramAtRate().getMinValue() > 0);
-        assertEquals(0, ring.histogram().getTotalCount());
+    void shouldCopyValuesOfMoreKeysThanItHasPlacesFor() {
+        try (MemoryBaseline memory = new MemoryBaseline(1_000, 1 << 20)) {
+            memory.measure(KeyChooser.draw(KeyChooser.Distribution.UNIFORM, 1_000, 1), 20_000_000);
+            assertTrue(memory.histogram().getTotalCount() > 0);
+            assertTrue(memory.histogram().getMinValue() > 0);
+        }
     }
 
     @Test

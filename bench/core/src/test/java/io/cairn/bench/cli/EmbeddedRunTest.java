@@ -49,7 +49,7 @@ final class EmbeddedRunTest {
         final Path json = directory.resolve("out.json");
         final List<String> args = new ArrayList<>(List.of(line.split(" ")));
         args.addAll(List.of(more));
-        args.addAll(List.of("--json", json.toString()));
+        args.addAll(List.of("--json", json.toString(), "--html", directory.resolve("out.html").toString()));
         commandLine.setOut(new PrintWriter(out, true));
         commandLine.setErr(new PrintWriter(err, true));
         assertEquals(0, commandLine.execute(args.toArray(new String[0])), err.toString());
@@ -74,8 +74,7 @@ final class EmbeddedRunTest {
     @Test
     void shouldGivePutAndGetBesideTheFloorsWhenLatencyRuns() throws IOException {
         final Document document = run("latency --profile small --keys 500 --rate 2000 --duration 50ms --warm-up 20ms --runs 2",
-            "--rows", "put-open,put-closed,get-open,get-closed", "--html", directory.resolve("out.html").toString(),
-            "--hgrm", directory.resolve("out.hgrm").toString());
+            "--rows", "put-open,put-closed,get-open,get-closed", "--verbose", "--hgrm", directory.resolve("out.hgrm").toString());
 
         assertEquals("small", document.profile());
         assertEquals("group", document.durability());
@@ -105,7 +104,7 @@ final class EmbeddedRunTest {
     @Test
     void shouldMeasurePutsThroughASnapshotThatTheEngineTakesByItself() throws IOException {
         final Document document = run("latency --profile small --keys 500 --rate 2000 --duration 50ms --warm-up 20ms --runs 1 --rows put-snapshot",
-            "--html", directory.resolve("out.html").toString());
+            "--verbose");
 
         assertEquals(List.of("put, open 2,000/s", "put, open 2,000/s, through a snapshot"), document.results().stream().map(Result::label).toList());
         document.results().forEach(EmbeddedRunTest::assertSound);
@@ -117,14 +116,24 @@ final class EmbeddedRunTest {
     }
 
     @Test
-    void shouldWarnInTheSummaryOfLatencyWhenTheMachineWasBusy() throws IOException {
+    void shouldWarnAboveAllRowsOfLatencyWhenTheMachineWasBusy() throws IOException {
         final CommandLine commandLine = CommandLines.create();
         final LatencyCommand latency = commandLine.getSubcommands().get("latency").getCommand();
-        latency.output.loadWarningSupplier = () -> "it was busy";
+        latency.output.loadWarningSupplier = () -> "the machine was busy";
 
         run(commandLine, "latency --profile small --keys 100 --rows get-closed --duration 10ms --warm-up 10ms --runs 1 --no-timeline");
 
-        assertTrue(out.toString().contains("Do not rely on these figures:\n  it was busy\n"), out.toString());
+        assertTrue(out.toString().startsWith("warning: the machine was busy\n"), out.toString());
+    }
+
+    @Test
+    void shouldSayInTheirRowsThatRocksDbAndTheClusterAreMissing() throws IOException {
+        final Document document = run("latency --keys 10 --value-size 128k --rows get-closed,put-replicated --duration 10ms --warm-up 10ms --runs 1");
+
+        assertEquals(List.of("get, closed 1 in flight"), document.results().stream().map(Result::label).toList());
+        final String screen = out.toString().replaceAll(" +", " ");
+        assertTrue(screen.contains("\n RocksDB not measured: io.cairn:cairn-bench-peers is not on the class path\n"), screen);
+        assertTrue(screen.contains("\nreplicated put Cairn not measured: --value-size 131072 is more than 64k\n"), screen);
     }
 
     @Test

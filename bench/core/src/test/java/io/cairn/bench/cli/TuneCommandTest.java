@@ -87,8 +87,8 @@ final class TuneCommandTest {
         assertEquals(FAILURE, run("latency --profile DIR/tuned.properties"));
         assertTrue(err.toString().strip().endsWith("is a file: use --config " + file), err.toString());
 
-        assertEquals(0, run("latency --config DIR/tuned.properties --keys 100 --rate 1000 --duration 20ms --warm-up 10ms --runs 1 --rows put-open"),
-            err.toString());
+        assertEquals(0, run("latency --config DIR/tuned.properties --keys 100 --rate 1000 --duration 20ms --warm-up 10ms --runs 1 --rows put-open "
+            + "--verbose --html DIR/page.html"), err.toString());
         assertTrue(out.toString().contains("cairn-bench latency · profile small · durability os"), out.toString());
     }
 

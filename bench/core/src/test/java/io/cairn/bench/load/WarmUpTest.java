@@ -23,7 +23,7 @@ final class WarmUpTest {
         WarmUp.untilCompiled(List.<WarmUp.Round<RuntimeException>>of(() -> {
             nowNs += roundNs;
             compilerNs += rounds++ < compilingRounds ? roundNs / 2 : roundNs / 100;
-        }), () -> nowNs, () -> compilerNs);
+        }), TimeUnit.MINUTES.toNanos(2), () -> nowNs, () -> compilerNs);
 
         assertEquals(expected, rounds);
     }
@@ -46,7 +46,7 @@ final class WarmUpTest {
         };
         final WarmUp.Round<RuntimeException> quiet = () -> nowNs += 9_000;
 
-        WarmUp.untilCompiled(List.of(compiling, quiet), () -> nowNs, () -> compilerNs);
+        WarmUp.untilCompiled(List.of(compiling, quiet), Long.MAX_VALUE, () -> nowNs, () -> compilerNs);
 
         assertEquals(3, rounds);
     }

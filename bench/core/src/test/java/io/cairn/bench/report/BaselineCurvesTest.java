@@ -58,7 +58,7 @@ final class BaselineCurvesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"put, group, groupCommit groupCommitClosed", "put, os, ringAtRate ringRoundTrip", "get, group, jitterUnderLoad jitter"})
+    @CsvSource({"put, group, groupCommit groupCommitClosed", "put, os, ringRoundTrip jitterUnderLoad", "get, group, jitterUnderLoad jitter"})
     void shouldDrawTheTwoNearestBaselines(final String operation, final String durability, final String expected) {
         assertEquals(expected, drawnBaselines(page(operation, durability, allBaselines())));
     }
@@ -67,7 +67,7 @@ final class BaselineCurvesTest {
     @ParameterizedTest
     @CsvSource({
         "through a snapshot, group, groupCommit force jitterUnderLoad jitter",
-        "through a snapshot, os, ringAtRate jitterUnderLoad jitterUnderLoad jitter",
+        "through a snapshot, os, jitterUnderLoad jitter jitterUnderLoad jitter",
         "rocksdb, group, groupCommit"})
     void shouldOmitBaselinesOnlyIfTheChartHasAnotherProduct(final String variant, final String durability, final String expected) {
         final List<List<Result>> runs = RUNS.stream().map(run -> List.of(new Result("put", "open", 500L, 500, CALLS, run, null, Map.of()),
@@ -78,7 +78,7 @@ final class BaselineCurvesTest {
     }
 
     private static List<Baseline> allBaselines() {
-        return Stream.of(baseline(Baseline.RING_ROUND_TRIP), baseline(Baseline.RING_AT_RATE, "rate", 500L),
+        return Stream.of(baseline(Baseline.RING_ROUND_TRIP),
             baseline(Baseline.FSYNC), baseline(Baseline.GROUP_COMMIT, "rate", 500L), baseline(Baseline.GROUP_COMMIT + "Closed"),
             baseline(Baseline.JITTER), baseline(Baseline.JITTER_UNDER_LOAD)).map(one -> one.withRuns(RUNS)).toList();
     }

@@ -22,7 +22,7 @@ final class HtmlEscapingTest {
         final List<Result> results = List.of(new Result(name, name, null, 1, 1, latency, null, Map.of(Result.VARIANT, name)));
         final Map<String, Object> facts = Map.of(name, name, "workload", name, "keys", List.of(name), "finishedAt", name, "method", name,
             "transport", name, "threads", name, "rate", name, "durabilityMeaning", name, "findings", List.of(name));
-        final List<Baseline> floors = Stream.of(name, Baseline.FSYNC, Baseline.AERON_ROUND_TRIP, Baseline.CONCURRENT_FSYNC, Baseline.RING_AT_RATE)
+        final List<Baseline> floors = Stream.of(name, Baseline.FSYNC, Baseline.AERON_ROUND_TRIP, Baseline.CONCURRENT_FSYNC)
             .map(floor -> new Baseline(floor, latency, facts)).toList();
         final Timeline timeline = new Timeline(name, 10, List.of(5L), List.of(3L),
             List.of(new Timeline.Lane(name, 1, List.of(new Timeline.Event(1, 2, name)), true)),

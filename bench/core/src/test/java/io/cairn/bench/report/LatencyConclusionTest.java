@@ -5,43 +5,96 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Map;
-import java.util.stream.LongStream;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class LatencyConclusionTest {
+    private static final int CALLS = 10_000;
+    private static final String BUSY = new OtherWork(2, 2).warning();
+
     @Test
-    void shouldEndWithTheMediansBesideTheBaselineOfEachCall() {
+    void shouldShowEachCallBesideRocksDbAndItsFloor() {
         assertEquals("""
-            summary, medians of 3 runs p50 p99 against this machine without Cairn
-             put, closed 600 ns 600 ns 2.00 × and 2.00 × the fsync (300 ns and 300 ns)
-             get, closed 150 ns 150 ns no baseline
-            You can rely on these figures: there was no warning, and the runs agree within 1.5 ×.
-            """, summary(document("group", 1_000, 500, 600, 750)));
-        assertTrue(summary(document("os", 1_000, 600)).contains("6.00 × and 6.00 × the ring round trip"));
+            Time of one call on this machine (2 cores, ext4, Cairn's profile balanced), as medians of 3 runs.
+            1,000,000 keys of 16 bytes with values of 100 bytes. One thread makes one call at a time.
+            Floor: the least that the call needs, without a store. * Rough: few calls, or runs over 2 × apart.
+
+             p50 p99 p99.9 Cairn against RocksDB and the floor
+            get Cairn 200 ns 200 ns 200 ns p50 2.00 × faster, p99 2.00 × faster
+             RocksDB 400 ns 400 ns 400 ns
+             floor 50 ns 50 ns 50 ns copy in memory; Cairn takes 4.00 ×
+
+            put without fsync Cairn 300 ns 300 ns 300 ns p50 3.00 × faster, p99 3.00 × faster
+             RocksDB 900 ns 900 ns 900 ns
+             floor 50 ns 50 ns 50 ns copy in memory; Cairn takes 6.00 ×
+
+            put with fsync Cairn 600 ns 600 ns 600 ns p50 as fast, p99 as fast
+             RocksDB 600 ns 600 ns 600 ns
+             floor 640 ns 640 ns 640 ns write and fsync; Cairn is at the floor
+
+            put with fsync Cairn 960 ns 960 ns 960 ns p50 1.20 × slower, p99 1.20 × slower
+            through a snapshot RocksDB 800 ns 800 ns 800 ns through a flush of its memtable
+             floor 640 ns 640 ns 640 ns write and fsync; Cairn takes 1.50 ×
+
+            put to 3 members Cairn 900 ns 900 ns 900 ns all on one thread, over loopback UDP
+            without fsync floor 300 ns 300 ns 300 ns UDP round trip; Cairn takes 3.00 ×
+            10,000 keys
+
+            At p50, Cairn is faster than RocksDB for a get (2.00 ×) and a put without fsync (3.00 ×);
+             RocksDB is faster than Cairn for a put through a snapshot (1.20 ×);
+             neither store is clearly ahead for a put with fsync.
+            """, LatencyScreen.render(fiveRows(3, 0)).replaceAll(" +", " "));
     }
 
     @Test
-    void shouldCompareAnOpenLoopWithBaselinesAtItsRate() {
-        assertTrue(summaryOf("put", 500L, Map.of()).contains("1.50 × the plain group commit (400 ns and 400 ns)"));
-        assertTrue(summaryOf("get", 500L, Map.of()).contains("600 ns no baseline"));
-        assertTrue(summaryOf("put", 500L, Map.of("durability", "os")).contains("3.00 × the ring at 500/s (200 ns and 200 ns)"));
+    void shouldHeadThePageWithTheSameVerdictAndNeverCallAFloorAWinner() {
+        final String page = HtmlReport.render(List.of(fiveRows(3, 0)), List.of(""));
+
+        assertEquals(page.indexOf("<p class=\"headline\">At p50, Cairn is faster"), page.indexOf("<p class=\"headline\">"));
+        assertTrue(page.contains(new LatencyConclusion(fiveRows(3, 0)).verdict()));
+        assertFalse(page.contains("is ahead of"));
     }
 
     @Test
-    void shouldSayThatTheBaselineHasFewerCallsInFlight() {
-        assertTrue(summaryOf("put", null, Map.of("inFlight", 2L)).contains("the fsync (300 ns and 300 ns, with only 1 in flight)"));
-        assertTrue(summaryOf("put", null, Map.of("inFlight", 1L)).contains("the fsync (300 ns and 300 ns)"));
+    void shouldKeepADoubtInItsRowAndWarnOnlyOfABusyMachine() {
+        final Document compiling = fiveRows(3, 0.5);
+        final String text = TextReport.render(compiling);
+
+        assertEquals(4, text.lines().filter(line -> line.matches(".* note +Java was still compiling.*")).count(), text);
+        assertFalse(text.contains("warning:"), text);
+        assertFalse(HtmlReport.render(List.of(compiling), List.of("")).contains("Do not rely"));
+        assertTrue(LatencyScreen.render(compiling.withCaveat(BUSY)).startsWith("warning: the machine was busy"));
+        assertTrue(HtmlReport.render(List.of(compiling.withCaveat(BUSY)), List.of("")).contains("Do not rely"));
     }
 
     @Test
-    void shouldSayWhyNotToTrustTheFigures() {
-        assertTrue(summary(document("group", 1_000, 500, 600, 751)).endsWith("1.5 ×:\n p50 of put, closed; p99 of put, closed\n"));
-        assertTrue(summary(document("group", 1_000, 600, 600)).endsWith("Do not rely on these figures:\n " + Caveats.FEW_RUNS + '\n'));
-        assertTrue(summary(document("group", 999, 600, 600, 600)).endsWith("raise --duration\n"));
-        assertTrue(summary(document("group", 1_000, 600, 600, 600).withCaveat("it was busy")).endsWith("figures:\n it was busy\n"));
+    void shouldFitTheScreenWithAWarningAndADoubtInEveryRow() {
+        final String screen = LatencyScreen.render(fiveRows(3, 0.5).withFinding(MachineFacts.IN_MEMORY).withCaveat(BUSY));
+
+        assertEquals(5, screen.lines().filter(line -> line.contains(" note ")).count(), screen);
+        assertTrue(screen.lines().count() <= 28 && screen.lines().allMatch(line -> line.length() <= 100), screen);
+    }
+
+    @Test
+    void shouldNameNoWinnerAfterTooFewRuns() {
+        final String screen = LatencyScreen.render(fiveRows(2, 0));
+
+        assertTrue(screen.contains("too few runs to say who is ahead") && !screen.contains("faster"), screen);
+    }
+
+    @Test
+    void shouldMarkFiguresWhoseRunsDisagreeOrHadFewCalls() {
+        final String apart = LatencyScreen.render(document(3, run -> List.of(result("get", 100 + 60 * run, CALLS, 0))));
+        final String few = LatencyScreen.render(document(3, run -> List.of(result("get", 100, CALLS - 1, 0))));
+
+        assertTrue(apart.replaceAll(" +", " ").contains("Cairn 160 ns* 160 ns* 160 ns*\n"), apart);
+        assertTrue(few.replaceAll(" +", " ").contains("Cairn 100 ns 100 ns 100 ns*\n"), few);
+        assertTrue(few.contains("RocksDB was not measured"), few);
     }
 
     @Test
@@ -53,30 +106,32 @@ final class LatencyConclusionTest {
             OtherWork.between(afterABuild, aSecondLater, 100_000_000, 1_000_000_000).warning());
     }
 
-    private static String summaryOf(final String operation, final Long rate, final Map<String, Object> fields) {
-        final List<Result> run =
-            List.of(new Result(operation, rate == null ? "closed" : "open", rate, 500.0, 1, Latency.fromHistogram(constant(600, 1)), 0.0, fields));
-        final List<Baseline> baselines = List.of(
-            Baseline.of(Baseline.RING_ROUND_TRIP, constant(100, 1)), Baseline.of(Baseline.RING_AT_RATE, constant(200, 1), "rate", 500L),
-            Baseline.of(Baseline.FSYNC, constant(300, 1)), Baseline.of(Baseline.GROUP_COMMIT, constant(400, 1), "rate", 500L));
-        return summary(new Document("latency", "balanced", "group", Map.of(), Map.of(), run, baselines, List.of(run), Map.of()));
+    private static Document fiveRows(final int runs, final double compilerCores) {
+        final Document peer = document(runs, run -> List.of(
+            result("put", 600, CALLS, 0, Result.VARIANT, LatencyConclusion.PEER),
+            result("get", 400, CALLS, 0, Result.VARIANT, LatencyConclusion.PEER),
+            result("put", 800, CALLS, 0, Result.VARIANT, LatencyConclusion.PEER_THROUGH_FLUSH),
+            result("put without fsync", 900, CALLS, 0, Result.VARIANT, LatencyConclusion.PEER, "durability", "os")));
+        final Document document = document(runs, run -> List.of(
+            result("put", 600, CALLS, compilerCores),
+            result("get", 200, CALLS, compilerCores),
+            result("put", 960, CALLS, compilerCores, Result.VARIANT, Result.THROUGH_SNAPSHOT),
+            result("put without fsync", 300, CALLS, compilerCores, "durability", "os"),
+            result(LatencyConclusion.REPLICATED_PUT, 900, CALLS, compilerCores, "durability", "os", "members", 3L, "keys", 10_000L)));
+        return Document.fromJson(Json.read(Json.write(document.withField(LatencyConclusion.PEER, peer.toJson()).toJson())));
     }
 
-    private static String summary(final Document document) {
-        final String text = TextReport.render(document);
-        return text.substring(text.indexOf("\nsummary") + 1).replaceAll(" +", " ");
+    private static Document document(final int runs, final IntFunction<List<Result>> ofRun) {
+        final List<Baseline> floors = List.of(Baseline.of(Baseline.MEMORY_COPY, constant(50, CALLS)),
+            Baseline.of(Baseline.GROUP_COMMIT + "Closed", constant(640, CALLS)), Baseline.of(Baseline.AERON_ROUND_TRIP, constant(300, CALLS)));
+        return new Document("latency", "balanced", "group", Map.of("keys", 1_000_000L, "keyBytes", 16L, "valueBytes", 100L),
+            Map.of("cores", 2L, "fileSystem", "ext4"), ofRun.apply(0), floors, IntStream.range(0, runs).mapToObj(ofRun).toList(), Map.of());
     }
 
-    private static Document document(final String durability, final int calls, final long... putNsByRun) {
-        final List<List<Result>> runs =
-            LongStream.of(putNsByRun).mapToObj(ns -> List.of(result("put", ns, calls), result("get", 150, calls))).toList();
-        final List<Baseline> baselines =
-            List.of(Baseline.of(Baseline.FSYNC, constant(300, calls)), Baseline.of(Baseline.RING_ROUND_TRIP, constant(100, calls)));
-        return new Document("latency", "balanced", durability, Map.of(), Map.of(), runs.get(0), baselines, runs, Map.of());
-    }
-
-    private static Result result(final String operation, final long latencyNs, final int calls) {
-        return new Result(operation, "closed", null, 1e9 / latencyNs, calls, Latency.fromHistogram(constant(latencyNs, calls)), 0.0, Map.of());
+    private static Result result(final String operation, final long ns, final int calls, final double compilerCores, final Object... more) {
+        final Map<String, Object> fields = Json.object(more);
+        fields.putAll(Map.of("inFlight", 1L, Result.COMPILER_CORES, compilerCores));
+        return new Result(operation, "closed", null, 1e9 / ns, calls, Latency.fromHistogram(constant(ns, calls)), 0.0, fields);
     }
 
     private static Histogram constant(final long latencyNs, final int calls) {

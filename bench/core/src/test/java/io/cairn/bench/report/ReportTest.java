@@ -148,7 +148,8 @@ final class ReportTest {
 
     @Test
     void shouldWarnEverywhereThatTheMachineWasBusy() {
-        final Document busy = document.withCaveat("the machine was busy");
+        final Document busy = new Document("throughput", null, null, Map.of(), Map.of(), document.results(), List.of(), document.runs(), Map.of())
+            .withCaveat("the machine was busy");
         assertTrue(TextReport.render(busy).contains("\nwarning: the machine was busy\n\nall 3 runs together"));
         final String page = HtmlReport.render(List.of(busy), List.of(""));
         assertTrue(page.substring(0, page.indexOf("class=\"big\"")).contains("<li>the machine was busy</li>"));

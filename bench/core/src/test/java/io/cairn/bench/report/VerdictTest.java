@@ -107,13 +107,13 @@ final class VerdictTest {
     }
 
     @Test
-    void shouldSayWhetherCairnOrItsBaselineIsAheadInTheReportOfLatency() {
+    void shouldGiveOnlyTheDistanceToTheFloorInTheReportOfLatency() {
         final List<Result> puts = Stream.of(400, 400, 400).map(us -> run("cairn", us, 10_000).withExtraFields(Map.of())).toList();
         final List<Latency> disk = Stream.of(100, 100, 9_000).map(us -> run("disk", us, 10_000).latency()).toList();
         final Baseline baseline = Baseline.of(Baseline.GROUP_COMMIT, Latency.merge(disk).histogram(), "rate", 100L);
 
-        assertInOrder(page(latency(puts, baseline.withRuns(disk))), "the largest difference favours plain group commit", "<svg");
-        assertInOrder(page(latency(puts, baseline.withRuns(disk.subList(0, 2)))), "plain group commit is ahead of cairn in 2 of 3 figures", "<svg");
+        assertInOrder(page(latency(puts, baseline.withRuns(disk))), "write and fsync; Cairn is at the floor", "<svg");
+        assertFalse(page(latency(puts, baseline.withRuns(disk.subList(0, 2)))).contains("ahead"));
     }
 
     private static Document latency(final List<Result> runs, final Baseline baseline) {
