@@ -19,6 +19,8 @@ import static io.cairn.fsm.page.PageDescriptor.TYPE_OFFSET;
 final class SlottedPage {
     /** The number of bytes prefetched from the start of a leaf: the header and 26 slots, which covers a leaf of typical entries. */
     private static final int PREFETCH_LENGTH = 448;
+    /** Bounds what a lookup that does not copy the value loads in vain from a large page. */
+    private static final int ENTRY_PREFETCH_MAX = 2560;
     private static final int LINEAR_COUNT_MAX = 48;
     private static final int BLOCK = 16;
 
@@ -186,6 +188,21 @@ final class SlottedPage {
             UnsafeApi.getLong(page + Math.min(384, last));
     }
 
+    /**
+     * Prefetches a page's header and key prefix, and all its slots unless they exceed those of a page of the default size. A search then waits once
+     * instead of for each of its steps. Stays inside the page even if the header is inconsistent.
+     */
+    static long prefetchAllSlots(final long page, final int pageSize) {
+        final int mask = pageSize - 1;
+        long loaded = prefetch(page, pageSize) + UnsafeApi.getLong(page + (256 & mask)) + UnsafeApi.getLong(page + (320 & mask));
+        final int slotsEnd = HEADER_LENGTH + count(page) * SLOT_LENGTH;
+        final long end = slotsEnd > PageDescriptor.PAGE_SIZE_DEFAULT ? page : page + Math.min(slotsEnd, pageSize - 192);
+        for (long at = page + 384; at < end; at += 256) {
+            loaded += UnsafeApi.getLong(at) + UnsafeApi.getLong(at + 64) + UnsafeApi.getLong(at + 128) + UnsafeApi.getLong(at + 192);
+        }
+        return loaded;
+    }
+
     /** Prefetches a branch's header and key prefix, and the slots that {@link #lowerBound} probes first. */
     static long prefetchBranch(final long page, final int pageSize) {
         final int mask = pageSize - 1;
@@ -196,15 +213,18 @@ final class SlottedPage {
         return loaded;
     }
 
-    /**
-     * Prefetches the first cache lines of a slot's heap entry, so that the misses for the key and the value overlap. Stays inside the page even if
-     * the slot is inconsistent.
-     */
+    /** Prefetches a slot's heap entry, so that the misses for the key and the value overlap. Stays inside the page whatever the slot contains. */
     static long prefetchEntry(final long page, final long slot, final int pageSize) {
         final int offset = heapOffset(slot);
-        final int last = Math.min(pageSize - Integer.BYTES, offset + suffixLength(slot) + (Math.max(0, value(slot)) & 0xFFFF));
-        return UnsafeApi.getInt(page + Math.min(offset + 64, last)) + UnsafeApi.getInt(page + Math.min(offset + 128, last)) +
-            UnsafeApi.getInt(page + Math.min(offset + 192, last)) + UnsafeApi.getInt(page + last);
+        final int last = Math.min(pageSize - Integer.BYTES, offset + Math.min(entryLength(slot, true) & 0xFFFF, ENTRY_PREFETCH_MAX));
+        long loaded = 0;
+        int at = offset;
+        do {
+            loaded += UnsafeApi.getInt(page + Math.min(at + 64, last)) + UnsafeApi.getInt(page + Math.min(at + 128, last)) +
+                UnsafeApi.getInt(page + Math.min(at + 192, last)) + UnsafeApi.getInt(page + Math.min(at + 256, last));
+            at += 256;
+        } while (at < last);
+        return loaded;
     }
 
     /** Returns true if pages of this size are large enough for {@link #prefetchSlots(long)} to stay in bounds. */

@@ -4,6 +4,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.lang.ref.Reference;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Random;
 import java.util.TreeSet;
@@ -44,6 +46,37 @@ class SlottedPageTest {
             assertTrue(keys.size() >= (pageSize - PageDescriptor.HEADER_LENGTH) / PageDescriptor.SLOT_LENGTH - 1);
         }
         arena.close();
+    }
+
+    /** A prefetch returns the sum of its loads, which would change with the surrounding bytes if it read any of them. */
+    @ParameterizedTest
+    @ValueSource(ints = {256, 512, 1024, 4096, 32 * 1024})
+    void shouldPrefetchOnlyInsideThePageWhateverItContains(final int pageSize) {
+        final int margin = 1 << 17;
+        final Random random = new Random(pageSize);
+        final UnsafeBuffer[] memories = new UnsafeBuffer[2];
+        for (int i = 0; i < memories.length; i++) {
+            memories[i] = new UnsafeBuffer(ByteBuffer.allocateDirect(2 * margin + pageSize));
+            memories[i].setMemory(0, memories[i].capacity(), (byte)i);
+        }
+        final long page = memories[0].addressOffset() + margin;
+        final long twin = memories[1].addressOffset() + margin;
+        final byte[] noise = new byte[pageSize];
+        for (int count = 0; count < 600; count++) {
+            random.nextBytes(noise);
+            for (final UnsafeBuffer memory : memories) {
+                memory.putBytes(margin, noise);
+                if (count < 300) {
+                    memory.putShort(margin + PageDescriptor.COUNT_OFFSET, (short)count);
+                    memory.putShort(margin + PageDescriptor.HEADER_LENGTH + PageDescriptor.SLOT_HEAP_OFFSET, (short)(pageSize * count / 299));
+                }
+            }
+            assertEquals(SlottedPage.prefetchAllSlots(page, pageSize), SlottedPage.prefetchAllSlots(twin, pageSize));
+            assertEquals(
+                SlottedPage.prefetchEntry(page, SlottedPage.slot(page, 0), pageSize),
+                SlottedPage.prefetchEntry(twin, SlottedPage.slot(twin, 0), pageSize));
+        }
+        Reference.reachabilityFence(memories);
     }
 
     private static long newKey(final Random random, final TreeSet<Long> keys) {
