@@ -61,8 +61,8 @@ final class LatencyCommand extends LoadCommand {
     private static final long SHORT_DURATION_NS = TimeUnit.MILLISECONDS.toNanos(400);
     /** No round of a warm-up starts after this multiple of {@code --warm-up}. */
     private static final int WARM_UP_FACTOR_MAX = 12;
-    /** All repeated runs together take at most this multiple of {@code --duration}. */
-    private static final int REPEATS_FACTOR_MAX = 6;
+    /** The cluster has much more code to compile. Its warm-up goes on until the command has taken this long, which leaves time to end. */
+    private static final long CLUSTER_WARM_UP_END_NS = TimeUnit.SECONDS.toNanos(90);
     private static final OperationMix PUTS = OperationMix.only(LoadOperation.PUT);
 
     /** The rows, in the order of the results. Those up to {@link #GET_CLOSED} take turns in each run, and each later one is a step of its own. */
@@ -136,14 +136,18 @@ final class LatencyCommand extends LoadCommand {
     private List<Row> first;
     private Durability durability;
     private long shortDurationNs;
+    /** The closed loops, which are the answer, have their own allowance. It grows with each step, so that the first cannot use it all. */
     private CompilerRepeats repeats;
+    private CompilerRepeats openRepeats;
     private RocksRuns rocks;
     private Path scratch;
     private String clusterObstacle;
     private int step;
+    private long startNs;
 
     @Override
     public Integer call() {
+        startNs = System.nanoTime();
         requireAtMost("--rate", rate, 100_000_000);
         requireAtMost("--runs", runs, 1_000);
         require(!rows.isEmpty(), "--rows is empty");
@@ -154,7 +158,8 @@ final class LatencyCommand extends LoadCommand {
         rows = rows.stream().flatMap(this::withCompanion).distinct().sorted().toList();
         first = rows.stream().filter(row -> !row.isStep()).toList();
         shortDurationNs = isGiven("--duration") ? durationNs : SHORT_DURATION_NS;
-        repeats = new CompilerRepeats(REPEATS_FACTOR_MAX * durationNs);
+        repeats = new CompilerRepeats(2 * durationNs);
+        openRepeats = new CompilerRepeats(durationNs);
         return run(inFlight, 1, this::measure);
     }
 
@@ -181,9 +186,7 @@ final class LatencyCommand extends LoadCommand {
             throw new BenchException(setup.directory().path() + " cannot be written: " + Failures.reason(ex), ex);
         }
         runStep(Row.PUT_REPLICATED, this::measureReplicated);
-        if (repeats.count() > 0) {
-            findings.add("runs that met the compiler and were repeated: " + repeats.count());
-        }
+        findings.add("runs that met the compiler and were repeated: " + (repeats.count() + openRepeats.count()));
         final List<Row> measured = rows.stream().filter(results::containsKey).toList();
         final List<List<Result>> byRun =
             IntStream.range(0, (int) runs).mapToObj(run -> measured.stream().map(row -> results.get(row).get(run)).toList()).toList();
@@ -206,6 +209,7 @@ final class LatencyCommand extends LoadCommand {
     private void runStep(final Row row, final Runnable measurement) {
         if (rows.contains(row)) {
             step++;
+            repeats.extend(durationNs);
             measurement.run();
         }
     }
@@ -376,7 +380,8 @@ final class LatencyCommand extends LoadCommand {
             final long forNs = series.result().waitsForFsync(null) ? durationNs : shortDurationNs;
             show("warming up: " + series.name());
             final LoadSession session = cluster.load(hasTimelines);
-            WarmUp.untilCompiled(warmUpNs, WARM_UP_FACTOR_MAX * warmUpNs, List.of(() -> cluster.run(warmUpNs, WARM_UP_OPERATIONS_MAX)));
+            WarmUp.untilCompiled(warmUpNs, Math.max(WARM_UP_FACTOR_MAX * warmUpNs, CLUSTER_WARM_UP_END_NS - (System.nanoTime() - startNs)),
+                List.of(() -> cluster.runMany(warmUpNs), () -> cluster.run(2 * warmUpNs, WARM_UP_OPERATIONS_MAX)));
             final List<Result> ofRuns = new ArrayList<>();
             for (int run = 1; run <= runs; run++) {
                 showRun(run, series.name());
@@ -412,7 +417,7 @@ final class LatencyCommand extends LoadCommand {
 
     private Phase phase(final Bench bench, final Row row) {
         final Series series = series(row, null);
-        return new Phase(series.name(), List.of(series), keys -> repeats.run(() -> {
+        return new Phase(series.name(), List.of(series), keys -> (row.isOpen ? openRepeats : repeats).run(() -> {
             // The jitter of a discarded run is not that of the row.
             bench.drainJitter();
             return load(bench.session(), row, keys);

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 /** The replicated row of {@code latency}: the default cluster of {@code cluster}, and Aeron's round trip. Owned by the generator thread. */
 final class ReplicatedPuts implements AutoCloseable {
     private static final int LOAD_WINDOW = 100;
+    private static final int WARM_UP_WINDOW = 16;
     private static final long LOAD_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(1);
 
     private final ClusterOptions cluster = new ClusterOptions();
@@ -72,6 +73,13 @@ final class ReplicatedPuts implements AutoCloseable {
         return target.requireSuccess(
             session.closedLoop(OperationMix.only(LoadOperation.PUT), cluster.data().chooser(), inFlight, durationNs, operationsMax),
             LatencyConclusion.REPLICATED_PUT);
+    }
+
+    /** Sends several puts at a time, which gets their code compiled much sooner. */
+    void runMany(final long durationNs) {
+        target.requireSuccess(
+            session.closedLoop(OperationMix.only(LoadOperation.PUT), cluster.data().chooser(), WARM_UP_WINDOW, durationNs, Long.MAX_VALUE),
+            "warming up the cluster failed");
     }
 
     void measureBaseline(final long durationNs) {

@@ -4,7 +4,7 @@ import io.cairn.bench.report.Result;
 
 import java.util.function.Supplier;
 
-/** Repeats runs that met the JIT compiler, within one allowance of time for a whole command. Not thread-safe. */
+/** Repeats runs that met the JIT compiler, within an allowance of time. Not thread-safe. */
 public final class CompilerRepeats {
     private static final int REPEATS_MAX = 2;
 
@@ -24,6 +24,10 @@ public final class CompilerRepeats {
             count++;
         }
         return outcome;
+    }
+
+    public void extend(final long moreNs) {
+        allowanceNs += moreNs;
     }
 
     private static boolean isSpoiled(final PhaseOutcome outcome) {

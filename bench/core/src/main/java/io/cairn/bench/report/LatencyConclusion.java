@@ -177,7 +177,7 @@ public final class LatencyConclusion {
         }
         final PauseEffect pauses = PauseEffect.ofRuns(document.runsOf(one));
         if (pauses != null && pauses.matters()) {
-            doubts.add("a CPU quota paused the process for " + PauseReport.percent(pauses.share()) + " of the time");
+            doubts.add("the machine paused the process for " + PauseReport.percent(pauses.share()) + " of the time");
         }
         if (!isThroughSnapshot(one) && (hasMetCompiler(document.runsOf(one)) || hasMetCompiler(peerRuns))) {
             doubts.add("Java was still compiling, which can lengthen the tail: raise --warm-up");
