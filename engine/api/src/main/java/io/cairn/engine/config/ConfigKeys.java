@@ -130,7 +130,7 @@ public final class ConfigKeys {
     public static final ConfigKey SNAPSHOT_TRIGGER_RATIO = register(
         ConfigKey.decimal("snapshot.trigger.ratio", "4").between("0.1", "1000").zeroIsOff()
             .auto().doc("A snapshot starts when the new log is this many times the size of the snapshot files, or with auto 1.5 "
-                + "times the stored state. With auto, that usually comes before the ratio of 4, so set less than 1.5 to save disk. "
+                + "times the stored state. auto is 4 if that comes first, but it usually does not, so set less than 1.5 to save disk. "
                 + "With a fallback, 1.5 becomes 1.35. The new log must be at least 64m. 0 also turns off snapshot.trigger.replay, "
                 + "snapshot.trigger.idle and snapshot.close.timeout while they are auto.")
             .cost("Lower keeps the disk in proportion to the state; higher writes fewer snapshots."));
