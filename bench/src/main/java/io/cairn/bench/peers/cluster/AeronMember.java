@@ -85,7 +85,7 @@ final class AeronMember implements AeronNode {
         consensus = ConsensusModule.launch(new ConsensusModule.Context()
             .aeronDirectoryName(aeronDirectory)
             .clusterMemberId(id)
-            .clusterMembers(members(basePort))
+            .clusterMembers(members(basePort, settings.count()))
             .appointedLeaderId(LEADER_ID)
             .clusterDir(clusterDirectory.toFile())
             .ingressChannel("aeron:udp")
@@ -110,8 +110,8 @@ final class AeronMember implements AeronNode {
         return new AeronArchive.Context().controlRequestChannel("aeron:ipc").controlResponseChannel("aeron:ipc");
     }
 
-    private static String members(final int basePort) {
-        return IntStream.range(0, MemberSettings.COUNT).mapToObj(id -> IntStream.range(0, PORTS).mapToObj(port -> endpoint(basePort, id, port))
+    private static String members(final int basePort, final int count) {
+        return IntStream.range(0, count).mapToObj(id -> IntStream.range(0, PORTS).mapToObj(port -> endpoint(basePort, id, port))
             .collect(Collectors.joining(",", id + ",", ""))).collect(Collectors.joining("|"));
     }
 
@@ -125,8 +125,8 @@ final class AeronMember implements AeronNode {
     }
 
     /** Returns the members' ingress endpoints, in the format that an Aeron Cluster client expects. */
-    static String ingressEndpoints(final int basePort) {
-        return IntStream.range(0, MemberSettings.COUNT).mapToObj(id -> id + "=" + endpoint(basePort, id, 0)).collect(Collectors.joining(","));
+    static String ingressEndpoints(final int basePort, final int count) {
+        return IntStream.range(0, count).mapToObj(id -> id + "=" + endpoint(basePort, id, 0)).collect(Collectors.joining(","));
     }
 
     @Override

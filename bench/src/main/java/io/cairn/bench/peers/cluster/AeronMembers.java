@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/** A three-member Aeron Cluster and a client whose media driver runs on the client's thread. Not thread-safe. */
+/** An Aeron Cluster and a client whose media driver runs on the client's thread. Not thread-safe. */
 final class AeronMembers implements Members {
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
     private static final long KEEP_ALIVE_NS = TimeUnit.SECONDS.toNanos(5);
@@ -39,7 +39,7 @@ final class AeronMembers implements Members {
     AeronMembers(final MemberSettings settings, final boolean isProcesses) {
         try {
             final int basePort = LoopbackPorts.findFree(AeronMember.ports());
-            for (int id = 0; id < MemberSettings.COUNT; id++) {
+            for (int id = 0; id < settings.count(); id++) {
                 members.add(isProcesses ?
                     new AeronProcess(id, basePort, settings, errors) : new AeronMember(id, basePort, settings, errors));
             }
@@ -65,7 +65,7 @@ final class AeronMembers implements Members {
             .aeron(aeron)
             .agentInvoker(driver.invoker())
             .ingressChannel("aeron:udp?mtu=" + AeronMember.MTU_BYTES)
-            .ingressEndpoints(AeronMember.ingressEndpoints(basePort))
+            .ingressEndpoints(AeronMember.ingressEndpoints(basePort, settings.count()))
             .egressChannel("aeron:udp?endpoint=127.0.0.1:0")
             .messageTimeoutNs(TIMEOUT_NS));
     }

@@ -30,8 +30,8 @@ final class AeronProcess implements AeronNode {
 
     AeronProcess(final int id, final int basePort, final MemberSettings settings, final AeronErrors errors) {
         final List<String> command = MemberProcess.javaCommand(settings.jvmFlags(), AeronProcess.class.getName());
-        Stream.of(id, basePort, settings.directory(), settings.isSynced(), settings.keys(), settings.keyBytes(), settings.valueBytes())
-            .forEach(argument -> command.add(argument.toString()));
+        Stream.of(id, basePort, settings.directory(), settings.isSynced(), settings.keys(), settings.keyBytes(), settings.valueBytes(),
+            settings.count()).forEach(argument -> command.add(argument.toString()));
         try {
             process = new ProcessBuilder(command).redirectErrorStream(true).start();
         } catch (final IOException ex) {
@@ -91,10 +91,10 @@ final class AeronProcess implements AeronNode {
         CloseHelper.quietClose(() -> Programs.await(process, EXIT_TIMEOUT));
     }
 
-    /** Entry point of the child process. The arguments are member id, base port, directory, fsync flag, key count, key length and value length. */
+    /** Entry point of the child process. The arguments are id, base port, directory, fsync flag, keys, key and value length, and members. */
     public static void main(final String[] args) throws InterruptedException {
-        final MemberSettings settings = new MemberSettings(Path.of(args[2]), Boolean.parseBoolean(args[3]),
-            Integer.parseInt(args[4]), Integer.parseInt(args[5]), Integer.parseInt(args[6]), ClusterPeer.IN_FLIGHT_MAX);
+        final MemberSettings settings = new MemberSettings(Integer.parseInt(args[7]), Path.of(args[2]), Boolean.parseBoolean(args[3]),
+            Integer.parseInt(args[4]), Integer.parseInt(args[5]), Integer.parseInt(args[6]), ClusterPeer.IN_FLIGHT_MAX, null);
         final AeronErrors errors = new AeronErrors();
         try (AeronMember member = new AeronMember(Integer.parseInt(args[0]), Integer.parseInt(args[1]), settings, errors)) {
             final Thread requests = Threads.startDaemon("aeron-process-pipe", () -> serveRequests(member));

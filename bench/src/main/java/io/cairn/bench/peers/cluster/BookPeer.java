@@ -96,8 +96,8 @@ public final class BookPeer extends Peer {
         final int records = Math.toIntExact(fills * BookMachine.RECORDS_PER_FILL);
         SnapshotResources.measure(turn.directory()).checkProcesses(plan.stateBytes, turn.plan().runs() + 1);
         flow = new OrderFlow(SystemNanoClock.INSTANCE);
-        members = launcher.apply(new MemberSettings(turn.directory(), turn.isSynced(), records, 2 * Long.BYTES, BookMachine.RECORD_BYTES,
-            ClusterPeer.IN_FLIGHT_MAX, new MemberSettings.Book(plan.classPath, flow)));
+        members = launcher.apply(new MemberSettings(MemberSettings.COUNT, turn.directory(), turn.isSynced(), records, 2 * Long.BYTES,
+            BookMachine.RECORD_BYTES, ClusterPeer.IN_FLIGHT_MAX, new MemberSettings.Book(plan.classPath, flow)));
         session = turn.session(members.target(), ClusterPeer.IN_FLIGHT_MAX, YieldingIdleStrategy.INSTANCE);
         fill(OrderFlow.Stage.RECORDS, FILL_WINDOW, fills);
         fill(OrderFlow.Stage.DEPTH, DEPTH_WINDOW, records / RECORDS_PER_RESTING_ORDER);

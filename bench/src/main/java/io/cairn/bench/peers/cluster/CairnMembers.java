@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * A three-member Cairn cluster and a client whose media driver runs on the client's thread. The members have the profile's threading, and run in
+ * A Cairn cluster and a client whose media driver runs on the client's thread. The members have the profile's threading, and run in
  * this process or as {@code cairn node} processes. Not thread-safe.
  */
 final class CairnMembers implements Members {
@@ -66,14 +66,14 @@ final class CairnMembers implements Members {
             arguments.addAll(List.of("--machine", BookMachine.class.getName()));
         }
         processes = new ProcessCluster(new MemberProcesses(
-            MemberSettings.COUNT, settings.directory(), arguments, settings.jvmFlags(), null, ProcessCluster.READY_TIMEOUT_NS), context);
+            settings.count(), settings.directory(), arguments, settings.jvmFlags(), null, ProcessCluster.READY_TIMEOUT_NS), context);
         processes.resume();
         return processes.client();
     }
 
     private CairnClient startEngines(final MemberSettings settings, final CairnClientContext context) {
-        final MemberAddresses addresses = MemberAddresses.findFree(MemberSettings.COUNT);
-        for (int id = 0; id < MemberSettings.COUNT; id++) {
+        final MemberAddresses addresses = MemberAddresses.findFree(settings.count());
+        for (int id = 0; id < settings.count(); id++) {
             engines.add(StorageEngine.launch(addresses.context(id, settings.directory(), settings.cairn(), new ClusterContext())
                 .set(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MIN, MemberSettings.IN_PROCESS_ELECTION_SECONDS + "s")
                 .set(ConfigKeys.CLUSTER_ELECTION_TIMEOUT_MAX, (MemberSettings.IN_PROCESS_ELECTION_SECONDS + 1) + "s")));

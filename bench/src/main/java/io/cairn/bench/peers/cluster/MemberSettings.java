@@ -16,14 +16,15 @@ import java.util.stream.Stream;
 /**
  * The settings that the members of every product share.
  *
+ * @param count the number of members.
  * @param directory parent of the members' data directories.
  * @param isSynced true if a majority must fsync a command before it is acknowledged.
  * @param keys the maximum number of keys in the state.
  * @param inFlightMax the maximum number of commands that the client has in flight.
  * @param book null for the key-value machine. An order book needs members that are processes.
  */
-record MemberSettings(Path directory, boolean isSynced, int keys, int keyBytes, int valueBytes, int inFlightMax, Book book) {
-    /** Number of members in every benchmarked cluster. */
+record MemberSettings(int count, Path directory, boolean isSynced, int keys, int keyBytes, int valueBytes, int inFlightMax, Book book) {
+    /** Number of members in a cluster that replicates. */
     static final int COUNT = 3;
     /**
      * The shortest election timeout of members in the benchmark's own JVM. The full collection before each phase stops them all, and an election
@@ -36,7 +37,7 @@ record MemberSettings(Path directory, boolean isSynced, int keys, int keyBytes, 
     }
 
     MemberSettings(final Path directory, final boolean isSynced, final int keys, final int keyBytes, final int valueBytes, final int inFlightMax) {
-        this(directory, isSynced, keys, keyBytes, valueBytes, inFlightMax, null);
+        this(COUNT, directory, isSynced, keys, keyBytes, valueBytes, inFlightMax, null);
     }
 
     /** Returns the JVM flags of a member that is a process. */
@@ -45,10 +46,10 @@ record MemberSettings(Path directory, boolean isSynced, int keys, int keyBytes, 
             Stream.concat(MemberProcess.NODE_FLAGS.stream(), Stream.of("-D" + BookMachine.CLASS_PATH + '=' + book.classPath)).toList();
     }
 
-    static MemberSettings forTurn(final Turn turn) {
+    static MemberSettings forTurn(final Turn turn, final int count) {
         final PeersPlan plan = turn.plan();
         return new MemberSettings(
-            turn.directory(), turn.isSynced(), plan.keys(), plan.keyBytes(), plan.valueBytes(), ClusterPeer.IN_FLIGHT_MAX);
+            count, turn.directory(), turn.isSynced(), plan.keys(), plan.keyBytes(), plan.valueBytes(), ClusterPeer.IN_FLIGHT_MAX, null);
     }
 
     /** Creates a generator for the keys and values of commands. */

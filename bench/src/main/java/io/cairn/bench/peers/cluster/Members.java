@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * A running three-member cluster of any product, with an elected leader and a client. Members run on their own threads, and the client runs on the
+ * A running cluster of any product, with an elected leader and a client. Members run on their own threads, and the client runs on the
  * generator thread. Not thread-safe.
  */
 interface Members extends AutoCloseable {
