@@ -24,6 +24,7 @@ import java.util.Map;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 @Tag("full")
 final class PeersCommandTest {
@@ -99,6 +100,19 @@ final class PeersCommandTest {
         for (final String series : List.of("put, 1 thread with fsync", "get, 1 thread", "put, 64 threads, 50 % puts with fsync")) {
             assertTrue(out.toString().contains(series), out.toString());
         }
+    }
+
+    @Test
+    void shouldJudgeOneMemberAgainstAeronClusterAndNotAgainstItsFloor() {
+        assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "needs two cores");
+
+        assertEquals(0, run("--suite cluster --rows one-member --durability os --keys 1k --duration 50ms --jvm-warm-up 100ms --runs 1"),
+            err.toString());
+
+        final String series = "put to one member, closed 1 in flight";
+        List.of("cairn-one", "aeron-one", "bare-aeron").forEach(name -> assertTrue(out.toString().contains(series + ", " + name), out.toString()));
+        assertEquals(List.of("aeron-one"), out.toString().lines().map(line -> List.of(line.strip().split(" {2,}")))
+            .filter(cells -> cells.get(0).equals(series)).map(cells -> cells.get(1)).toList(), out.toString());
     }
 
     @Test

@@ -47,7 +47,7 @@ final class PeerSuites {
 
     @Option(names = "--rows", paramLabel = "NAME", split = ",",
         description = "Measure only these rows. service: get, scan, count, beside-writer, put-fsync, mix-fsync, mix, put, iterate, "
-            + "transaction. cluster: put, snapshot, service (with etcd if it is on the PATH).")
+            + "transaction. cluster: put, snapshot, one-member, service (with etcd if it is on the PATH).")
     private List<String> rows = new ArrayList<>();
 
     @Option(names = "--durability", paramLabel = "LEVEL",
@@ -77,8 +77,8 @@ final class PeerSuites {
         final List<Suite> suites = List.of(
             new Suite("log", "appending records of 64 bytes, one client thread", List.of(), plan -> LogPeer.all(plan)),
             new Suite("kv", "embedded key-value stores, one client thread, 16-byte keys, 100-byte values", List.of(), plan -> KvSuite.peers(plan)),
-            new Suite("cluster", "a replicated key-value machine on three members over the loopback, each with its own threads, and one client that "
-                + "waits for answers", ClusterPeer.ROWS, plan -> ClusterPeer.all(rows)),
+            new Suite("cluster", "a replicated key-value machine on members that talk over the loopback, each with its own threads, and one client "
+                + "that waits for answers", ClusterPeer.ROWS, plan -> ClusterPeer.all(rows)),
             new Suite("streams", "state stores of Kafka Streams, one thread, a commit every 30 s, or 100 ms where they are transactional, 16-byte "
                 + "keys, 100-byte values", List.of(), plan -> StreamsPeer.all(plan)),
             new Suite("topology", "an aggregation of Kafka Streams on a broker of its own, one partition, every key twice, 16-byte keys, 100-byte "
