@@ -89,7 +89,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
     /** The sockets of the current driver, or null if the driver is external. */
     private DriverSockets sockets;
     /** Null unless the current driver runs in invoker mode. */
-    private DatagramBurst burst;
+    private DriverCycle cycle;
     /** The first of a member's ports, known before any is opened; 0 on a client. */
     private int basePort;
     private int mtuLength;
@@ -155,7 +155,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         }
         try {
             driver = mode == DriverMode.EXTERNAL ? null : launchOrCleanUp();
-            burst = mode == DriverMode.INVOKER ? new DatagramBurst(driver.sharedAgentInvoker().agent()) : null;
+            cycle = mode == DriverMode.INVOKER ? DriverCycle.of(driver.sharedAgentInvoker().agent(), clock) : null;
             aeron = connect();
         } catch (final Exception ex) {
             // Aeron throws checked exceptions without declaring them.
@@ -284,12 +284,8 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         int work = 0;
         if (mode == DriverMode.INVOKER) {
             final AgentInvoker invoker = driver.sharedAgentInvoker();
-            for (int i = 0, turn = 1; i < driverTurns && turn > 0; i++) {
-                turn = runDutyCycle(invoker, invoker.agent(), driver.context().errorHandler());
-                if (i == 0 && turn >= DatagramBurst.FULL_BYTES && isOnline) {
-                    work += runDutyCycle(invoker, burst, driver.context().errorHandler());
-                }
-                work += turn;
+            for (int i = 0; i < driverTurns && isOnline && (i == 0 || cycle.hasMore()); i++) {
+                work += runDutyCycle(invoker, cycle, driver.context().errorHandler());
             }
         }
         if (isOnline) {
@@ -396,7 +392,7 @@ public final class AeronNetwork implements AeronSource, AutoCloseable {
         Threads.keepInterrupt(interrupted);
         aeron = null;
         driver = null;
-        burst = null;
+        cycle = null;
     }
 
     private boolean isDriverActive() {

@@ -25,7 +25,7 @@ public interface AeronSource {
     /**
      * Runs the client's conductor and, in invoker mode, the driver. Call this first in every duty cycle.
      *
-     * @param driverTurns the maximum number of driver duty cycles; fewer run if the driver is idle.
+     * @param driverTurns the maximum number of driver duty cycles; fewer run unless the driver is busy.
      * @return the amount of work done.
      */
     int invoke(int driverTurns);

@@ -6,13 +6,12 @@ import io.cairn.wal.io.system.Fallbacks;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.CompositeAgent;
 import org.agrona.concurrent.NanoClock;
-import org.agrona.concurrent.NoOpAgent;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * The duty cycle of a media driver in invoker mode. Aeron's own cycle sends one datagram per stream, polls every socket and runs the conductor. This
@@ -37,6 +36,14 @@ final class DriverCycle implements Agent {
     private long conductedNs;
     private boolean hasMore;
 
+    /** Stands for a part that could not be taken out of the driver, and so runs with the conductor. */
+    private record Absent(String roleName) implements Agent {
+        @Override
+        public int doWork() {
+            return 0;
+        }
+    }
+
     DriverCycle(final Agent sender, final Agent receiver, final Agent conductor, final NanoClock clock) {
         this.sender = sender;
         this.receiver = receiver;
@@ -47,10 +54,9 @@ final class DriverCycle implements Agent {
 
     /** @param driver the composite agent of a driver in invoker mode. */
     static DriverCycle of(final Agent driver, final NanoClock clock) {
-        final List<Agent> agents = new ArrayList<>(agentsOf(driver));
-        final Agent sender = take(agents, Sender.class);
-        final Agent receiver = take(agents, Receiver.class);
-        return new DriverCycle(sender, receiver, agents.size() == 1 ? agents.get(0) : new CompositeAgent(agents), clock);
+        final List<Agent> agents = agentsOf(driver);
+        return new DriverCycle(select(agents, Sender.class::isInstance), select(agents, Receiver.class::isInstance),
+            select(agents, agent -> !(agent instanceof Sender || agent instanceof Receiver)), clock);
     }
 
     private static List<Agent> agentsOf(final Agent driver) {
@@ -64,10 +70,13 @@ final class DriverCycle implements Agent {
         }
     }
 
-    private static Agent take(final List<Agent> agents, final Class<? extends Agent> type) {
-        final Agent agent = agents.stream().filter(type::isInstance).findAny().orElseGet(NoOpAgent::new);
-        agents.remove(agent);
-        return agent;
+    private static Agent select(final List<Agent> agents, final Predicate<Agent> isWanted) {
+        final List<Agent> wanted = agents.stream().filter(isWanted).toList();
+        return switch (wanted.size()) {
+            case 0 -> new Absent("none");
+            case 1 -> wanted.get(0);
+            default -> new CompositeAgent(wanted);
+        };
     }
 
     @Override

@@ -118,7 +118,7 @@ final class RunSender {
     /** Divides the term into datagrams as Aeron will, while they have the given length. A shorter one, or padding, ends the run. */
     private int endOfRun(final Stream stream, final int start, final int length) {
         final long windowEnd = (long)(stream.windowTermId - stream.termId) * term.capacity() + stream.windowEnd;
-        final long limit = Math.min(Math.min(windowEnd, term.capacity()), start + Math.min(RUN_BYTES_MAX, DatagramBurst.DATAGRAMS_MAX * length));
+        final long limit = Math.min(Math.min(windowEnd, term.capacity()), start + Math.min(RUN_BYTES_MAX, DriverCycle.DATAGRAMS_MAX * length));
         int end = start;
         for (int next = length; next == length && end < limit; end += next) {
             final long outcome = TermScanner.scanForAvailability(term, end, end == start ? length : stream.mtuLength);

@@ -44,7 +44,7 @@ import java.util.Objects;
  */
 public final class AeronTransport implements Transport {
     private static final int LOG_FRAGMENTS_SHARE = 2;
-    /** Driver duty cycles per call. Each cycle reads only one datagram from each socket, so with a single cycle acknowledgements would pile up. */
+    /** Driver duty cycles per call. Each cycle moves a limited number of datagrams, so with a single cycle acknowledgements would pile up. */
     private static final int DRIVER_CYCLES_MAX = 4;
     /** Maximum batch of entries. A follower stores only complete messages, so on a slow path a long batch would delay its first entries. */
     private static final int BATCH_BYTES_MAX = 64 << 10;

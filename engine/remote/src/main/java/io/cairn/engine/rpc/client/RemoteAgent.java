@@ -47,7 +47,7 @@ public final class RemoteAgent implements Agent {
     /** The ending of the error text for a member that did not respond. */
     public static final String NO_RESPONSE_TEXT = "does not answer";
 
-    /** Driver duty cycles per call. Each cycle sends one datagram of each stream, and runs few commands. */
+    /** Driver duty cycles per call. Each cycle sends a limited number of datagrams, and runs few commands. */
     private static final int DRIVER_CYCLES_MAX = 4;
     /** More than the credit of an ordinary request allows. */
     private static final int PUSHED_REPLIES_MAX = 2_048;
