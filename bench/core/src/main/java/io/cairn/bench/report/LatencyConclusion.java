@@ -26,7 +26,7 @@ public final class LatencyConclusion {
 
     static final List<String> PERCENTILES = List.of("p50", "p99", "p99.9");
     static final String ROUGH = "*";
-    static final String LEGEND = "Floor: the least that the call needs, without a store. " + ROUGH + " Rough: few calls, or runs over 2 × apart.";
+    static final String LEGEND = "Floor: the least a call needs, without a store. " + ROUGH + " Rough: few calls, or it doubled between runs.";
 
     private static final double ROUGH_FACTOR = 2;
 
@@ -78,12 +78,14 @@ public final class LatencyConclusion {
         final Map<String, Object> data = document.configuration();
         final boolean isOneAtATime = series(true).stream().allMatch(one -> one.rate() == null && inFlight(one) == 1);
         final int runs = document.runs().size();
+        final String cores = HtmlReport.show(machine.get("cores"));
+        final String access = data.get("distribution") instanceof final String name ? ", " + name.replace("uniform", "random") + " access" : "";
         return List.of(
-            "Time of one call on this machine (" + HtmlReport.show(machine.get("cores")) + " cores, " + HtmlReport.show(machine.get("fileSystem"))
-                + (document.profile() == null ? "" : ", Cairn's profile " + document.profile()) + ")"
-                + (runs < 2 ? ", in a single run." : ", as medians of " + runs + " runs."),
-            HtmlReport.show(data.get("keys")) + " keys of " + HtmlReport.show(data.get("keyBytes")) + " bytes with values of "
-                + HtmlReport.show(data.get("valueBytes")) + " bytes. One thread makes " + (isOneAtATime ? "one call at a time." : "all calls."));
+            "Time of one call on this machine (" + cores + ("1".equals(cores) ? " core, " : " cores, ") + HtmlReport.show(machine.get("fileSystem"))
+                + (document.profile() == null ? "" : ", --profile " + document.profile()) + ")"
+                + (runs < 2 ? ", in a single run." : ", median of " + runs + " runs."),
+            HtmlReport.show(data.get("keys")) + " keys of " + HtmlReport.show(data.get("keyBytes")) + " bytes, values of "
+                + HtmlReport.show(data.get("valueBytes")) + " bytes" + access + ". One thread" + (isOneAtATime ? ", one call at a time." : "."));
     }
 
     /** Returns the rows of the answer, or else those that are details. */
@@ -107,16 +109,24 @@ public final class LatencyConclusion {
         final List<Line> lines = new ArrayList<>();
         final List<Result> peerRuns = peerRuns(one);
         final List<String> doubts = doubts(one, peerRuns);
-        final String remark = isReplicated(one) ? "all on one thread, over loopback UDP" : Stream.of("p50", "p99")
-            .flatMap(key -> compare(one, key).map(metric -> key + ' ' + metric.verdictText()).stream()).collect(Collectors.joining(", "));
-        lines.add(line("Cairn", document.runsOf(one), remark));
+        lines.add(line("Cairn", document.runsOf(one), isReplicated(one) ? "a Raft cluster on one thread, local UDP" : againstPeer(one)));
         if (!peerRuns.isEmpty()) {
-            lines.add(line("RocksDB", peerRuns, isThroughSnapshot(one) ? "through a flush of its memtable" : ""));
+            lines.add(line("RocksDB", peerRuns, isThroughSnapshot(one) ? "while it flushes its write buffer" : ""));
         } else if (peer != null && one.rate() == null && !isReplicated(one) && peer.extraFields().get(NOT_MEASURED) instanceof final String reason) {
             lines.add(notMeasured("RocksDB", reason));
         }
         floorOf(one).ifPresent(floor -> lines.add(floorLine(one, floor)));
         return new Row(title(one), lines, doubts);
+    }
+
+    /** Returns the verdicts on p50 and p99, in the 42 columns that the screen has left for them. */
+    private String againstPeer(final Result one) {
+        final List<MetricComparison> metrics = Stream.of("p50", "p99").flatMap(key -> compare(one, key).stream()).toList();
+        if (!metrics.isEmpty() && metrics.stream().allMatch(MetricComparison::isUndecidedByOverlap)) {
+            return "p50 and p99 undecided: the runs overlap";
+        }
+        return metrics.stream().map(metric -> metric.metric() + ' ' + metric.verdictText().replace("at least ", "≥ "))
+            .collect(Collectors.joining(", "));
     }
 
     private List<String> title(final Result one) {
@@ -126,7 +136,7 @@ public final class LatencyConclusion {
             List.of("put to " + one.extraFields().get("members") + " members", fsync, HtmlReport.show(one.extraFields().get("keys")) + " keys") :
             List.of(one.isRead() ? one.operation() : "put " + fsync));
         if (isThroughSnapshot(one)) {
-            title.add(Result.THROUGH_SNAPSHOT);
+            title.add("during a snapshot");
         }
         if (one.rate() != null || inFlight(one) > 1) {
             title.add(one.rate() == null ? Figures.count(inFlight(one)) + " in flight" : Figures.count(one.rate()) + " a second");
@@ -157,7 +167,7 @@ public final class LatencyConclusion {
             Spread.summarize(document.runsOf(one), "p50").median() / Spread.summarize(runs.stream().mapToDouble(Latency::p50)).median();
         final String work = isReplicated(one) ? "UDP round trip" : isSynced(one) ? "write and fsync" : "copy in memory";
         return new Line("floor", figures(runs, floor.fewestSamples()),
-            work + (distance <= 1 ? "; Cairn is at the floor" : "; Cairn takes " + Figures.ratio(distance)));
+            work + (distance <= 1 ? "; Cairn is at the floor" : "; Cairn: " + Figures.ratio(distance) + " this p50"));
     }
 
     Optional<Baseline> floorOf(final Result one) {
@@ -177,10 +187,10 @@ public final class LatencyConclusion {
         }
         final PauseEffect pauses = PauseEffect.ofRuns(document.runsOf(one));
         if (pauses != null && pauses.matters()) {
-            doubts.add("the machine paused the process for " + PauseReport.percent(pauses.share()) + " of the time");
+            doubts.add("the machine paused for " + PauseReport.percent(pauses.share()) + " of the time");
         }
         if (!isThroughSnapshot(one) && (hasMetCompiler(document.runsOf(one)) || hasMetCompiler(peerRuns))) {
-            doubts.add("Java was still compiling, which can lengthen the tail: raise --warm-up");
+            doubts.add("Java was still compiling, which can raise p99: try a longer --warm-up");
         }
         return doubts;
     }
@@ -220,19 +230,20 @@ public final class LatencyConclusion {
             return "There are too few runs to say who is ahead; use --runs " + Caveats.RUNS_MIN + " or more.";
         }
         return Stream.of(
-            clause("Cairn is faster than RocksDB for ", comparisons, Verdict.BETTER::equals),
-            clause("RocksDB is faster than Cairn for ", comparisons, Verdict.WORSE::equals),
-            clause("neither store is clearly ahead for ", comparisons, verdict -> verdict == Verdict.TIE || verdict.isInconclusive()))
+            clause("Cairn is faster than RocksDB for ", " and ", comparisons, Verdict.BETTER::equals),
+            clause("RocksDB is faster than Cairn for ", " and ", comparisons, Verdict.WORSE::equals),
+            clause("neither store is clearly ahead for ", " or ", comparisons, verdict -> verdict == Verdict.TIE || verdict.isInconclusive()))
             .flatMap(Optional::stream).collect(Collectors.joining("; ", "At p50, ", "."));
     }
 
-    private static Optional<String> clause(final String start, final List<SeriesComparison> comparisons, final Predicate<Verdict> isMeant) {
+    private static Optional<String> clause(
+        final String start, final String conjunction, final List<SeriesComparison> comparisons, final Predicate<Verdict> isMeant) {
         final List<String> calls = comparisons.stream().filter(one -> isMeant.test(one.metrics().get(0).verdict())).map(one -> {
             final MetricComparison median = one.metrics().get(0);
             final boolean isDecided = median.verdict() == Verdict.BETTER || median.verdict() == Verdict.WORSE;
-            return "a " + one.series().replaceFirst("^put .* (?=through)", "put ") + (isDecided ? " (" + Figures.ratio(median.factor()) + ')' : "");
+            return "a " + one.series().replaceFirst("^put .* (?=during)", "put ") + (isDecided ? " (" + median.factorText() + ')' : "");
         }).toList();
-        return calls.isEmpty() ? Optional.empty() : Optional.of(start + String.join(", ", calls).replaceFirst(", (?!.*, )", " and "));
+        return calls.isEmpty() ? Optional.empty() : Optional.of(start + String.join(", ", calls).replaceFirst(", (?!.*, )", conjunction));
     }
 
     private boolean isSynced(final Result one) {

@@ -37,7 +37,7 @@ public final class LatencyScreen {
         for (final Row row : rows) {
             final List<Line> ofRow = new ArrayList<>(row.lines());
             if (!row.doubts().isEmpty()) {
-                ofRow.add(new Line("note", List.of(), String.join("; ", row.doubts())));
+                ofRow.add(new Line("note", List.of(), note(row.doubts())));
             }
             for (int i = 0; i < Math.max(row.title().size(), ofRow.size()); i++) {
                 add(i < row.title().size() ? row.title().get(i) : "", i < ofRow.size() ? ofRow.get(i) : new Line("", List.of(), ""));
@@ -50,6 +50,11 @@ public final class LatencyScreen {
             lines.remove("");
         }
         return String.join("\n", lines) + '\n';
+    }
+
+    /** Several doubts share one line, so each keeps only its first clause. The page has the rest. */
+    private static String note(final List<String> doubts) {
+        return doubts.size() == 1 ? doubts.get(0) : doubts.stream().map(doubt -> doubt.split("[:,] ")[0]).collect(Collectors.joining("; "));
     }
 
     private void add(final String title, final Line line) {

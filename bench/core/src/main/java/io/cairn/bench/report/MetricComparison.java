@@ -218,8 +218,11 @@ public final class MetricComparison {
 
     /** Returns both ranges, and says if they leave the comparison undecided. */
     String ranges() {
-        return own.spread().range(this::format) + " against " + other.spread().range(this::format)
-            + (verdict() == Verdict.UNDECIDED && own.spread().overlaps(other.spread()) ? ": runs overlap" : "");
+        return own.spread().range(this::format) + " against " + other.spread().range(this::format) + (isUndecidedByOverlap() ? ": runs overlap" : "");
+    }
+
+    boolean isUndecidedByOverlap() {
+        return verdict() == Verdict.UNDECIDED && own.spread().overlaps(other.spread());
     }
 
     /** Returns the range of the plain group commit, or an empty string if the metric has no baseline. */

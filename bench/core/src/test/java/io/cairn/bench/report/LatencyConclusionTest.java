@@ -20,33 +20,33 @@ final class LatencyConclusionTest {
     @Test
     void shouldShowEachCallBesideRocksDbAndItsFloor() {
         assertEquals("""
-            Time of one call on this machine (2 cores, ext4, Cairn's profile balanced), as medians of 3 runs.
-            1,000,000 keys of 16 bytes with values of 100 bytes. One thread makes one call at a time.
-            Floor: the least that the call needs, without a store. * Rough: few calls, or runs over 2 × apart.
+            Time of one call on this machine (2 cores, ext4, --profile balanced), median of 3 runs.
+            1,000,000 keys of 16 bytes, values of 100 bytes, random access. One thread, one call at a time.
+            Floor: the least a call needs, without a store. * Rough: few calls, or it doubled between runs.
 
              p50 p99 p99.9 Cairn against RocksDB and the floor
             get Cairn 200 ns 200 ns 200 ns p50 2.00 × faster, p99 2.00 × faster
              RocksDB 400 ns 400 ns 400 ns
-             floor 50 ns 50 ns 50 ns copy in memory; Cairn takes 4.00 ×
+             floor 50 ns 50 ns 50 ns copy in memory; Cairn: 4.00 × this p50
 
             put without fsync Cairn 300 ns 300 ns 300 ns p50 3.00 × faster, p99 3.00 × faster
              RocksDB 900 ns 900 ns 900 ns
-             floor 50 ns 50 ns 50 ns copy in memory; Cairn takes 6.00 ×
+             floor 50 ns 50 ns 50 ns copy in memory; Cairn: 6.00 × this p50
 
             put with fsync Cairn 600 ns 600 ns 600 ns p50 as fast, p99 as fast
              RocksDB 600 ns 600 ns 600 ns
              floor 640 ns 640 ns 640 ns write and fsync; Cairn is at the floor
 
             put with fsync Cairn 960 ns 960 ns 960 ns p50 1.20 × slower, p99 1.20 × slower
-            through a snapshot RocksDB 800 ns 800 ns 800 ns through a flush of its memtable
-             floor 640 ns 640 ns 640 ns write and fsync; Cairn takes 1.50 ×
+            during a snapshot RocksDB 800 ns 800 ns 800 ns while it flushes its write buffer
+             floor 640 ns 640 ns 640 ns write and fsync; Cairn: 1.50 × this p50
 
-            put to 3 members Cairn 900 ns 900 ns 900 ns all on one thread, over loopback UDP
-            without fsync floor 300 ns 300 ns 300 ns UDP round trip; Cairn takes 3.00 ×
+            put to 3 members Cairn 900 ns 900 ns 900 ns a Raft cluster on one thread, local UDP
+            without fsync floor 300 ns 300 ns 300 ns UDP round trip; Cairn: 3.00 × this p50
             10,000 keys
 
             At p50, Cairn is faster than RocksDB for a get (2.00 ×) and a put without fsync (3.00 ×);
-             RocksDB is faster than Cairn for a put through a snapshot (1.20 ×);
+             RocksDB is faster than Cairn for a put during a snapshot (1.20 ×);
              neither store is clearly ahead for a put with fsync.
             """, LatencyScreen.render(fiveRows(3, 0)).replaceAll(" +", " "));
     }
@@ -78,6 +78,16 @@ final class LatencyConclusionTest {
 
         assertEquals(5, screen.lines().filter(line -> line.contains(" note ")).count(), screen);
         assertTrue(screen.lines().count() <= 28 && screen.lines().allMatch(line -> line.length() <= 100), screen);
+        assertTrue(screen.contains(" fsync reached no disk; Java was still compiling\n") && !screen.contains("…"), screen);
+    }
+
+    @Test
+    void shouldSayWhyARowIsUndecided() {
+        final Document peer = document(3, run -> List.of(result("get", 120 + 20 * run, CALLS, 0, Result.VARIANT, LatencyConclusion.PEER)));
+        final Document own = document(3, run -> List.of(result("get", 100 + 20 * run, CALLS, 0)));
+        final String screen = LatencyScreen.render(own.withField(LatencyConclusion.PEER, peer.toJson()));
+
+        assertTrue(screen.contains(" p50 and p99 undecided: the runs overlap\n"), screen);
     }
 
     @Test
@@ -124,7 +134,8 @@ final class LatencyConclusionTest {
     private static Document document(final int runs, final IntFunction<List<Result>> ofRun) {
         final List<Baseline> floors = List.of(Baseline.of(Baseline.MEMORY_COPY, constant(50, CALLS)),
             Baseline.of(Baseline.GROUP_COMMIT + "Closed", constant(640, CALLS)), Baseline.of(Baseline.AERON_ROUND_TRIP, constant(300, CALLS)));
-        return new Document("latency", "balanced", "group", Map.of("keys", 1_000_000L, "keyBytes", 16L, "valueBytes", 100L),
+        return new Document("latency", "balanced", "group",
+            Map.of("keys", 1_000_000L, "keyBytes", 16L, "valueBytes", 100L, "distribution", "uniform"),
             Map.of("cores", 2L, "fileSystem", "ext4"), ofRun.apply(0), floors, IntStream.range(0, runs).mapToObj(ofRun).toList(), Map.of());
     }
 
