@@ -1,5 +1,6 @@
 package io.cairn.bench.load;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,5 +31,33 @@ final class CompilerRepeatsTest {
         assertEquals(expected, all.size());
         assertSame(all.get(expected - 1), kept);
         assertEquals(expected - 1, repeats.count());
+    }
+
+    @Test
+    void shouldKeepARunWithAnUnansweredCall() {
+        final CompilerRepeats repeats = new CompilerRepeats(9 * RUN_NS);
+
+        repeats.run(() -> compiling(1));
+
+        assertEquals(0, repeats.count());
+    }
+
+    @Test
+    void shouldShareOneAllowanceAmongAllRunsUntilItIsExtended() {
+        final CompilerRepeats repeats = new CompilerRepeats(RUN_NS);
+        repeats.run(() -> compiling(0));
+        repeats.run(() -> compiling(0));
+        assertEquals(1, repeats.count());
+
+        repeats.extend(RUN_NS);
+        repeats.run(() -> compiling(0));
+        assertEquals(2, repeats.count());
+    }
+
+    private static PhaseOutcome compiling(final int unanswered) {
+        final PhaseTally tally = new PhaseTally();
+        tally.lastCompletionNs = RUN_NS;
+        tally.unanswered = unanswered;
+        return new PhaseOutcome(List.of(), 0, tally, Map.of(), RUN_NS, Map.of());
     }
 }

@@ -73,6 +73,12 @@ final class LatencyConclusionTest {
     }
 
     @Test
+    void shouldNoteTheCompilerOnlyIfMostRunsMetIt() {
+        assertFalse(LatencyScreen.render(document(3, run -> List.of(result("get", 100, CALLS, run < 1 ? 0.5 : 0)))).contains("compiling"));
+        assertTrue(LatencyScreen.render(document(3, run -> List.of(result("get", 100, CALLS, run < 2 ? 0.5 : 0)))).contains("compiling"));
+    }
+
+    @Test
     void shouldFitTheScreenWithAWarningAndADoubtInEveryRow() {
         final String screen = LatencyScreen.render(fiveRows(3, 0.5).withFinding(MachineFacts.IN_MEMORY).withCaveat(BUSY));
 

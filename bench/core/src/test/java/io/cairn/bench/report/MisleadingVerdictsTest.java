@@ -133,6 +133,13 @@ final class MisleadingVerdictsTest {
     }
 
     @Test
+    void shouldNotPutTheQueueOfASaturatedStoreDownToPauses() {
+        final Result saturated = run("peer", 9_000, 500 * MS, 900 * MS);
+
+        assertEquals("ahead of a saturated store", compare("p99", paused("cairn", 10, 1, true), saturated).verdictText());
+    }
+
+    @Test
     void shouldNotAssumeThatAnUnwatchedSideWasFreeOfPauses() {
         assertEquals(Verdict.UNDECIDED, compare("p99", paused("cairn", 10, 1, true), run("peer", 10_000, MS, 30 * MS)).verdict());
     }

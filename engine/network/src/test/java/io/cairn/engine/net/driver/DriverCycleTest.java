@@ -47,6 +47,19 @@ final class DriverCycleTest {
     }
 
     @Test
+    void shouldAskForAnotherCycleAfterCommandsButNotAfterCatchingUp() throws Exception {
+        conductor.work = 1;
+        receiver.work = SHORT_BYTES;
+        cycle.doWork();
+        receiver.work = 0;
+
+        assertEquals(1, cycle.doWork());
+        assertFalse(cycle.hasMore(), "the conductor only caught up with the message");
+        assertEquals(1, cycle.doWork());
+        assertTrue(cycle.hasMore(), "a command can have left something to send");
+    }
+
+    @Test
     void shouldConductUnderSteadyShortMessages() throws Exception {
         receiver.work = SHORT_BYTES;
         for (int i = 0; i < 3 * DriverCycle.FULL_BYTES / SHORT_BYTES; i++) {
