@@ -139,9 +139,9 @@ public final class MetricComparison {
         return isPaused() && slower().withoutPauses(slower().spread().min()) * 100 <= faster().spread().max() * (100 + tolerancePercent);
     }
 
-    /** Returns how many calls each run needs for a verdict on the metric. */
+    /** Returns how many calls each run needs for a verdict on the metric. A run without any has no latency, although it reads as 0. */
     public static long callsNeeded(final String metric) {
-        return (long) CALLS_ABOVE_MIN * CALLS_PER_CALL_ABOVE.getOrDefault(metric, 0);
+        return Latency.KEYS.contains(metric) ? Math.max(1, (long) CALLS_ABOVE_MIN * CALLS_PER_CALL_ABOVE.getOrDefault(metric, 0)) : 0;
     }
 
     boolean hasRanges() {

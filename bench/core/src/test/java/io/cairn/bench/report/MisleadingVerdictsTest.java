@@ -77,6 +77,15 @@ final class MisleadingVerdictsTest {
     }
 
     @Test
+    void shouldNotJudgeARareCallThatOneRunNeverMade() {
+        final Result made = run("peer", 10_000, MS, MS);
+        final Result never = new Result("get", "open", 10_000L, 0, 0, Latency.of(new long[6], List.of()), null, Map.of());
+        final List<Result> own = Collections.nCopies(3, run("cairn", 10_000, 7 * MS, 7 * MS));
+
+        assertEquals(Verdict.TOO_FEW_CALLS, MetricComparison.of("p50", own, List.of(made, never, made), List.of(), 3).verdict());
+    }
+
+    @Test
     void shouldGiveTheQueueOfASaturatedStoreNoFactor() {
         final Result keeping = run("cairn", 10_000, MS, MS);
         final Result saturated = run("peer", 6_000, 1_000 * MS, 1_897 * MS);
