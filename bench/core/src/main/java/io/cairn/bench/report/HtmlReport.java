@@ -214,7 +214,7 @@ public final class HtmlReport {
             }
         }
         if (!phases.isEmpty()) {
-            out.append(Html.panel("Latency over time", "<p class=\"note\">The slowest operation (dark) and the mean (light) of each interval, at the "
+            out.append(Html.panel("Latency over time", "<p class=\"note\">The slowest operation (bold) and the mean (faint) of each interval, at the "
                 + "time of the answer. Point at an event for its duration and detail. n/a: the store runs in another process or is "
                 + "another product, so these events are not recorded.</p>\n" + phases));
         }
