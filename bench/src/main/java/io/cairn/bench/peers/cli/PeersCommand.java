@@ -140,6 +140,13 @@ final class PeersCommand extends DirectoryCommand {
             compileNs != null ? compileNs : isQuick ? COMPILE_NS / 10 : COMPILE_NS, isQuick ? 500_000 : 2_000_000, stateBytes, 1);
     }
 
+    /** Gives each reason once, after the names of the products that it stopped. */
+    private static String byReason(final Map<String, String> skipped) {
+        final Map<String, String> names = new LinkedHashMap<>();
+        skipped.forEach((name, reason) -> names.merge(reason, name, (earlier, next) -> earlier + ", " + next));
+        return String.join("; ", names.entrySet().stream().map(entry -> entry.getValue() + ": " + entry.getKey()).toList());
+    }
+
     private Integer measure(
         final DataDirectory directory, final Path place, final Suite suite, final List<Peer> peers, final PeersPlan plan) throws IOException {
         final PeersRun run;
@@ -156,7 +163,7 @@ final class PeersCommand extends DirectoryCommand {
         final Comparison comparison = new Comparison(run.runs(), peers.stream().filter(Peer::isCairn).map(Peer::name).toList(), floors);
         final List<Result> results = comparison.merged();
         if (results.isEmpty()) {
-            throw new BenchException("no product could be measured: " + run.skipped());
+            throw new BenchException("no product could be measured: " + byReason(run.skipped()));
         }
         final Map<String, Object> configuration = new LinkedHashMap<>();
         configuration.put("suite", suite.name() + " (" + suite.description() + ')');

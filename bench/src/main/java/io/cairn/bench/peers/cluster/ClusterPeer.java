@@ -132,7 +132,11 @@ public final class ClusterPeer extends Peer {
     }
 
     @Override
-    public void open(final Turn turn) {
+    public void open(final Turn turn) throws IOException {
+        if (deployment.members == 1) {
+            // Fail before the start and the long warm-up.
+            OwnCores.requireTwo();
+        }
         if (turn.isWarmUp() || rows.contains(PUT)) {
             members = launcher.apply(MemberSettings.forTurn(turn, deployment.members));
         }

@@ -17,20 +17,28 @@ final class OwnCores implements AutoCloseable {
     private static final Path THREAD = Path.of("/proc/thread-self");
     private static final String ALLOWED = "Cpus_allowed_list:";
 
+    private final String allowed = requireTwo();
     private final String thread = Files.readSymbolicLink(THREAD).getFileName().toString();
-    private final String allowed =
-        Files.readAllLines(THREAD.resolve("status")).stream().filter(line -> line.startsWith(ALLOWED)).findAny().orElseThrow()
-            .substring(ALLOWED.length()).strip();
 
     /** The server stays on its core for good. */
     OwnCores(final ProcessHandle server) throws IOException {
         final int[] cores = cores(allowed);
-        if (cores.length < 2) {
-            throw new IllegalStateException("the member and the client need a core each, and this process may use only one");
-        }
         // The last core, because the next one may be a hardware thread of the first.
         Programs.require("taskset", "-apc", Integer.toString(cores[cores.length - 1]), Long.toString(server.pid()));
         Programs.require("taskset", "-pc", Integer.toString(cores[0]), thread);
+    }
+
+    /** Returns the kernel's list of the cores that the calling thread may use. Throws unless there are two or more. */
+    static String requireTwo() throws IOException {
+        if (!Files.exists(THREAD)) {
+            throw new IllegalStateException("only Linux can give the member a core of its own; choose other --rows");
+        }
+        final String list = Files.readAllLines(THREAD.resolve("status")).stream().filter(line -> line.startsWith(ALLOWED)).findAny().orElseThrow()
+            .substring(ALLOWED.length()).strip();
+        if (cores(list).length < 2) {
+            throw new IllegalStateException("the member and the client need a core each, and this process may use only one; choose other --rows");
+        }
+        return list;
     }
 
     /** Returns the numbers in a list of the kernel, such as {@code 0-3,8}. */

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 @EnabledOnOs(OS.LINUX)
@@ -28,6 +29,7 @@ class OwnCoresTest {
             try (cores) {
                 assertArrayEquals(new int[] {before[0]}, coresOf("thread-self"));
                 assertArrayEquals(new int[] {before[before.length - 1]}, coresOf(Long.toString(server.pid())));
+                assertThrows(IllegalStateException.class, OwnCores::requireTwo, "this thread has one core now");
             }
             assertArrayEquals(before, coresOf("thread-self"));
         } finally {
