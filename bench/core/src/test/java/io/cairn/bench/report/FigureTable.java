@@ -14,7 +14,7 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
     /** An undecided row whose medians are further apart than this says whom they favour. */
     private static final double NOTABLE = 1.5;
 
-    /** The first column is judged against the others, except those whose title starts with "Cairn". */
+    /** The first column is judged against the others, except those whose title starts with "Cairn" or "floor". */
     record Column(String productPattern, String title) {
     }
 
@@ -103,7 +103,7 @@ record FigureTable(String name, String heading, List<Column> columns, List<Row> 
     }
 
     private static boolean isPeer(final Column column) {
-        return !column.title.startsWith("Cairn");
+        return !column.title.startsWith("Cairn") && !column.title.startsWith("floor");
     }
 
     private static Optional<Cell> cell(final MeasuredRuns runs, final Row row, final Column column) {
