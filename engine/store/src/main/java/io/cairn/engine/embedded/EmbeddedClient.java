@@ -33,7 +33,6 @@ import org.agrona.concurrent.ControlledMessageHandler;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.ringbuffer.ManyToOneRingBuffer;
 
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
@@ -44,19 +43,12 @@ import static io.cairn.fsm.KeyValueCommands.NO_EXPIRY;
  * A client that writes requests to the ingress ring and reads replies from its own reply ring. Allocation-free in steady state, and for one thread at
  * a time.
  *
- * <p>Each request occupies a slot of the client's window until its reply arrives, and the slot stores the request's session sequence number (serial).
- * A correlation id is a counter with the slot in its low bits. The counter alone cannot index the window, because rejections overtake other replies.
- *
  * <p>Each reply's space in the ring is released before the next reply is delivered, not at the end of the batch. A handler may send new requests
  * whose replies arrive during the batch, and the ring only has room for one window of replies.
  */
 public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHandler {
-    private static final long[] NO_SLOTS = {};
     private static final int NO_FLAGS = 0;
     private static final int NO_INDEX = -1;
-    private static final long ANSWERED = -1;
-    private static final int SLOT_BITS = 20;
-    private static final int SLOT_MASK = (1 << SLOT_BITS) - 1;
 
     private final ManyToOneRingBuffer ingress;
     private final ClientChannel channel;
@@ -73,9 +65,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     /** The limit that a query sets for a page of rows, or 0 if the engine knows the ring and can send a longer row by itself. */
     private final int pageBytesMax;
     private final LongCommand longCommand;
-    private long[] sequenceNumbers;
-    private long[] outstandingIds;
-    private int[] freeSlots;
+    private final RequestSlots slots;
     private final KeyValueCommands commands = new KeyValueCommands();
     private final KeyValueLookup lookup = new KeyValueLookup();
     private final UnsafeBuffer keyBuffer = new UnsafeBuffer(0, 0);
@@ -87,8 +77,6 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     private SessionIdentity session;
     private ReplyHandler handler;
-    private long nextSequence;
-    private int inFlight;
     private boolean isClosed;
     private boolean isBlockingCall;
     private int queryFlags;
@@ -133,13 +121,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         this.commandBytesMax = channel.longCommands() == null ? requestBytesMax : Math.max(requestBytesMax, channel.recordBytesMax());
         this.longCommand = new LongCommand(channel);
         this.pageBytesMax = channel.longReplies() == null ? channel.bodyBytesMax() : 0;
-        this.sequenceNumbers = new long[inFlightMax];
-        this.outstandingIds = new long[inFlightMax];
-        Arrays.fill(outstandingIds, ANSWERED);
-        this.freeSlots = new int[inFlightMax];
-        for (int i = 0; i < inFlightMax; i++) {
-            freeSlots[i] = i;
-        }
+        this.slots = new RequestSlots(inFlightMax);
     }
 
     /** Sets what throws if the caller's thread may not send a command now. */
@@ -154,7 +136,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Sets the session for subsequent commands; null for none. Requests in flight stay in their original session. */
     public void session(final SessionIdentity value) {
-        Arrays.fill(sequenceNumbers, 0);
+        slots.forgetSequenceNumbersAbove(Long.MIN_VALUE);
         session = value;
     }
 
@@ -184,8 +166,8 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     @Override
     public long get(final int tableId, final DirectBuffer key, final int keyOffset, final int keyLength) {
         checkRunningBodies(false);
-        if (localGet != null && inFlight == 0 && !isClosed && localGet.tryRead(nextCorrelationId(), tableId, key, keyOffset, keyLength)) {
-            return occupySlot(0);
+        if (localGet != null && inFlight() == 0 && !isClosed && localGet.tryRead(slots.nextCorrelationId(), tableId, key, keyOffset, keyLength)) {
+            return slots.occupy(0);
         }
         return query(scratch, 0, commands.encodeGet(scratch, 0, tableId, key, keyOffset, keyLength));
     }
@@ -461,13 +443,13 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         }
         // A client whose commands wait for their turn leaves half of the shared ring to the others.
         final boolean isCrowding = channel.hasBacklog() && ingress.size() > ingress.capacity() / 2;
-        if (inFlight >= inFlightMax || isCrowding || isCopyOnly) {
+        if (inFlight() >= inFlightMax || isCrowding || isCopyOnly) {
             channel.onBackPressured();
             return ReplyStatus.BACK_PRESSURED;
         }
         // Probe the stack first: an overflow between claim and commit would block the ring forever.
         if (!belongsToStore) {
-            StackGuard.requireForRequest(nextSequence);
+            StackGuard.requireForRequest(slots.requestCount());
         }
         return 0;
     }
@@ -488,7 +470,10 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     private long commit(final int claim, final int flags, final int crc, final long sequenceNumber) {
         final AtomicBuffer buffer = ingress.buffer();
-        final long correlationId = occupySlot(sequenceNumber);
+        final long correlationId = slots.occupy(sequenceNumber);
+        if (sequenceNumber != 0 && sequenceNumber == session.nextSerial()) {
+            session.takeSequenceNumber();
+        }
         IngressDescriptor.encodeHeader(buffer, claim, correlationId, channel.id(), crc, flags);
         if (deadlines != null && belongsToStore) {
             deadlines.set(slotOf(correlationId), callStartNs, callLimitNs);
@@ -502,23 +487,6 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         return correlationId;
     }
 
-    private long nextCorrelationId() {
-        return nextSequence << SLOT_BITS | freeSlots[inFlight];
-    }
-
-    /** Assigns the next free slot to a request and returns its correlation id. {@code sequenceNumber} is 0 outside a session. */
-    private long occupySlot(final long sequenceNumber) {
-        final long correlationId = nextCorrelationId();
-        sequenceNumbers[slotOf(correlationId)] = sequenceNumber;
-        outstandingIds[slotOf(correlationId)] = correlationId;
-        nextSequence++;
-        inFlight++;
-        if (sequenceNumber != 0 && sequenceNumber == session.nextSerial()) {
-            session.takeSequenceNumber();
-        }
-        return correlationId;
-    }
-
     /**
      * Runs a duty cycle of the engine if the threading mode lets callers do so, and returns the amount of work done. Any waiting thread may call it.
      */
@@ -528,7 +496,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     @Override
     public int poll(final ReplyHandler replyHandler, final int limit) {
-        if (isBlockingCall && inFlight > 0) {
+        if (isBlockingCall && inFlight() > 0) {
             wakeEngine();
         }
         isBlockingCall = false;
@@ -539,7 +507,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
     public int poll(final ReplyHandler replyHandler, final int limit, final long timeoutNs) {
         isBlockingCall = true;
         int count = takeReplies(replyHandler, limit);
-        if (count > 0 || inFlight == 0) {
+        if (count > 0 || inFlight() == 0) {
             return count;
         }
         final long startNs = timeoutNs == 0 ? 0 : System.nanoTime();
@@ -561,9 +529,9 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         if (!hasLocalReply() || limit <= 0) {
             return readReplies(replyHandler, limit);
         }
-        freeSlot(slotOf(localGet.correlationId()));
+        slots.free(localGet.correlationId());
         localGet.deliver(replyHandler);
-        return 1 + (inFlight == 0 ? 0 : readReplies(replyHandler, limit - 1));
+        return 1 + (inFlight() == 0 ? 0 : readReplies(replyHandler, limit - 1));
     }
 
     private boolean hasLocalReply() {
@@ -585,9 +553,7 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Frees the slots of a client that is closed and has nothing in flight. */
     void releaseSlots() {
-        sequenceNumbers = NO_SLOTS;
-        outstandingIds = NO_SLOTS;
-        freeSlots = null;
+        slots.release();
     }
 
     /** Disables the stack probe and the check for a speculative body before each request, because a store does both itself. */
@@ -635,26 +601,21 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
         final int count = channel.replies().controlledRead(this, limit);
         channel.onRepliesRead();
         // Check the size too: an empty read may just have reached the point where the ring wraps.
-        return count == 0 && isLast && inFlight > 0 && channel.replies().size() == 0 ? failOutstanding(limit) : count;
+        return count == 0 && isLast && inFlight() > 0 && channel.replies().size() == 0 ? failOutstanding(limit) : count;
     }
 
     /** Completes outstanding requests with {@code UNKNOWN}, after the engine has stopped. */
     private int failOutstanding(final int limit) {
         int count = 0;
         for (int slot = 0; slot < inFlightMax && count < limit; slot++) {
-            final long correlationId = outstandingIds[slot];
-            if (correlationId != ANSWERED) {
-                freeSlot(slot);
+            final long correlationId = slots.correlationId(slot);
+            if (correlationId != RequestSlots.FREE) {
+                slots.free(correlationId);
                 count++;
                 handler.onReply(correlationId, ReplyStatus.UNKNOWN, NO_INDEX, scratch, 0, 0);
             }
         }
         return count;
-    }
-
-    private void freeSlot(final int slot) {
-        outstandingIds[slot] = ANSWERED;
-        freeSlots[--inFlight] = slot;
     }
 
     @Override
@@ -684,20 +645,17 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Frees a request's slot and updates the session. Returns false if the request already had a reply. */
     private boolean completeRequest(final long correlationId, final int status, final long index) {
-        final int slot = slotOf(correlationId);
-        if (outstandingIds[slot] != correlationId) {
+        if (slots.correlationId(slotOf(correlationId)) != correlationId) {
             // A late reply from a failed engine: the request was already completed with UNKNOWN.
             return false;
         }
-        freeSlot(slot);
-        final long sequenceNumber = sequenceNumbers[slot];
-        sequenceNumbers[slot] = 0;
+        final long sequenceNumber = slots.free(correlationId);
         // An unknown outcome consumes its sequence number. If the next command reused it, that command could be treated as a duplicate.
         if (sequenceNumber != 0 && status != ReplyStatus.UNKNOWN) {
-            if (isPassedOver(status, index)) {
-                onNotExecuted(sequenceNumber);
-            } else {
+            if (!isPassedOver(status, index)) {
                 session.onExecuted(sequenceNumber);
+            } else if (session.rewindTo(sequenceNumber)) {
+                slots.forgetSequenceNumbersAbove(sequenceNumber);
             }
         }
         return true;
@@ -711,22 +669,12 @@ public final class EmbeddedClient implements AsyncKeyValue, ControlledMessageHan
 
     /** Returns the window slot that a request occupies until its reply, from 0 to the window size − 1. */
     public static int slotOf(final long correlationId) {
-        return (int)correlationId & SLOT_MASK;
-    }
-
-    private void onNotExecuted(final long sequenceNumber) {
-        if (session.rewindTo(sequenceNumber)) {
-            for (int slot = 0; slot < inFlightMax; slot++) {
-                if (sequenceNumbers[slot] > sequenceNumber) {
-                    sequenceNumbers[slot] = 0;
-                }
-            }
-        }
+        return RequestSlots.slotOf(correlationId);
     }
 
     @Override
     public int inFlight() {
-        return inFlight;
+        return slots.inFlight();
     }
 
     @Override
