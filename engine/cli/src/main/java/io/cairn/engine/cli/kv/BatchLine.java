@@ -48,7 +48,7 @@ final class BatchLine {
     }
 
     private static final Map<String, Verb> VERBS = Map.of(
-        "put", Verb.PUT, "get", Verb.GET, "delete", Verb.DELETE, "cas", Verb.CAS, "incr", Verb.INCR, "scan", Verb.SCAN);
+        "put", Verb.PUT, "get", Verb.GET, "del", Verb.DELETE, "delete", Verb.DELETE, "cas", Verb.CAS, "incr", Verb.INCR, "scan", Verb.SCAN);
     private static final int TABLE = KeyValueCommands.DEFAULT_TABLE;
     private static final int NO_TABLE = Integer.MAX_VALUE;
     private static final KeyValueCommands ENCODER = new KeyValueCommands();
@@ -89,7 +89,7 @@ final class BatchLine {
         final BatchLine parsed = new BatchLine(VERBS.getOrDefault(word, Verb.NONE), text, line.length);
         if (parsed.verb == Verb.NONE) {
             final String shown = Escapes.abbreviate(line, 0, verbEnd);
-            parsed.error("BAD_REQUEST", "unknown command '" + shown + "': the first tab-separated field must be put, get, delete, cas, incr or scan");
+            parsed.error("BAD_REQUEST", "unknown command '" + shown + "': the first tab-separated field must be put, get, del, cas, incr or scan");
             return parsed;
         }
         try {

@@ -170,7 +170,7 @@ final class TypedTablesTest {
             IntStream.range(0, 600).forEach(key -> rows.put(key, value));
         });
 
-        final CliRun batch = CliRun.withInput("delete\t0\nget\t0\nscan\t\t598\ndelete\t1\nget\t1\n", kv("batch --window 8"));
+        final CliRun batch = CliRun.withInput("del\t0\nget\t0\nscan\t\t598\ndelete\t1\nget\t1\n", kv("batch --window 8"));
 
         final String rows = IntStream.range(1, 599).mapToObj(key -> "\t" + key + "\tV").collect(Collectors.joining());
         assertEquals("OK\nNIL\nROWS\t598" + rows + "\nOK\nNIL\n", batch.out.replace(value, "V").replaceAll("\tindex=\\d+", ""));
