@@ -13,7 +13,7 @@ import java.util.Arrays;
 
 /** The options that select a range of keys for {@code kv scan}, {@code kv count} and {@code kv delete}. A key must satisfy all of them. */
 final class RangeOptions {
-    @Option(names = "--prefix", paramLabel = "PREFIX", description = "Only keys with this prefix, or tuples with these leading parts.")
+    @Option(names = "--prefix", paramLabel = "PREFIX", description = "Only keys with this prefix, or tuples with leading parts such as 'ada,'.")
     private String prefix;
 
     @Option(names = "--from", paramLabel = "KEY", description = "Only this key and those after it.")

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -52,15 +53,21 @@ record PartsForm(List<Part> parts, String subject) implements TextForm {
 
     @Override
     public byte[] parse(final byte[] text, final Use use) {
-        if (use == Use.PREFIX && parts.size() == 1) {
-            throw new CliFailure(subject + ", which have no prefix; give a range with bounds, such as --from " + example());
+        if (use == Use.PREFIX) {
+            checkPrefix(text);
         }
+        // Stored strings end with a NUL, so such a text is a stored key. A comma in it would divide it into other parts.
+        if (KeyParts.hasZero(text)) {
+            throw refusal(text);
+        }
+        final boolean endsAfterPart = use == Use.PREFIX && text.length > 0 && text[text.length - 1] == ',';
+        final int length = endsAfterPart ? text.length - 1 : text.length;
         final ByteArrayOutputStream stored = new ByteArrayOutputStream();
         int count = 0;
         int start = 0;
-        while (start <= text.length && count < parts.size()) {
+        while (start <= length && count < parts.size()) {
             int end = start;
-            while (end < text.length && text[end] != ',') {
+            while (end < length && text[end] != ',') {
                 end++;
             }
             try {
@@ -71,12 +78,24 @@ record PartsForm(List<Part> parts, String subject) implements TextForm {
             start = end + 1;
         }
         final boolean isWhole = count == parts.size();
-        if (start <= text.length || use == Use.WHOLE && !isWhole) {
+        if (start <= length || use == Use.WHOLE && !isWhole) {
             throw refusal(text);
         }
         // As in KeyCodec.withPrefix, a string that ends the key may go on. Any other part must be equal, as in KeyCodec.startingWith.
-        final boolean isOpen = use == Use.PREFIX && isWhole && parts.get(count - 1) instanceof Part.Text;
+        final boolean isOpen = use == Use.PREFIX && isWhole && !endsAfterPart && parts.get(count - 1) instanceof Part.Text;
         return isOpen ? Arrays.copyOf(stored.toByteArray(), stored.size() - KeyParts.END_BYTES) : stored.toByteArray();
+    }
+
+    /** A string alone could mean the whole first part or, as for any other key, its start. A delete with the wrong one would not be noticed. */
+    private void checkPrefix(final byte[] text) {
+        if (parts.size() == 1) {
+            throw new CliFailure(subject + ", which have no prefix; give a range with bounds, such as --from " + example());
+        }
+        if (parts.get(0) instanceof Part.Text && IntStream.range(0, text.length).noneMatch(i -> text[i] == ',')) {
+            final String shown = Escapes.abbreviate(text, 0, text.length);
+            throw new CliFailure(subject + ", so the prefix '" + shown + "' is ambiguous; end it with a comma if it is the whole first part, or " +
+                "use --escaped if the first part only begins with it");
+        }
     }
 
     private CliFailure refusal(final byte[] text) {

@@ -135,7 +135,7 @@ final class TypedKeysPropertyTest {
 
     private <K> Range startingWith(final Type<K> type) {
         final Key<K> key = bound(type);
-        return new Range(type.codec().startingWith(key.value()), "--prefix=" + key.text());
+        return new Range(type.codec().startingWith(key.value()), "--prefix=" + key.text() + ",");
     }
 
     private <K> Range bounds(final Type<K> type, final int kind) {

@@ -113,11 +113,39 @@ final class TypedTablesTest {
             List.of(new Pair<>("ada", "a,b"), new Pair<>("ada", "photos/1"), new Pair<>("adam", "")).forEach(key -> files.put(key, "x"));
         });
 
-        assertEquals("ada,a\\x2cb\nada,photos/1\n", out("scan --table files --keys-only --prefix ada"));
+        assertEquals("ada,a\\x2cb\nada,photos/1\n", out("scan --table files --keys-only --prefix ada,"));
         assertEquals("ada,photos/1\n", out("scan --table files --keys-only --prefix ada,ph"));
         assertEquals("x\n", out("get --table files adam,"));
         assertRefused("get --table files ada", "has keys of pair(string,string), and 'ada' is not one; write it like abc,abc");
         assertRefused("get --table files ada,a,b", "\\x2c is a comma");
+    }
+
+    @Test
+    void shouldRefuseAPrefixThatMayBeAWholeStringOrItsStart() {
+        withStore(cairn -> {
+            final var logins = cairn.table("logins", KeyCodec.pair(KeyCodec.STRING, KeyCodec.LONG), Codec.STRING);
+            List.of("", "user/ada", "user/adam", "visitor").forEach(name -> logins.put(new Pair<>(name, 1L), "x"));
+        });
+
+        for (final String command : List.of("scan", "count", "delete")) {
+            assertRefused(command + " --table logins --prefix user/", "the prefix 'user/' is ambiguous; end it with a comma");
+        }
+        assertEquals("2\n", out("count --table logins --escaped --prefix user/"));
+        assertEquals(",1\n", out("scan --table logins --keys-only --prefix ,"));
+        assertTrue(out("delete --table logins --prefix user/ada,").endsWith("removed=1\n"));
+        assertEquals(",1\nuser/adam,1\nvisitor,1\n", out("scan --table logins --keys-only"));
+    }
+
+    @Test
+    void shouldNotLoadTheStoredBytesOfATupleAsItsText() {
+        final KeyCodec<Pair<String, String>> names = KeyCodec.pair(KeyCodec.STRING, KeyCodec.STRING);
+        withStore(cairn -> cairn.table("names", names, Codec.STRING));
+        final String line = new String(names.encode(new Pair<>("Lovelace, Ada", "London")), UTF_8) + "\tx\n";
+
+        final CliRun load = CliRun.withInput(line, kv("load - --table names --charset=bytes"));
+
+        assertTrue(load.code == 1 && load.err.contains("line 1: table 'names' has keys of pair(string,string)"), load.err);
+        assertEquals("0\n", out("count --table names"));
     }
 
     @Test
