@@ -60,7 +60,7 @@ public final class CairnCli {
         // Find a member that has moved within seconds. The user's networkaddress.cache.ttl takes precedence. This must precede the first lookup.
         System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", "1");
         final OutputStream out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_BYTES);
-        final Console console = new Console(System.in, out, System.err, Terminal.isOnStandardError());
+        final Console console = new Console(System.in, out, System.err, Terminal.isOnStandardOutput(), Terminal.isOnStandardError());
         Runtime.getRuntime().addShutdownHook(new Thread(() -> onSignal(console), "cairn-signal"));
         final int code = run(console, Arguments.decodeLosslessly(arguments));
         console.interruption().markFinished();

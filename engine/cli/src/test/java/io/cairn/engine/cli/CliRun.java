@@ -35,9 +35,18 @@ public final class CliRun {
     }
 
     public static CliRun withInput(final InputStream in, final String... arguments) {
+        return run(in, false, arguments);
+    }
+
+    /** Runs with a terminal as standard output. */
+    public static CliRun onTerminal(final String... arguments) {
+        return run(InputStream.nullInputStream(), true, arguments);
+    }
+
+    private static CliRun run(final InputStream in, final boolean isOutTerminal, final String... arguments) {
         final ByteArrayOutputStream out = new ByteArrayOutputStream();
         final ByteArrayOutputStream err = new ByteArrayOutputStream();
-        final int code = CairnCli.run(new Console(in, out, err, false), arguments);
+        final int code = CairnCli.run(new Console(in, out, err, isOutTerminal, false), arguments);
         return new CliRun(code, out.toByteArray(), err.toString(StandardCharsets.UTF_8));
     }
 

@@ -23,10 +23,17 @@ public final class Console {
     private final PrintWriter err;
     private final Progress progress;
     private final Interruption interruption = new Interruption();
+    private final boolean isOutTerminal;
     private volatile boolean hasFailed;
 
+    /** For a standard output that is no terminal. */
     public Console(final InputStream in, final OutputStream out, final OutputStream err, final boolean isErrTerminal) {
+        this(in, out, err, false, isErrTerminal);
+    }
+
+    public Console(final InputStream in, final OutputStream out, final OutputStream err, final boolean isOutTerminal, final boolean isErrTerminal) {
         this.in = in;
+        this.isOutTerminal = isOutTerminal;
         this.bytes = new Sink(out);
         this.progress = new Progress(err, isErrTerminal);
         this.out = new PrintWriter(progress.clearingBefore(bytes), false, StandardCharsets.UTF_8);
@@ -84,6 +91,11 @@ public final class Console {
     /** Returns standard output, which is reserved for the command's result. */
     public PrintWriter out() {
         return out;
+    }
+
+    /** Returns true if a person reads standard output, and false for a file or a pipe. */
+    public boolean isOutTerminal() {
+        return isOutTerminal;
     }
 
     /** Returns standard error, which is used for failures, warnings and progress. */

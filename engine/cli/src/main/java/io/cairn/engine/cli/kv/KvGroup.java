@@ -192,17 +192,19 @@ public final class KvGroup extends Subcommand {
     }
 
     @Command(name = "scan", description = "Prints keys and values in key order, one pair per line, separated by a tab. Rows with a line break, or " +
-        "a tab in the key, need --escaped or --json. With --escaped, a row that expires has that time as a third column.")
+        "a tab in the key, need --escaped or --json. So do rows that expire, unless a terminal shows them; --escaped prints that time as " +
+        "a third column.")
     void scan(
         @Mixin final RangeOptions keys,
         @Option(names = "--keys-only", description = "Print the keys without their values.") final boolean isKeysOnly,
+        @Option(names = "--omit-expiry", description = "Print a row that expires like one that does not.") final boolean omitsExpiry,
         @Option(names = "--limit", paramLabel = "N", description = "At most N rows.") final Long limit,
         @Option(names = "--reverse", description = "From the last key to the first.") final boolean reverse) {
         final long rowsMax = rowsMax(limit);
         try (KvSource node = store.openSource(command(), root.console())) {
             final Selected selected = select(node, false);
             final KeyRange range = keys.range(command(), selected.text().keys());
-            new KvScan(selected.text(), root.console(), root.isJson(), isEscaped, isKeysOnly)
+            new KvScan(selected.text(), root.console(), root.isJson(), isEscaped, isKeysOnly, omitsExpiry)
                 .run(node, selected.id(), reverse ? range.reversed() : range, rowsMax);
         }
     }

@@ -22,26 +22,30 @@ final class KvScan {
     private final Console console;
     private final boolean isEscaped;
     private final boolean isKeysOnly;
+    private final boolean omitsExpiry;
     /** Null for lines. */
     private final Json json;
     private final ByteArrayOutputStream lines;
     private long rowCount;
-    private long omittedExpiries;
 
-    KvScan(final TableText text, final Console console, final boolean isJson, final boolean isEscaped, final boolean isKeysOnly) {
+    KvScan(
+        final TableText text, final Console console, final boolean isJson, final boolean isEscaped, final boolean isKeysOnly,
+        final boolean omitsExpiry) {
         this.text = text;
         this.console = console;
         lines = new LineBuffer(console);
         this.isEscaped = isEscaped;
         this.isKeysOnly = isKeysOnly;
+        this.omitsExpiry = omitsExpiry;
         json = isJson ? new Json(console.out()).object().array("rows") : null;
     }
 
     void run(final KvSource source, final int tableId, final KeyRange range, final long limit) {
-        final KvSource.Scanned state = source.scan(tableId, range, (key, value, expiryMs) -> {
+        final KvSource.Scanned state = source.scan(tableId, range, (key, value, storedExpiryMs) -> {
             if (console.interruption().isRequested()) {
                 throw new CliFailure("interrupted");
             }
+            final long expiryMs = isKeysOnly || omitsExpiry ? ExpiryColumn.NEVER : storedExpiryMs;
             if (json == null) {
                 printLine(key, value, expiryMs);
             } else {
@@ -51,10 +55,6 @@ final class KvScan {
         });
         if (json == null) {
             console.printBytes(lines);
-            if (omittedExpiries > 0 && !console.hasOutputFailed()) {
-                console.warn("the expiry of " + omittedExpiries + " of the rows is not printed, so a load would keep them for ever; " +
-                    "to copy rows, use --escaped or 'cairn export'");
-            }
             return;
         }
         json.endArray().put("count", rowCount);
@@ -75,14 +75,16 @@ final class KvScan {
 
     private void printLine(final byte[] key, final byte[] value, final long expiryMs) {
         requirePlainLine(key, value);
+        // A plain line has no place for an expiry, because the value is the rest of it. What a terminal shows is not loaded.
+        if (expiryMs != ExpiryColumn.NEVER && !isEscaped && !console.isOutTerminal()) {
+            throw refusal(key, "expires, so a load of its line would keep it for ever; use --escaped or --json, or else --omit-expiry");
+        }
         text.keys().print(key, lines);
         if (!isKeysOnly) {
             lines.write('\t');
             text.values().print(value, lines);
             if (isEscaped) {
                 ExpiryColumn.write(expiryMs, lines);
-            } else if (expiryMs != ExpiryColumn.NEVER) {
-                omittedExpiries++;
             }
         }
         lines.write('\n');
@@ -99,10 +101,13 @@ final class KvScan {
         final String problem = hasBreak ? "has a line break" : contains(first, '\t') ? "has a tab in its key" :
             LineInput.beginsWithMark(first) ? "begins like a byte-order mark or gzip data" : null;
         if (problem != null) {
-            final byte[] shown = text.keys().isVerbatim() ? key : text.keys().field(key, Use.WHOLE).getBytes(UTF_8);
-            throw new CliFailure("the row '" + Escapes.abbreviate(shown, 0, shown.length) + "' " + problem +
-                ", so its line would be read as other rows; use --escaped or --json");
+            throw refusal(key, problem + ", so its line would be read as other rows; use --escaped or --json");
         }
+    }
+
+    private CliFailure refusal(final byte[] key, final String reason) {
+        final byte[] shown = text.keys().isVerbatim() ? key : text.keys().field(key, Use.WHOLE).getBytes(UTF_8);
+        return new CliFailure("the row '" + Escapes.abbreviate(shown, 0, shown.length) + "' " + reason);
     }
 
     private static boolean contains(final byte[] field, final char wanted) {

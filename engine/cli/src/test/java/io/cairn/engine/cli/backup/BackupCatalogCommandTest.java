@@ -106,8 +106,8 @@ final class BackupCatalogCommandTest {
         }
         CliRun.success("backup", path("data"), "--to", path("backup"));
         assertEquals("", CliRun.success("kv", "scan", "--data-dir", path("backup"), "--until", "" + index).out);
-        assertEquals("token\tabc\n", CliRun.of("kv", "scan", "--data-dir", path("backup"), "--as-of", "" + index).out);
-        assertEquals("token\tabc\n", CliRun.of("kv", "scan", "--data-dir", path("backup"), "--as-of", "1410 minutes ago").out);
+        assertEquals("token\tabc\n", CliRun.success("kv", "scan", "--omit-expiry", "--data-dir", path("backup"), "--as-of", "" + index).out);
+        assertEquals("token\tabc\n", CliRun.success("kv", "scan", "--omit-expiry", "--data-dir", path("backup"), "--as-of", "1410 minutes ago").out);
         assertEquals("", CliRun.success("kv", "scan", "--data-dir", path("backup"), "--as-of", "22 hours ago").out);
     }
 

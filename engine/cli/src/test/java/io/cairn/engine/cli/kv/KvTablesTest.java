@@ -55,7 +55,7 @@ final class KvTablesTest {
         CliRun.success(kv("put a 1 --table logins --ttl 30m"));
         assertEquals(0, CliRun.withInput("b\t2\n", kv("--table logins load - --ttl 2h")).code);
 
-        assertEquals("a\t1\nb\t2\n", CliRun.of(kv("scan --table logins")).out);
+        assertEquals("a\t1\nb\t2\n", CliRun.success(kv("scan --table logins --omit-expiry")).out);
         assertEquals(List.of("default", "logins"), CliRun.success(kv("tables")).out.lines().toList());
         assertEquals(List.of("default\t0\t0", "logins\t2\t4"), CliRun.success(kv("tables --sizes")).out.lines().toList());
         assertTrue(CliRun.success(kv("tables --sizes --json")).out.replaceAll("\\s", "").contains("\"logins\":{\"rows\":2,\"bytes\":4}"));

@@ -67,14 +67,17 @@ final class ScanExpiryTest {
     }
 
     @Test
-    void shouldShowAnExpiryOrSayThatItIsLeftOut() {
+    void shouldLeaveOutAnExpiryOnlyIfAskedOrOnATerminal() {
         try (Cairn cairn = open("source")) {
             cairn.put(bytes("a"), bytes("admin"), Duration.ofHours(1));
             cairn.put(bytes("b"), bytes("guest"));
         }
-        final CliRun plain = CliRun.of("kv", "scan", "--data-dir", dir.resolve("source").toString());
-        assertEquals("a\tadmin\nb\tguest\n", plain.out);
-        assertTrue(plain.code == 0 && plain.err.contains("the expiry of 1 of the rows is not printed"), plain.err);
+        final String[] plain = {"kv", "scan", "--data-dir", dir.resolve("source").toString()};
+        final String refusal = CliRun.refusal(1, plain);
+        assertTrue(refusal.contains("the row 'a' expires") && refusal.contains("--omit-expiry"), refusal);
+        assertEquals("a\tadmin\nb\tguest\n", CliRun.onTerminal(plain).out);
+        assertEquals("a\tadmin\nb\tguest\n", scan("--omit-expiry"));
+        assertEquals("a\tadmin\nb\tguest\n", scan("--omit-expiry", "--escaped"));
         assertEquals("b\tguest\n", scan("--from=b"));
         assertEquals("a\nb\n", scan("--keys-only"));
 
@@ -99,6 +102,7 @@ final class ScanExpiryTest {
         try (Cairn cairn = open("source"); Leases leases = Leases.of(cairn.engine()); Lease lease = leases.grant(Duration.ofHours(1))) {
             lease.put(cairn, bytes("member"), bytes("up"));
             lines = scan("--escaped");
+            assertTrue(CliRun.refusal(1, "kv", "scan", "--data-dir", dir.resolve("source").toString()).contains("the row 'member' expires"));
             assertTrue(scan("--json").contains("\"up\", \"lease\": \"" + Long.toHexString(lease.id()) + "\"}"));
         }
         final CliRun run = load(lines);
