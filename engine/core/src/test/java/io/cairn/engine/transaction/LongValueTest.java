@@ -30,12 +30,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Function;
@@ -190,6 +194,28 @@ final class LongValueTest {
             plain.get(0, KEY_BUFFER, 0, KEY.length);
             assertEquals(List.of("the value"), replies(plain, value));
         }
+    }
+
+    /** Only a garbage collection frees a buffer's address space and page tables, and such a client causes none. */
+    @Test
+    void shouldReuseTheBuffersOfLongMessages() {
+        final Set<ByteBuffer> buffers = Collections.newSetFromMap(new IdentityHashMap<>());
+        try (StorageEngine engine = StorageEngine.launch(context().set("threading.mode", "invoker")); AsyncKeyValue client = engine.newClient()) {
+            for (int i = 0; i < 8; i++) {
+                final UnsafeBuffer value = new UnsafeBuffer(value(2_200_000 + i * 1_000));
+                value.putByte(0, (byte)i);
+                put(client, value);
+                assertEquals(List.of("OK"), replies(client, value));
+                client.get(0, KEY_BUFFER, 0, KEY.length);
+                while (client.inFlight() > 0) {
+                    client.poll((id, status, index, body, offset, length) -> {
+                        assertTrue(value.equals(new UnsafeBuffer(body, offset + 1, length - 1)));
+                        buffers.add(body.byteBuffer());
+                    }, 1);
+                }
+            }
+        }
+        assertEquals(1, buffers.size());
     }
 
     private static long put(final AsyncKeyValue client, final UnsafeBuffer value) {

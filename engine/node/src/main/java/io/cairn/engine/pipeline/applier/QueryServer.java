@@ -11,7 +11,6 @@ import io.cairn.engine.pipeline.report.MachineGuard;
 import io.cairn.engine.pipeline.ring.IngressDescriptor;
 import io.cairn.engine.pipeline.ring.LongMessages;
 import io.cairn.engine.pipeline.ring.QueryDescriptor;
-import io.cairn.engine.pipeline.ring.RingMemory;
 import io.cairn.engine.pipeline.ring.RingRewind;
 import io.cairn.engine.storage.NodeState;
 import io.cairn.fsm.ApplyStatus;
@@ -151,7 +150,7 @@ final class QueryServer implements ControlledMessageHandler {
             longBody.wrap(longBody, 0, reply.length());
             replies.sendLong(clientId, correlationId, applied, reply.status(), longReplies.add(longBody));
         } else {
-            RingMemory.release(longBody);
+            LongMessages.free(longBody);
         }
         reply.wrap(body, 0, body.capacity());
         return isAnswered;

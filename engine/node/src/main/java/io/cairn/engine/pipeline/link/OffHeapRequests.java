@@ -54,7 +54,7 @@ public final class OffHeapRequests {
     /** Call this once a command has been logged or refused. */
     public void onTaken() {
         if (longCopy != null) {
-            RingMemory.release(longCopy);
+            LongMessages.free(longCopy);
             longCopy = null;
             longCommand = null;
         }
