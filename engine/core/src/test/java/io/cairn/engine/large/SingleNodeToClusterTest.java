@@ -3,11 +3,14 @@ package io.cairn.engine.large;
 import io.cairn.engine.Backup;
 import io.cairn.engine.EngineAccess;
 import io.cairn.engine.client.EngineException;
+import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
+import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.engine.cluster.membership.MemberChange;
 import io.cairn.engine.fixture.HandDrivenCluster;
 import io.cairn.engine.fixture.MemoryDirectory;
+import io.cairn.fsm.ApplyStatus;
 import org.agrona.IoUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,6 +24,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import static io.cairn.engine.fixture.StoreRig.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -135,6 +139,22 @@ final class SingleNodeToClusterTest {
         cluster.kill(1, dir.resolve("image"));
         final String message = assertThrows(EngineException.class, () -> cluster.set("wal.record.max", "4k").recover(1)).getMessage();
         assertTrue(message.contains("split or delete them"), message);
+    }
+
+    @Test
+    void shouldKeepAClustersLimitsInTheDirectoryOfItsOnlyMember() {
+        Stream.of("wal.record.max", "wal.segment.size", "ingress.ring.size", "reply.ring.size").forEach(key -> cluster.set(key, "auto"));
+        cluster.set("cluster.log.term", "auto").launch(0);
+        cluster.put(1);
+        cluster.stop(0);
+        try (KeyValueStore store = cluster.launchAlone(0).keyValueStore()) {
+            final byte[] longest = new byte[1_606_400];
+            store.put(bytes("a"), longest);
+            assertEquals(
+                ApplyStatus.VALUE_TOO_LONG, assertThrows(KeyValueException.class, () -> store.put(bytes("a"), new byte[1_606_401])).status());
+            final WriteBatch batch = new WriteBatch().put(bytes("a"), longest).put(bytes("b"), longest);
+            assertEquals(ReplyStatus.TOO_LARGE, assertThrows(KeyValueException.class, () -> store.write(batch)).status());
+        }
     }
 
     private void assertRefused(final String text) {

@@ -69,15 +69,20 @@ public record NodeSettings(
 
     /** Returns the most bytes of a command that this node logs. */
     public int commitBytesMax() {
-        return CommitLimits.commitBytesMax(configuration, member);
+        return CommitLimits.commitBytesMax(configuration, hasClusterLimits());
     }
 
     /** Returns the most bytes of a value that this node accepts. */
     public int valueBytesMax() {
-        return CommitLimits.valueBytesMax(configuration, takesLongValues());
+        return CommitLimits.valueBytesMax(configuration, isKeyValue() && !hasClusterLimits());
     }
 
-    /** Returns true if a value may fill a whole commit, and so be longer than a reply ring carries. */
+    /** The directory of a cluster's only member also opens as a single node. What that writes, the member and its clients must take later. */
+    private boolean hasClusterLimits() {
+        return member || storageIo.exists(dataDirectory.resolve(BootstrapFile.FILE_NAME));
+    }
+
+    /** Returns true if a stored value may be longer than a reply ring carries. */
     public boolean takesLongValues() {
         return !member && isKeyValue();
     }

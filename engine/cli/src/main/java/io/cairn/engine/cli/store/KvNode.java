@@ -17,7 +17,6 @@ import io.cairn.engine.embedded.EmbeddedClient;
 import io.cairn.engine.status.CounterSample;
 import io.cairn.engine.status.EngineCounter;
 import io.cairn.engine.storage.BackupDirectory;
-import io.cairn.engine.storage.CommitLimits;
 import io.cairn.engine.storage.MachineIdentity;
 import io.cairn.engine.storage.NodeStorage;
 import io.cairn.engine.storage.RestoreMarker;
@@ -177,7 +176,7 @@ public record KvNode(StorageEngine engine, long timeoutNs, Console console) impl
 
     @Override
     public int valueBytesMax() {
-        return CommitLimits.valueBytesMax(engine.configuration(), true);
+        return EngineAccess.storage(engine).settings().valueBytesMax();
     }
 
     @Override
