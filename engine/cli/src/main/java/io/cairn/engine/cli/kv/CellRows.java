@@ -1,5 +1,6 @@
 package io.cairn.engine.cli.kv;
 
+import io.cairn.engine.cli.command.ErrorMessages;
 import io.cairn.engine.cli.command.Escapes;
 import io.cairn.fsm.Bytes;
 import io.cairn.fsm.Limits;
@@ -23,7 +24,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
  * each byte, so that cells keep their bytes.
  */
 final class CellRows implements RowReader {
-    /** Longer than any row that can be stored, even if it is all doubled quotes. It keeps an open quote from filling the heap. */
+    /** Longer than any row that can be stored, even if it is all doubled quotes. An open quote ends here, or where the heap does. */
     private static final int ROW_BYTES_MAX = 3 * Limits.VALUE_BYTES_CAP;
     private static final int BUFFER_BYTES = 8192;
     private static final String BAD_QUOTES = "a cell begins with a quote, but does not end with one; quote all of it, and double its own quotes";
@@ -59,6 +60,8 @@ final class CellRows implements RowReader {
             }
         } catch (final UncheckedIOException ex) {
             throw ex.getCause() instanceof CSVException ? new IOException(BAD_QUOTES, ex) : ex.getCause();
+        } catch (final OutOfMemoryError ex) {
+            throw new IOException("either " + BAD_QUOTES + "; or else " + ErrorMessages.describe(ex), ex);
         }
         final CSVRecord cells = records.next();
         // A spreadsheet adds empty cells up to the last column that was ever used.

@@ -2,6 +2,7 @@ package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.cli.command.CliFailure;
 import io.cairn.engine.cli.command.Console;
+import io.cairn.engine.cli.command.ErrorMessages;
 import io.cairn.engine.cli.store.KvTarget;
 import io.cairn.engine.cli.text.TableText;
 import io.cairn.engine.cli.text.TextForm;
@@ -94,7 +95,7 @@ final class KvLoad {
         final RowReader rows = format.rows(new Source());
         final Bytes key = new Bytes();
         final Bytes value = new Bytes();
-        while (!console.interruption().isRequested() && rows.next(key, value)) {
+        while (!console.interruption().isRequested() && next(rows, key, value)) {
             if (!key.isEmpty() || !value.isEmpty()) {
                 final Bytes storedKey = keys.stored(key);
                 final Bytes storedValue = values.stored(value);
@@ -111,6 +112,14 @@ final class KvLoad {
             doneLine = rows.lineNumber();
         }
         warnings = rows.warnings();
+    }
+
+    private static boolean next(final RowReader rows, final Bytes key, final Bytes value) throws IOException {
+        try {
+            return rows.next(key, value);
+        } catch (final OutOfMemoryError ex) {
+            throw new IOException(ErrorMessages.describe(ex), ex);
+        }
     }
 
     private long checkExpiry(final long expiryMs) throws IOException {

@@ -1,6 +1,7 @@
 package io.cairn.engine.cli.kv;
 
 import io.cairn.engine.Cairn;
+import io.cairn.engine.cli.CairnProcess;
 import io.cairn.engine.cli.CliRun;
 import io.cairn.engine.client.KeyValueTable.Row;
 import io.cairn.engine.fixture.Members;
@@ -8,11 +9,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 
 import static io.cairn.engine.fixture.StoreRig.bytes;
@@ -62,6 +66,20 @@ final class LongValueCommandsTest {
             CliRun.loaded(arguments("kv load @lines --escaped --data-dir @loaded" + order.strip() + order));
             assertEquals(digest("data"), digest("loaded" + order.strip()));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"comma, does not end with one", "none, -Xmx"})
+    void shouldNameTheLineThatFillsASmallHeap(final String cells, final String remedy) throws IOException, InterruptedException {
+        final String firstLine = cells.equals("comma") ? "a,1\n" : "a\t1\n";
+        Files.writeString(dir.resolve("rows"), firstLine + "b,\"" + "x".repeat(48 << 20));
+        try (CairnProcess load = CairnProcess.start(
+            dir, Map.of("CAIRN_JVM_OPTS", "-XX:TieredStopAtLevel=1 -Xmx64m"), arguments("kv load @rows --data-dir @data --cells=" + cells))) {
+            assertEquals(1, load.await());
+            final String errors = load.errors();
+            assertTrue(errors.contains(": line 2: ") && errors.contains(remedy) && errors.contains("the lines before it are loaded"), errors);
+        }
+        assertEquals("1", run("kv get a --data-dir @data").out.strip());
     }
 
     private static Row row(final String key, final byte[] value) {
