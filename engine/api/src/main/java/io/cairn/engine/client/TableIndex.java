@@ -83,11 +83,12 @@ public final class TableIndex<K, V, I> {
      * Reads the rows of a range into memory, from one consistent state.
      *
      * @param range a range of the index's keys, from its {@link KeyCodec}, {@link Index#equalTo} or {@link KeyRange#all}. Its limit counts rows.
-     * @throws IllegalArgumentException if the range has both {@link KeyRange#after} and a limit, and several rows have that key in an index that
-     *     is not unique. All methods that take a range check this.
+     * @throws IllegalArgumentException if the range has both {@link KeyRange#after} and a limit, and the index is not unique. {@link #page} and
+     *     {@link #stream} check this too.
      */
     public List<Map.Entry<K, V>> scan(final KeyRange range) {
         requireOwnKeys(range);
+        requireNoPagingByKey(range);
         return access.scan(range);
     }
 
@@ -107,6 +108,7 @@ public final class TableIndex<K, V, I> {
      */
     public Page<K, V> page(final KeyRange range, final String cursor) {
         requireOwnKeys(range);
+        requireNoPagingByKey(range);
         final byte[] start = cursor == null ? new byte[0] : decodeCursor(cursor);
         final Part<Map.Entry<K, V>> page = access.page(range, start, range.rowsMax());
         return new Page<>(page.elements(), page.lastKey() == null ? null : Base64.getUrlEncoder().withoutPadding().encodeToString(page.lastKey()));
@@ -136,7 +138,8 @@ public final class TableIndex<K, V, I> {
             throw new IllegalArgumentException(access.describe() + " was given a range of the index '" + madeBy +
                 "', which would delete other rows; use the same index for by(index) and equalTo");
         }
-        return access.deleteRange(range, within -> new TableIndex<>(index, within).requireOwnKeys(range));
+        requireOwnKeys(range);
+        return access.deleteRange(range);
     }
 
     /**
@@ -145,6 +148,7 @@ public final class TableIndex<K, V, I> {
      */
     public Stream<Map.Entry<K, V>> stream(final KeyRange range) {
         requireOwnKeys(range);
+        requireNoPagingByKey(range);
         return access.stream(range);
     }
 
@@ -155,7 +159,7 @@ public final class TableIndex<K, V, I> {
      * @param range its limit counts keys.
      */
     public Stream<I> distinctKeys(final KeyRange range) {
-        RangeEncoding.requireMatch(range, definition.keys(), "index", index.name());
+        requireOwnKeys(range);
         return access.distinctKeys(range).map(definition.keys()::decode);
     }
 
@@ -191,13 +195,13 @@ public final class TableIndex<K, V, I> {
 
     private void requireOwnKeys(final KeyRange range) {
         RangeEncoding.requireMatch(range, definition.keys(), "index", index.name());
-        final boolean pagesByKey = range.after().length > 0 && range.limit() > 0;
-        if (pagesByKey && !definition.isUnique()) {
-            final KeyRange ofLastKey = range.after(new byte[0]).above(range.after(), true).below(range.after(), true);
-            if (count(ofLastKey.atMost(2)) > 1) {
-                throw new IllegalArgumentException(access.describe() +
-                    " has several rows with the key of after(key), so paging with it may skip some; use page(range, cursor), or set no limit");
-            }
+    }
+
+    /** The stored rows cannot tell whether such a page would skip some, because the caller may have deleted or changed those that it has read. */
+    private void requireNoPagingByKey(final KeyRange range) {
+        if (range.after().length > 0 && range.limit() > 0 && !definition.isUnique()) {
+            throw new IllegalArgumentException(access.describe() +
+                " is not unique, so paging with after(key) may skip rows with that key; use page(range, cursor), or set no limit");
         }
     }
 }

@@ -333,10 +333,22 @@ final class IndexApiTest {
     }
 
     @Test
-    void shouldPageWithAfterIfOneRowHasThatKey() {
-        users.putAll(Map.of(1L, new User("a", 1), 2L, new User("b", 2), 3L, new User("c", 3)));
-        final KeyRange afterTwo = KeyRange.all().atMost(1).after(KeyCodec.INT.encode(2));
-        assertEquals(List.of(users.last()), users.by(AGE).scan(afterTwo));
-        assertEquals(List.of(users.first()), users.by(AGE).scan(afterTwo.reversed()));
+    void shouldRefuseToPageWithAfterWhenTheRowsOfThePageBeforeAreDeleted() {
+        users.putAll(Map.of(1L, new User("a", 1), 2L, new User("b", 2), 3L, new User("c", 2), 4L, new User("d", 3)));
+        final KeyRange two = KeyRange.all().atMost(2);
+        users.by(AGE).scan(two).forEach(row -> users.delete(row.getKey()));
+        final KeyRange next = two.after(KeyCodec.INT.encode(2));
+        assertThrows(IllegalArgumentException.class, () -> users.by(AGE).scan(next));
+        assertThrows(IllegalArgumentException.class, () -> users.by(AGE).page(next, null));
+        assertThrows(IllegalArgumentException.class, () -> users.by(AGE).stream(next));
+    }
+
+    @Test
+    void shouldCountAndDeleteAfterAKeyWithALimit() {
+        users.putAll(Map.of(1L, new User("a", 2), 2L, new User("b", 2), 3L, new User("c", 3), 4L, new User("d", 3)));
+        final KeyRange firstAboveTwo = KeyRange.all().after(KeyCodec.INT.encode(2)).atMost(1);
+        assertEquals(1, users.by(AGE).count(firstAboveTwo));
+        assertEquals(1, users.by(AGE).deleteRange(firstAboveTwo));
+        assertEquals(List.of(1L, 2L, 4L), users.scanKeys(KeyRange.all()));
     }
 }

@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -164,13 +163,13 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
     }
 
     @Override
-    public long deleteRange(final KeyRange range, final Consumer<IndexAccess<K, V>> check) {
+    public long deleteRange(final KeyRange range) {
         if (transaction != null) {
             final Transaction checked = transaction instanceof UncheckedView<?> view ? (Transaction)view.checked() : transaction;
-            return in(checked).deleteRows(range, check, Long.MAX_VALUE);
+            return in(checked).deleteRows(range, Long.MAX_VALUE);
         }
         try {
-            return catalog.store().transaction(own -> in(own).deleteRows(range, check, DELETED_BYTES_MAX));
+            return catalog.store().transaction(own -> in(own).deleteRows(range, DELETED_BYTES_MAX));
         } catch (final KeyValueException ex) {
             final boolean isTooLarge = ex.status() == ReplyStatus.TOO_LARGE || ex.status() == ApplyStatus.BATCH_TOO_LARGE;
             throw !isTooLarge ? ex : new KeyValueException(ex.status(), describe() +
@@ -179,9 +178,8 @@ final class IndexLookups<K, V> implements IndexAccess<K, V> {
     }
 
     /** @param bytesMax ends a range that no commit could hold, before it fills the heap. */
-    private long deleteRows(final KeyRange range, final Consumer<IndexAccess<K, V>> check, final long bytesMax) {
+    private long deleteRows(final KeyRange range, final long bytesMax) {
         final IndexedTransaction<V> rows = new IndexedWrites<>(catalog).in(transaction);
-        check.accept(this);
         final Iterator<DecodedRow> found =
             completePages(range, part -> read(range, reader -> reader.decodedPage(part.after(), part.limit()))).iterator();
         long count = 0;

@@ -7,7 +7,6 @@ import io.cairn.engine.client.typed.PagedIterator.Part;
 
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -29,8 +28,7 @@ public interface IndexAccess<K, V> {
     /** @param after the last key of the page before; empty for the first. */
     Part<Map.Entry<K, V>> page(KeyRange range, byte[] after, int rowsMax);
 
-    /** @param check runs first, on this index within the transaction that deletes, and throws if the range is refused. */
-    long deleteRange(KeyRange range, Consumer<IndexAccess<K, V>> check);
+    long deleteRange(KeyRange range);
 
     Stream<Map.Entry<K, V>> stream(KeyRange range);
 
