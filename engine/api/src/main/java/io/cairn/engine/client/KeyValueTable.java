@@ -317,7 +317,7 @@ public interface KeyValueTable {
     /**
      * Returns up to {@code limit} rows whose keys have the given prefix, in key order. An empty prefix matches all keys.
      *
-     * @param limit 0 for no limit. For a computed limit, scan a range with {@link KeyRange#atMost}.
+     * @param limit at least 1; {@link Integer#MAX_VALUE} for no limit. {@link KeyRange#atMost} also takes 0.
      */
     default List<Row> scan(final byte[] prefix, final int limit) {
         return call(table -> table.scanAsync(prefix, limit));
@@ -401,7 +401,11 @@ public interface KeyValueTable {
 
     /** Asynchronous form of {@link #scan(byte[], int)}. */
     default CompletableFuture<List<Row>> scanAsync(final byte[] prefix, final int limit) {
-        return scanAsync(limit == KeyRange.UNLIMITED ? KeyRange.prefix(prefix) : KeyRange.prefix(prefix).atMost(limit));
+        if (limit < 1) {
+            throw new IllegalArgumentException(
+                "the limit of a scan is " + limit + "; skip the call to read nothing, or pass Integer.MAX_VALUE for no limit");
+        }
+        return scanAsync(KeyRange.prefix(prefix).atMost(limit));
     }
 
     /** Asynchronous form of {@link #scan(KeyRange)}. */

@@ -130,6 +130,15 @@ final class EverydayCallsTest {
     }
 
     @Test
+    void shouldRefuseToScanAPrefixWhenTheLimitIsZero() {
+        List.of("a1", "a2").forEach(key -> cairn.put(bytes(key), bytes("")));
+
+        assertThrows(IllegalArgumentException.class, () -> cairn.scan(bytes("a"), 0));
+        assertThrows(IllegalArgumentException.class, () -> cairn.scanAsync(bytes("a"), 0));
+        assertEquals(2, cairn.scan(bytes("a"), Integer.MAX_VALUE).size());
+    }
+
+    @Test
     void shouldDeleteARawRange() {
         List.of("a", "b1", "b2", "b3", "c").forEach(key -> cairn.put(bytes(key), bytes("")));
         final KeyRange range = KeyRange.prefix(bytes("b"));
