@@ -162,6 +162,8 @@ public interface KeyValueTable {
     /**
      * Writes any number of rows in their order, each with its expiry, in as few batches as the store's limits allow. It is not atomic: after a
      * failure the earlier batches stay, and the call can be repeated.
+     *
+     * @throws LeaseLostException if a row belongs to a lease that has ended, or to one of another store.
      */
     default void putAll(final Iterable<Row> rows) {
         new PlainWrites(this).putAll(rows.iterator(), TimeToLive.NONE);

@@ -105,6 +105,25 @@ final class LeasesTest {
     }
 
     @Test
+    void shouldCopyTheKeysOfALeaseOnlyWhileTheStoreHasIt() {
+        final KeyValueTable copy = cairn.createTable("copy");
+        final Lease lease = leases.grant(LONG);
+        lease.put(cairn, bytes(1), bytes(1));
+        cairn.put(bytes(0), bytes(0));
+        final List<KeyValueTable.Row> rows = cairn.scan(KeyRange.all());
+        copy.putAll(rows);
+        assertEquals(rows, copy.scan(KeyRange.all()));
+        try (Cairn other = Cairn.open(context("other"))) {
+            assertThrows(LeaseLostException.class, () -> other.putAll(rows));
+            assertNull(other.get(bytes(1)));
+        }
+
+        lease.close();
+        assertThrows(LeaseLostException.class, () -> copy.putAll(rows));
+        assertNull(copy.get(bytes(1)));
+    }
+
+    @Test
     void shouldRemoveAllKeysOfAClosedLeaseButNotThoseWrittenAgain() {
         final KeyValueTable table = cairn.createTable("services");
         final Lease lease = leases.grant(LONG);

@@ -5,11 +5,13 @@ import io.cairn.engine.client.KeyValueException;
 import io.cairn.engine.client.KeyValueStore;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.KeyValueTable.Row;
+import io.cairn.engine.client.LeaseLostException;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.TimeToLive;
 import io.cairn.engine.client.Transaction;
 import io.cairn.engine.client.WriteBatch;
 import io.cairn.fsm.Limits;
+import io.cairn.fsm.lease.LeaseRules;
 
 import java.time.Duration;
 import java.util.Iterator;
@@ -58,14 +60,20 @@ public record PlainWrites(KeyValueTable table) implements RowWrites {
             for (final Row row : part) {
                 if (row.expiryMs() == Long.MAX_VALUE) {
                     batch.put(table.id(), row.key(), row.value(), timeToLive);
+                } else if (LeaseRules.isId(row.expiryMs())) {
+                    // Without its lease, nothing would ever remove the key.
+                    batch.putLeased(table.id(), row.key(), row.value(), row.expiryMs());
                 } else {
                     batch.putUntil(table.id(), row.key(), row.value(), row.expiryMs());
                 }
             }
             try {
-                store.write(batch);
+                if (!store.write(batch).isApplied()) {
+                    throw new LeaseLostException("table '" + table.name() + "' was given a row of a lease that has ended, or is another store's; " +
+                        "leave out the rows that have a Leases.leaseOf(row), or give them another expiry");
+                }
             } catch (final KeyValueException ex) {
-                if (ex.status() != ReplyStatus.TOO_LARGE || part.size() > 1) {
+                if (ex.status() != ReplyStatus.TOO_LARGE || part.size() > 1 || LeaseRules.isId(part.get(0).expiryMs())) {
                     throw ex;
                 }
                 putAlone(part.get(0), timeToLive);
