@@ -44,6 +44,7 @@ public interface Version extends AutoCloseable {
         /**
          * Opens a remote version that is as recent as a get, and runs a scan on it, in one round trip. Returns null if that is not possible now.
          *
+         * @param scan empty to get only the version.
          * @param whileWaiting runs every few milliseconds until the reply arrives.
          */
         default FirstPage tryScan(final byte[] scan, final Runnable whileWaiting) {

@@ -46,6 +46,7 @@ import java.util.Spliterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -381,6 +382,29 @@ final class OneStateStreamTest {
                 idle.idle(members.engine(0).doWork());
             }
             reads.join();
+        }
+    }
+
+    @Tag("full")
+    @Test
+    void shouldAskAMemberForLittleIfAStreamMayStopEarly() {
+        try (Members members = new Members()) {
+            members.launch(dir, false, 1);
+            try (CairnClient client = CairnClient.connect(members.context()); KeyValueStore store = client.keyValueStore()) {
+                final TypedTable<Long, String> table = fill(indexed(store), 100, "a");
+                final KeyRange bounded = KeyRange.between(KeyCodec.LONG.encode(0L), KeyCodec.LONG.encode(100L));
+                final RevocableVersions held = EngineInternals.positions(members.engine(0)).streams.versions;
+                table.stream(bounded).forEach(row -> assertTrue(held.isEmpty(), "one page has all rows"));
+                assertTrue(table.stream(bounded).anyMatch(row -> !held.isEmpty()), "the first page is short");
+
+                // The one query checks that the index is complete. A member that is slow to pin is also asked for a read index.
+                final LongSupplier queries = EngineInternals.pipeline(members.engine(0)).counts().queries::get;
+                Members.await(() -> {
+                    final long before = queries.getAsLong();
+                    assertTrue(table.by(LETTER).stream(ALL).anyMatch(row -> true));
+                    return queries.getAsLong() == before + 1;
+                });
+            }
         }
     }
 

@@ -32,7 +32,8 @@ record IteratorRequest(TableReads table, KeyRange range, boolean withValues, Str
 
     /** Returns null if that cannot be done in one round trip now; see {@link Version.Source#tryScan}. */
     RowIterator tryOpenByScan(final Runnable whileWaiting) {
-        final Version.FirstPage first = table.versions.tryPinByScan(stream, VersionRows.firstScan(table.id, range, withValues), whileWaiting);
+        final byte[] scan = VersionRows.firstScan(table.id, range, withValues, stream != null && stream.mayStopEarly());
+        final Version.FirstPage first = table.versions.tryPinByScan(stream, scan, whileWaiting);
         return first == null ? null : openOn(first.version(), first.answer());
     }
 

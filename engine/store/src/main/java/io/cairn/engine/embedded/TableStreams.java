@@ -9,8 +9,13 @@ import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.RowIterator;
 import io.cairn.engine.client.typed.StreamRead;
 import io.cairn.engine.client.typed.StreamSource;
+import io.cairn.engine.embedded.call.CallDeadline;
+import io.cairn.engine.embedded.pinned.StreamPin;
+import io.cairn.engine.embedded.pinned.StreamVersion;
 import io.cairn.engine.embedded.pinned.VersionRows;
+import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.transaction.port.ReadSpan;
+import io.cairn.engine.versions.Version;
 import io.cairn.fsm.ApplyStatus;
 import io.cairn.fsm.page.DamagedPageException;
 
@@ -45,7 +50,16 @@ final class TableStreams {
 
     /** Returns null if the store has no versions. */
     static StreamSource.Pinned tryPin(final TableReads table, final StreamRead read) {
-        return tryWithVersion(table, () -> table.versions.pinForStream(read));
+        final long timeoutNs = table.calls.versionTimeoutNs();
+        return tryWithVersion(table, () -> CallDeadline.within(timeoutNs, () -> new StreamPin(new StreamVersion(pin(table, read), timeoutNs))));
+    }
+
+    private static Version pin(final TableReads table, final StreamRead read) {
+        if (table.group.isRemote()) {
+            return RemoteIterators.pin(table, read);
+        }
+        RunningBodies.beforeRead();
+        return table.versions.pinForIterator(read, table.readIndexes.toPin());
     }
 
     private RowIterator open() {

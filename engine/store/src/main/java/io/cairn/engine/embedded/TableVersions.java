@@ -8,8 +8,6 @@ import io.cairn.engine.client.typed.StreamRead;
 import io.cairn.engine.embedded.call.CallDeadline;
 import io.cairn.engine.embedded.call.StoreCalls;
 import io.cairn.engine.embedded.pinned.PinnedReads;
-import io.cairn.engine.embedded.pinned.StreamPin;
-import io.cairn.engine.embedded.pinned.StreamVersion;
 import io.cairn.engine.transaction.RunningBodies;
 import io.cairn.engine.versions.Version;
 import io.cairn.fsm.page.DamagedPageException;
@@ -116,15 +114,6 @@ final class TableVersions {
             } catch (final EngineException ex) {
                 throw PinnedReads.asReadFailure(ex);
             }
-        });
-    }
-
-    /** Pins a version for a stream that reads several ranges or tables. */
-    StreamPin pinForStream(final StreamRead stream) {
-        final long timeoutNs = calls.versionTimeoutNs();
-        return CallDeadline.within(timeoutNs, () -> {
-            RunningBodies.beforeRead();
-            return new StreamPin(new StreamVersion(sourceFor(stream).open(readIndexes.toPin()), timeoutNs));
         });
     }
 

@@ -196,7 +196,11 @@ final class IndexCatalog<V> {
 
     /** Like {@link #require}, for an index that has all rows. */
     Recorded requireComplete(final Transaction transaction, final String name) {
-        final Recorded index = require(read(transaction), name);
+        return requireComplete(read(transaction), name);
+    }
+
+    Recorded requireComplete(final IndexRecord record, final String name) {
+        final Recorded index = require(record, name);
         if (!index.isComplete()) {
             throw incomplete(index);
         }

@@ -103,8 +103,16 @@ final class IndexReader<K, V> {
         maySweep = state.rows() instanceof AttemptTable;
         // The record and the certificate lie just before the table's list, so one query reads all three.
         tableNotes = scanNotes(IndexRecord.key(table.raw().id()), catalog.notes().tableHeader());
-        index = catalog.requireComplete(state.entries(), name);
+        index = catalog.requireComplete(readRecord(), name);
         indexNotes = scanNotes(index.notesHeader(), index.notesHeader());
+    }
+
+    /** A get of the record would be another query on a stream's version. The application's transaction needs it as a condition. */
+    private IndexRecord readRecord() {
+        final boolean isScanned =
+            isOwnTransaction && !tableNotes.isEmpty() && Arrays.equals(tableNotes.get(0).key(), IndexRecord.key(table.raw().id()));
+        final IndexRecord sampled = isScanned ? catalog.ifSampled(tableNotes.get(0).value()) : null;
+        return sampled != null ? sampled : catalog.read(state.entries());
     }
 
     private List<Transaction.Entry> scanNotes(final byte[] from, final byte[] header) {

@@ -15,15 +15,22 @@ public final class StreamRead {
 
     private final Object owner;
     private final boolean isAttended;
+    private final boolean mayStopEarly;
     private final AtomicLong count = new AtomicLong();
     private final AtomicLong lastNs = new AtomicLong();
+
+    public StreamRead(final Object owner, final boolean isAttended) {
+        this(owner, isAttended, true);
+    }
 
     /**
      * @param owner identifies the thread or the remote client.
      * @param isAttended true if a terminal operation reads the stream, and will release its version. Such a stream cannot be abandoned.
+     * @param mayStopEarly false if that operation wants all rows.
      */
-    public StreamRead(final Object owner, final boolean isAttended) {
+    StreamRead(final Object owner, final boolean isAttended, final boolean mayStopEarly) {
         this.owner = owner;
+        this.mayStopEarly = mayStopEarly;
         this.isAttended = isAttended;
         onRead();
     }
@@ -57,6 +64,10 @@ public final class StreamRead {
 
     public boolean isAttended() {
         return isAttended;
+    }
+
+    public boolean mayStopEarly() {
+        return mayStopEarly;
     }
 
     /** Returns the number of reads, with the opening as the first. Like {@link #lastNs}, it is recorded only unless the stream is attended. */

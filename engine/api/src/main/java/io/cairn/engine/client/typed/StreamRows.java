@@ -14,6 +14,7 @@ public final class StreamRows<T> extends Spliterators.AbstractSpliterator<T> {
     private long skipped;
     private long rowsLeft = Long.MAX_VALUE;
     private boolean isAttended;
+    private boolean mayStopEarly = true;
     private boolean isClosed;
     /** Both are null before the first read, and the second again after the release. */
     private StreamRead read;
@@ -101,7 +102,7 @@ public final class StreamRows<T> extends Spliterators.AbstractSpliterator<T> {
             throw new IllegalStateException("the stream is closed");
         }
         if (opened == null) {
-            read = new StreamRead(Thread.currentThread().getId(), isAttended);
+            read = new StreamRead(Thread.currentThread().getId(), isAttended, mayStopEarly);
             opened = opener.open(read, skipped, rowsLeft);
         }
         return opened.rows();
@@ -110,6 +111,7 @@ public final class StreamRows<T> extends Spliterators.AbstractSpliterator<T> {
     @Override
     public void forEachRemaining(final Consumer<? super T> action) {
         attend();
+        mayStopEarly = false;
         try {
             super.forEachRemaining(action);
         } finally {

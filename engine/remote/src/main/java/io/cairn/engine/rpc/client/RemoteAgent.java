@@ -475,7 +475,7 @@ public final class RemoteAgent implements Agent {
     /** The member that answers the gets reads as it would for one of them, so the page is as recent as {@code readFrom} promises. */
     Version.FirstPage scanDirectly(final byte[] scan, final int flags, final long timeoutNs, final Runnable driver, final Runnable whileWaiting) {
         final long ofHistory = historyId;
-        if (ofHistory == 0 || tables.findUnconfirmed(new UnsafeBuffer(scan), 0, scan.length, ofHistory) != KnownTables.NONE) {
+        if (ofHistory == 0 || scan.length > 0 && tables.findUnconfirmed(new UnsafeBuffer(scan), 0, scan.length, ofHistory) != KnownTables.NONE) {
             return null;
         }
         final MemberVersion held = start(new MemberVersion(this, VersionRequest.STATE, ofHistory, timeoutNs, MemberVersion.Mode.DIRECT));

@@ -55,8 +55,9 @@ final class RemoteVersion implements Version {
     static FirstPage tryScan(
         final MemberVersion memberVersion, final KnownTables tables, final int flags, final byte[] scan, final Runnable driver,
         final Runnable whileWaiting) {
+        final int scanFlags = scan.length == 0 ? 0 : VersionRequest.LAST_IF_COMPLETE;
         try {
-            final VersionReply reply = awaitOpen(memberVersion, memberVersion.send(0, flags | VersionRequest.LAST_IF_COMPLETE, scan), () -> {
+            final VersionReply reply = awaitOpen(memberVersion, memberVersion.send(0, flags | scanFlags, scan), () -> {
                 driver.run();
                 whileWaiting.run();
             });

@@ -38,7 +38,10 @@ final class PagedRows implements RowSource {
     }
 
     /** Returns the size of the first page of an iterator that owns its version. */
-    static int firstPageRows(final KeyRange range) {
+    static int firstPageRows(final KeyRange range, final boolean mayStopEarly) {
+        if (mayStopEarly) {
+            return Math.min(range.rowsMax(), OPEN_RANGE_ROWS);
+        }
         if (range.limit() != KeyRange.UNLIMITED) {
             return Math.min(range.limit(), BOUNDED_RANGE_ROWS);
         }

@@ -53,9 +53,13 @@ public final class VersionRows implements RowIterator {
         return owning(version, tableId, range, true, null);
     }
 
-    /** Returns the query for the first page of an iterator that owns its version. */
-    public static byte[] firstScan(final int tableId, final KeyRange range, final boolean withValues) {
-        return RangeQueries.scan(tableId, range.atMost(PagedRows.firstPageRows(range)), withValues);
+    /**
+     * Returns the query for the first page of an iterator that owns its version.
+     *
+     * @param mayStopEarly true for a stream that may want only its first rows, whatever its range.
+     */
+    public static byte[] firstScan(final int tableId, final KeyRange range, final boolean withValues, final boolean mayStopEarly) {
+        return RangeQueries.scan(tableId, range.atMost(PagedRows.firstPageRows(range, mayStopEarly)), withValues);
     }
 
     /**
@@ -73,7 +77,8 @@ public final class VersionRows implements RowIterator {
                 return copied(version.index(), version.position(), first, range);
             }
             final Function<KeyRange, Page> pages = part -> pageOf(version.query(RangeQueries.scan(tableId, part, withValues)));
-            final RowSource source = ViewRows.open(cursor, first, range, pages, PagedRows.firstPageRows(range));
+            final int firstRows = answer != null ? first.rows().size() : PagedRows.firstPageRows(range, false);
+            final RowSource source = ViewRows.open(cursor, first, range, pages, firstRows);
             return new VersionRows(version.index(), version.position(), range, source, version);
         } catch (final Throwable ex) {
             version.close();
