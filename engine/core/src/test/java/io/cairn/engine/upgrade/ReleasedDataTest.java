@@ -22,8 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 
 import static io.cairn.engine.fixture.ReleaseFixture.bytes;
 import static io.cairn.engine.fixture.ReleaseFixture.context;
@@ -77,16 +75,7 @@ final class ReleasedDataTest {
     }
 
     static void unpack(final String release, final Path into) throws IOException {
-        try (ZipInputStream zip = new ZipInputStream(ReleasedDataTest.class.getResourceAsStream("/io/cairn/engine/released/" + release + ".zip"))) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                final Path path = into.resolve(entry.getName());
-                if (entry.isDirectory()) {
-                    Files.createDirectories(path);
-                } else {
-                    Files.copy(zip, path);
-                }
-            }
-        }
+        ReleaseFixture.unpack(release, into);
     }
 
     private long digest(final String name) throws IOException {
