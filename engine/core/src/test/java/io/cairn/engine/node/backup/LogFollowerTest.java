@@ -100,9 +100,8 @@ final class LogFollowerTest {
         assertEquals(1, rig.backup().ranges().size());
     }
 
-    @Test
-    void shouldAddABackupWhenShortEntriesHaveCheckedManyRows() {
-        launch(Source.ENGINE);
+    /** Logs short entries that check many rows, and adds the snapshot that they make due. */
+    private void checkRowsUntilASnapshot() {
         final RowDigest digests = new RowDigest();
         final RowDigest.Range rows = new RowDigest.Range();
         rows.add(digests, new byte[1], 0, 1, 0, (int)(300 * SNAPSHOT_BYTES), Long.MAX_VALUE);
@@ -115,10 +114,31 @@ final class LogFollowerTest {
             follower.poll();
         }
         assertTrue(follower.isSnapshotDue());
-
         addSnapshot();
         assertFalse(follower.isSnapshotDue());
+    }
+
+    @Test
+    void shouldAddABackupWhenShortEntriesHaveCheckedManyRows() {
+        launch(Source.ENGINE);
+        checkRowsUntilASnapshot();
         assertEquals(2, new BackupCatalog(rig.io, BACKUP, ReadPace.NONE).promised().points().size());
+    }
+
+    @Test
+    void shouldNotPushOutOlderBackupsWithTheSnapshotsForCheckedRows() {
+        retain = 2;
+        rig.settings.put("snapshot.incremental", "false");
+        launch(Source.ENGINE);
+        final long oldIndex = rig.put(1);
+        for (int i = 0; i < 5; i++) {
+            checkRowsUntilASnapshot();
+        }
+
+        rig.assertRestores(oldIndex);
+        final BackupCatalog catalog = new BackupCatalog(rig.io, BACKUP, ReadPace.NONE);
+        assertEquals(rig.engine.appliedIndex(), catalog.snapshots().lastKey());
+        assertEquals(3, catalog.snapshots().size(), "that of the backup, the newest, and its fallback");
     }
 
     @Test

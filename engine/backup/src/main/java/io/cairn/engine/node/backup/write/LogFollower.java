@@ -365,7 +365,9 @@ public final class LogFollower {
         if (isBeforeGap || last.historyId() != historyId) {
             return true;
         }
-        return bytesUntilBackup(after, last) <= 0 || checkedBytes >= checkedBytesMax || retention.isBackupDue(last, clock.time());
+        // Rows can be checked in minutes while the log takes days to grow, so such a backup must not push an older one out.
+        final boolean isDueByChecks = checkedBytes >= checkedBytesMax && retention.count() == 0;
+        return bytesUntilBackup(after, last) <= 0 || isDueByChecks || retention.isBackupDue(last, clock.time());
     }
 
     private long bytesUntilBackup(final BackupCatalog catalog, final BackupPoint last) {
