@@ -90,7 +90,7 @@ public final class LogCopy {
         return this;
     }
 
-    /** Sets whether a segment is read and verified when it is first linked. Entries that are written into a piece are always verified. */
+    /** Sets whether a linked segment is verified, unless a recent copy has done so. Entries that are written into a piece always are. */
     public LogCopy verify(final boolean value) {
         isVerifying = value;
         return this;
@@ -240,17 +240,26 @@ public final class LogCopy {
         if (segment.firstRecordIndex() != segment.baseIndex() || !tryLink(segment.path(), file)) {
             return false;
         }
-        if (isVerifying && !whole.isVerified) {
-            whole.isVerified = new SegmentDirectory(io, dir, log.clusterId()).isSealed(whole.name()) &&
-                read(segment, whole, SegmentDescriptor.RECORDS_OFFSET, false).problem() == null;
-        }
-        if (isVerifying && !whole.isVerified) {
+        if (isVerifying && !isIntact(segment, whole, file)) {
             io.delete(file);
             return false;
         }
         linkedBytes += whole.length;
         files.add(whole);
         return true;
+    }
+
+    private boolean isIntact(final Segment segment, final Piece whole, final Path file) {
+        // Only the highest damaged entry is known.
+        final boolean mayHaveDamage = log.repairs().lastDamagedIndex() >= whole.baseIndex;
+        if (!mayHaveDamage && pieces.isChecked(whole, file)) {
+            return true;
+        }
+        final LogPieces.Check before = pieces.checkOf(file);
+        final boolean isIntact = new SegmentDirectory(io, dir, log.clusterId()).isSealed(whole.name()) &&
+            read(segment, whole, SegmentDescriptor.RECORDS_OFFSET, false).problem() == null;
+        whole.check = isIntact ? before : null;
+        return isIntact;
     }
 
     private boolean tryLink(final Path existing, final Path link) {

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -24,6 +26,8 @@ import java.util.function.Supplier;
 final class LogPieces {
     /** A copy has about this many more files than it covers segments of its source. */
     static final int EXTRA_PIECES_MAX = 64;
+    /** A file is shared for this long without being read, because the scrub reads no piece and a log has no parity. */
+    static final long CHECK_INTERVAL_MS = TimeUnit.HOURS.toMillis(1);
     /** A merge leaves a piece alone unless the later ones of its segment are this many times as long together. */
     private static final int MERGE_RATIO = 8;
 
@@ -37,7 +41,8 @@ final class LogPieces {
         final long id;
         final int length;
         boolean isDurable;
-        boolean isVerified;
+        /** Null until its file has been written or verified. */
+        Check check;
 
         Piece(final long baseIndex, final long lastIndex, final long prevTerm, final long lastTerm, final long id, final int length) {
             this.baseIndex = baseIndex;
@@ -53,8 +58,13 @@ final class LogPieces {
         }
     }
 
+    /** When a file was known to be intact, and its modification time then. */
+    record Check(long atMs, long modifiedMs) {
+    }
+
     final StorageIo io;
     final Path dir;
+    private final LongSupplier clockMs;
     private final AtomicLong diskBytes;
     /** The consecutive pieces of each segment that the last copy had. */
     private final Map<Segment, List<Piece>> bySegment = new HashMap<>();
@@ -70,9 +80,10 @@ final class LogPieces {
     private PieceWriter writer;
 
     /** @param diskBytes the size of the log's files, in which the links count. */
-    LogPieces(final StorageIo io, final Path dir, final AtomicLong diskBytes) {
-        this.io = io;
-        this.dir = dir;
+    LogPieces(final WalContext context, final AtomicLong diskBytes) {
+        io = context.storageIo();
+        dir = context.dir();
+        clockMs = context.epochClockMs();
         this.diskBytes = diskBytes;
     }
 
@@ -143,9 +154,19 @@ final class LogPieces {
         pieces.clear();
     }
 
-    /** Returns the log's link to a piece, or null. The allocator may delete it at any time. */
+    Check checkOf(final Path file) {
+        return new Check(clockMs.getAsLong(), io.modifiedMs(file));
+    }
+
+    /** Returns true if a piece's file was intact recently, and nobody has written to it since under any of its names. */
+    boolean isChecked(final Piece piece, final Path file) {
+        final Check now = checkOf(file);
+        return piece.check != null && piece.check.modifiedMs() == now.modifiedMs() && Math.abs(now.atMs() - piece.check.atMs()) < CHECK_INTERVAL_MS;
+    }
+
+    /** Returns the log's link to a piece, or null if the piece must be written again. The allocator may delete the link at any time. */
     Path linkOf(final Piece piece) {
-        return kept.contains(piece) ? pathOf(piece) : null;
+        return kept.contains(piece) && isChecked(piece, pathOf(piece)) ? pathOf(piece) : null;
     }
 
     private Path pathOf(final Piece piece) {
@@ -160,6 +181,7 @@ final class LogPieces {
         } catch (final StorageException notLinked) {
             return;
         }
+        piece.check = checkOf(file);
         diskBytes.addAndGet(piece.length);
         kept.add(piece);
         if (piece.lastIndex < releasedBelow) {

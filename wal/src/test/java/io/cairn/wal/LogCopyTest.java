@@ -18,8 +18,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -47,6 +51,7 @@ class LogCopyTest {
     private ForceMethod method = ForceMethod.MSYNC_RANGE;
     private LogFixture source;
     private int copyCount;
+    private long nowMs = 1;
 
     @AfterEach
     void closeDisk() {
@@ -56,7 +61,8 @@ class LogCopyTest {
     private LogFixture open(final StorageIo on, final Path dir, final boolean isSingle) {
         final LogFixture fixture = new LogFixture(dir, on);
         fixture.method = method;
-        fixture.log = new WriteAheadLog(fixture.context().segmentBytes(segmentBytes).trailingBytes(0).singleMember(isSingle).conclude());
+        fixture.log = new WriteAheadLog(
+            fixture.context().segmentBytes(segmentBytes).trailingBytes(0).singleMember(isSingle).epochClockMs(() -> nowMs).conclude());
         return fixture;
     }
 
@@ -404,6 +410,54 @@ class LogCopyTest {
         append(source, 1_000, 1);
         copy(0, 1_000);
         copy(0, 1_000, copy -> copy.onBytes(bytes -> assertEquals(0, bytes)));
+    }
+
+    /** Damages the first entry of a copy, and with it every file that shares that entry. */
+    private void damageFirstEntry(final Path dir) throws IOException {
+        final Path file = dir.resolve(segments(io, dir).keySet().iterator().next());
+        final int payload = SegmentDescriptor.RECORDS_OFFSET + RecordDescriptor.HEADER_LENGTH;
+        if (io == disk) {
+            disk.damage(file, payload, (byte)~disk.byteAt(file, payload));
+            return;
+        }
+        final FileTime before = Files.getLastModifiedTime(file);
+        final byte[] bytes = Files.readAllBytes(file);
+        bytes[payload] ^= 1;
+        Files.write(file, bytes, StandardOpenOption.WRITE);
+        // The file system's clock may not have advanced yet.
+        Files.setLastModifiedTime(file, FileTime.fromMillis(before.toMillis() + 2_000));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNotShareAFileThatWasWrittenToOrLastReadLongAgo(final boolean isWritten, @TempDir final Path temporary) throws IOException {
+        io = isWritten ? new MappedStorageIo() : disk;
+        root = isWritten ? temporary : ROOT;
+        openSource();
+        append(source, 10, 1);
+        final Path first = copy(0, 10);
+        final Map<String, ByteBuffer> intact = segments(io, first);
+        damageFirstEntry(first);
+        nowMs += isWritten ? 0 : LogPieces.CHECK_INTERVAL_MS;
+        assertEquals(intact, segments(io, copy(0, 10)), "a piece is written again");
+
+        append(source, 1_000, 1);
+        damageFirstEntry(copy(0, 1_010));
+        nowMs += isWritten ? 0 : LogPieces.CHECK_INTERVAL_MS;
+        assertEquals(WalException.Kind.CORRUPT, assertThrows(WalException.class, () -> copy(0, 1_010)).kind(), "the segment itself is damaged");
+        source.log.close();
+    }
+
+    @Test
+    void shouldVerifyASegmentAgainOnceAReaderHasFoundDamage() throws IOException {
+        openSource();
+        append(source, 1_000, 1);
+        damageFirstEntry(copy(0, 1_000));
+        try (LogCursor cursor = source.log.newCursor()) {
+            assertTrue(cursor.seek(1) && cursor.next());
+            assertFalse(cursor.verifyRecord());
+        }
+        assertEquals(WalException.Kind.CORRUPT, assertThrows(WalException.class, () -> copy(0, 1_000)).kind());
     }
 
     @Test

@@ -66,8 +66,8 @@ public final class Checkpoint {
     }
 
     /**
-     * Sets whether linked files are read and verified. The default is true; an engine reads each file only for its first checkpoint that has it.
-     * Without that, their size costs nothing, but they may be damaged.
+     * Sets whether linked files are read and verified. The default is true. An engine skips a file that it has verified for an earlier
+     * checkpoint and that is unchanged, but reads its log again after an hour. Without that, their size costs nothing, but they may be damaged.
      */
     public Checkpoint verify(final boolean value) {
         verifiesLinks = value;
