@@ -290,10 +290,18 @@ final class SegmentDirectory {
         for (final String name : storageIo.list(dir)) {
             if (name.startsWith(SegmentNames.PIECE_PREFIX) && name.endsWith(SegmentNames.TEMPORARY_SUFFIX)) {
                 delete(name);
-            } else if (SegmentNames.isActive(name) && storageIo.hasOtherLinks(dir.resolve(name)) && (mayChangeSealed || !isSealed(name))) {
+            } else if (SegmentNames.isActive(name) && needsOwnCopy(name, mayChangeSealed)) {
                 replaceWithCopy(name);
             }
         }
+    }
+
+    private boolean needsOwnCopy(final String name, final boolean mayChangeSealed) {
+        // Whoever write-protects a checkpoint does so to every log that shares its files, and all segments are opened for writing.
+        if (storageIo.isWriteProtected(dir.resolve(name))) {
+            return true;
+        }
+        return storageIo.hasOtherLinks(dir.resolve(name)) && (mayChangeSealed || !isSealed(name));
     }
 
     /** Returns true if a named file has its length, a valid header and a valid footer. */

@@ -13,6 +13,8 @@ import io.cairn.wal.layout.SegmentDescriptor;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -215,6 +218,49 @@ class LogCopyTest {
         source.log.close();
         assertEquals(before, segments(io, waiting));
         check(io, waiting, 0, 1_200);
+    }
+
+    private static List<Path> writeProtected(final Path dir) throws IOException {
+        final List<Path> found = new ArrayList<>();
+        for (final String name : new MappedStorageIo().list(dir)) {
+            if (name.endsWith(".wal") && !Files.getPosixFilePermissions(dir.resolve(name)).contains(PosixFilePermission.OWNER_WRITE)) {
+                found.add(dir.resolve(name));
+            }
+        }
+        return found;
+    }
+
+    /** The modes tell whether a later open would fail, because root may write to any file. */
+    @DisabledOnOs(OS.WINDOWS)
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldKeepOtherLogsWritableIfACopyIsWriteProtected(final boolean isDeleted, @TempDir final Path temporary) throws IOException {
+        io = new MappedStorageIo();
+        root = temporary;
+        openSource();
+        append(source, 1_200, 1);
+        final Path kept = copy(0, 1_200);
+        final Map<String, ByteBuffer> before = segments(io, kept);
+        before.keySet().forEach(name -> assertTrue(kept.resolve(name).toFile().setReadOnly()));
+        assertNotEquals(List.of(), writeProtected(source.dir));
+
+        final Path sibling = copy(0, 1_200);
+        check(io, sibling, 0, 1_200);
+        assertEquals(List.of(), writeProtected(sibling));
+        if (isDeleted) {
+            delete(kept);
+            source.log.force();
+            source.log.releasePrefix(1_200);
+            append(source, 600, 1);
+            assertEquals(List.of(), writeProtected(source.dir), "nothing is recycled");
+            source.log.close();
+        } else {
+            source.log.close();
+            check(io, source.dir, 0, 1_200);
+            assertEquals(before.size(), writeProtected(kept).size());
+            assertEquals(before, segments(io, kept));
+        }
+        assertEquals(List.of(), writeProtected(source.dir));
     }
 
     @Test

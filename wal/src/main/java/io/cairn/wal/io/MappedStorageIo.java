@@ -15,6 +15,7 @@ import io.cairn.wal.platform.Volumes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -120,6 +121,16 @@ public final class MappedStorageIo extends ForwardingStorageIo {
         try {
             return (int)Files.getAttribute(file, "unix:nlink") > 1;
         } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+            return false;
+        }
+    }
+
+    /** @hidden */
+    @Override
+    public boolean isWriteProtected(final Path file) {
+        try {
+            return !Files.getPosixFilePermissions(file).contains(PosixFilePermission.OWNER_WRITE);
+        } catch (final IOException | UnsupportedOperationException unknown) {
             return false;
         }
     }

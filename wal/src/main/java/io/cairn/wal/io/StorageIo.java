@@ -49,6 +49,15 @@ public interface StorageIo {
         // A simulated disk has no other users.
     }
 
+    /**
+     * Returns true if a file's mode is known to keep its owner from writing to it. This never fails.
+     *
+     * @hidden
+     */
+    default boolean isWriteProtected(final Path file) {
+        return false;
+    }
+
     /** Returns true if a file or directory exists at the path. */
     boolean exists(Path path);
 
