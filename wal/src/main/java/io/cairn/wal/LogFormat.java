@@ -115,6 +115,11 @@ public final class LogFormat {
         return identity.clusterId() ^ identity.createdMs();
     }
 
+    /** Returns true if a log began as a {@link LogCopy} that may share files. Throws if the log's identity cannot be read. */
+    public static boolean isSharingCopy(final StorageIo storageIo, final Path dir) {
+        return LogIdentity.read(storageIo, dir).mayShare();
+    }
+
     /** Returns the term in a log's hard state, which is 0 until a node has used the log. Throws if it cannot be read. */
     public static long storedTerm(final StorageIo storageIo, final Path dir) {
         try (StableFile file = StableFile.open(storageIo, dir, null)) {

@@ -172,7 +172,24 @@ public final class StoreDirectories {
             throw new EngineException(place + ": belongs to another store, " + parent + remedy);
         } else if (!io.isSameFile(place, home) && hasData(place)) {
             checkUnmarked(place, home, remedy);
+        } else if (place.equals(wal) && isLogOfOtherCheckpoint()) {
+            throw new EngineException(place + ": is the log of a checkpoint, not the one that " + dir + " last used; put that one back, or to roll " +
+                "back, put the whole checkpoint in the place of " + dir);
         }
+    }
+
+    /** An engine's checkpoint has no owner files until its first start, so only the data directory can tell that the log is not its own. */
+    private boolean isLogOfOtherCheckpoint() {
+        final LogSerial recorded = LogSerial.read(io, dir);
+        if (recorded == null || isUnopenedCopy() || fingerprint(wal).orElse(recorded.fingerprint()) == recorded.fingerprint()) {
+            return false;
+        }
+        return LogFormat.isSharingCopy(io, wal);
+    }
+
+    /** Returns true for a restore or a checkpoint that has not got its owner files yet. */
+    boolean isUnopenedCopy() {
+        return io.exists(dir.resolve(History.FILE_NAME)) && !io.exists(dir.resolve(OwnerFile.NAME));
     }
 
     /** A data directory that was copied by hand has the id of its original, which keeps the other directories for as long as it exists. */

@@ -27,7 +27,7 @@ final class UnsyncedCopy {
     static void sync(final NodeSettings settings) {
         final StorageIo io = settings.storageIo();
         final Path dir = settings.dataDirectory();
-        if (!io.exists(dir.resolve(History.FILE_NAME)) || io.exists(dir.resolve(OwnerFile.NAME))) {
+        if (!StoreDirectories.of(settings).isUnopenedCopy()) {
             return;
         }
         Stream.of(History.FILE_NAME, MachineIdentity.FILE_NAME, ClockFile.FILE_NAME).forEach(name -> sync(io, dir.resolve(name), 0));

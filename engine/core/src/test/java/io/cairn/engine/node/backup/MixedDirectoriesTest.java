@@ -2,6 +2,7 @@ package io.cairn.engine.node.backup;
 
 import io.cairn.engine.Cairn;
 import io.cairn.engine.Checkpoint;
+import io.cairn.engine.EngineAccess;
 import io.cairn.wal.io.SimulatedStorageIo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,6 +96,26 @@ final class MixedDirectoriesTest {
         assertCopiesRefused("move aside " + SERIAL);
         rig.io.rename(SERIAL, ASIDE.resolve("cairn.serial"));
         assertEquals(copiedDigest, digestWith(FAST));
+    }
+
+    @Test
+    void shouldRefuseTheLogOfACheckpointUnlessItsOtherFilesComeWithIt() {
+        rig.launch(DATA);
+        final long checkpointDigest = rig.digests.get(rig.put(2));
+        EngineAccess.takeCheckpoint(rig.engine, CLONE, rig::step);
+        rig.put(2);
+        rig.stop();
+        rig.io.rename(HOME, ASIDE);
+        rig.io.rename(CLONE.resolve("wal"), HOME);
+
+        assertRefused("is the log of a checkpoint", () -> rig.digestOf(rig.io, DATA));
+        assertRefused("is the log of a checkpoint", () -> Cairn.openReadOnly(rig.context(rig.io, DATA)));
+        assertCopiesRefused("is the log of a checkpoint");
+
+        rig.io.rename(CLONE.resolve("history"), DATA.resolve("history"));
+        assertEquals(checkpointDigest, rig.digestOf(rig.io, DATA));
+        rig.io.delete(HOME.resolve("cairn.owner"));
+        assertEquals(checkpointDigest, rig.digestOf(rig.io, DATA));
     }
 
     @Test
