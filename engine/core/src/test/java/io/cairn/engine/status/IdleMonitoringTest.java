@@ -11,15 +11,20 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Stores that share the threads of their monitors, events and callbacks. */
@@ -65,6 +70,28 @@ final class IdleMonitoringTest {
             Members.await(() -> counter(name, EngineCounter.COMMANDS) > 0 && counter(name, EngineCounter.DISK_USED) > 0);
             assertTrue(stores.get(i).engine().status().isReady());
         }
+    }
+
+    @Test
+    void shouldLetGoOfTheClassLoaderOfACallerOnceTheCallbacksAreUnused() throws InterruptedException {
+        final Cairn store = open("store");
+        final Reference<ClassLoader> loader = callWithAnotherClassLoader(store);
+        Members.await(() -> {
+            System.gc();
+            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
+            return loader.get() == null;
+        });
+        assertArrayEquals(KEY, store.getAsync(KEY).join());
+        assertTrue(store.engine().takeSnapshot().join().index() > 0);
+    }
+
+    private static Reference<ClassLoader> callWithAnotherClassLoader(final Cairn store) throws InterruptedException {
+        final ClassLoader loader = new ClassLoader() { };
+        final Thread caller = new Thread(() -> store.putAsync(KEY, KEY).join());
+        caller.setContextClassLoader(loader);
+        caller.start();
+        caller.join();
+        return new WeakReference<>(loader);
     }
 
     @Test

@@ -21,7 +21,7 @@ import java.util.function.BiConsumer;
  * <p>No task is lost if the heap is full. The worker is created before a future is returned ({@link #reserve}). Queuing and waiting do not allocate,
  * which is why the lock is a monitor and not a {@code ReentrantLock}. A task that runs out of memory is retried.
  *
- * <p>Worker and watcher are {@link SharedTask}s, which give up their threads when idle, and end when this is closed. The lock is never held while a
+ * <p>Worker and watcher are {@link SharedTask}s, which give up their threads when idle, and end when unused or closed. The lock is never held while a
  * task runs. The engine needs it too, so a virtual thread enters it pinned.
  */
 public final class CallbackThreads implements AutoCloseable {
@@ -35,6 +35,8 @@ public final class CallbackThreads implements AutoCloseable {
     private static final int RUNNABLE_CHECKS_MAX = 50;
     /** A thread is kept this long after its last task, so that a steady caller's results need not wait for a shared thread. */
     private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** An unused runner ends after this time, because it holds the class loader of the caller that started it. */
+    private static final long UNUSED_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long FULL_HEAP_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     static {
@@ -60,14 +62,19 @@ public final class CallbackThreads implements AutoCloseable {
         private final SharedTask task = new SharedTask("cairn-callbacks", this, Threads::reportUncaught).keepContextClassLoader();
         /** Null between runs. */
         private volatile Thread thread;
+        /** When the last run ended, and whether that was {@link #UNUSED_NS} before the current one. */
+        private long ranNs = System.nanoTime();
+        private boolean wasUnused;
 
         @Override
         public long run() {
             thread = Thread.currentThread();
+            wasUnused = System.nanoTime() - ranNs >= UNUSED_NS;
             while (isWorkerOrWatcher(this)) {
                 if (!(worker == this ? runWorker(this) : watch(this))) {
                     thread = null;
-                    return SharedTask.NEVER;
+                    ranNs = System.nanoTime();
+                    return UNUSED_NS;
                 }
             }
             task.close();
@@ -251,7 +258,7 @@ public final class CallbackThreads implements AutoCloseable {
         if (worker != self) {
             return true;
         }
-        if (!isClosed || reservations.get() > 0) {
+        if (!isClosed && !self.wasUnused || reservations.get() > 0) {
             return !parkIdle();
         }
         synchronized (lock) {
@@ -311,7 +318,7 @@ public final class CallbackThreads implements AutoCloseable {
             do {
                 park(CHECK_NS);
             } while (isStillWatching(self, seenCount, ++checks));
-        } else if (isClosed) {
+        } else if (isClosed || self.wasUnused) {
             synchronized (lock) {
                 watcher = backlog == 0 ? null : self;
             }
