@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 
 /**
  * Background work that has a thread only while it runs. Its {@link Step} runs after each {@link #wake}, and after the delay that it last returned.
- * A step may block, because other tasks then get another thread.
+ * A step may block, because other tasks then get another thread. While the process cannot start one, the tasks of a {@link Kind} take turns.
  *
  * <p>The runs of one task never overlap, and each happens before the next. The thread may differ from run to run. Any thread may call the methods.
  */
@@ -16,6 +16,19 @@ public final class SharedTask implements AutoCloseable {
     /** A task that is due again within this time keeps its thread, so that busy work is not handed over for each run. */
     private static final long HOLD_MAX_NS = 5_000_000;
     private static final long CLOSE_POLL_NS = 10_000_000;
+
+    /**
+     * Each kind has workers of its own. So what blocks in the application never has the last thread that could fsync a log, and no thread has to
+     * raise its priority again, which needs privileges.
+     */
+    public enum Kind {
+        /** The work of stores. */
+        ENGINE,
+        /** The same, at {@link Thread#MIN_PRIORITY}. */
+        BACKGROUND,
+        /** The application's code, and the calls that it has made. */
+        APPLICATION
+    }
 
     /** The work of a task. */
     @FunctionalInterface
@@ -32,7 +45,7 @@ public final class SharedTask implements AutoCloseable {
     long lastDelayNs = NEVER;
     boolean isQueued;
     SharedTask nextQueued;
-    boolean isLowPriority;
+    Kind kind = Kind.ENGINE;
     /** True from a wake-up until the next run begins. */
     volatile boolean isWoken;
     volatile boolean isClosed;
@@ -60,14 +73,14 @@ public final class SharedTask implements AutoCloseable {
         this.errors = errors;
     }
 
-    /** Runs the work once. The returned task closes itself; closing it earlier cancels the work or waits for it. */
+    /** Runs the work of a call once. The returned task closes itself; closing it earlier cancels the work or waits for it. */
     public static SharedTask runOnce(final String name, final Runnable work, final Consumer<Throwable> errors) {
         final SharedTask task = new SharedTask(name, () -> {
             work.run();
             return NEVER;
         }, errors);
         task.isOneOff = true;
-        return task.start();
+        return task.kind(Kind.APPLICATION).start();
     }
 
     /** Makes the step run with the caller's context class loader, because it calls the application. Call it before {@link #start}. */
@@ -76,13 +89,17 @@ public final class SharedTask implements AutoCloseable {
         return this;
     }
 
-    /** Makes the step run at {@link Thread#MIN_PRIORITY}. Call it before {@link #start}. */
-    public SharedTask lowPriority() {
-        isLowPriority = true;
+    /** Replaces {@link Kind#ENGINE}. Call it before {@link #start}. */
+    public SharedTask kind(final Kind value) {
+        kind = value;
         return this;
     }
 
-    /** Schedules the first run. The shared threads stay until every started task is closed. */
+    /**
+     * Schedules the first run. The shared threads stay until every started task is closed.
+     *
+     * @throws OutOfMemoryError if its kind has no thread, and none can be started. The task then never runs.
+     */
     public SharedTask start() {
         // Loads the class that close() needs, which would fail on a full heap.
         Threads.keepInterrupt(false);
@@ -117,6 +134,11 @@ public final class SharedTask implements AutoCloseable {
     /** Returns true if the caller is this task's step. */
     public boolean isCurrent() {
         return runner == Thread.currentThread();
+    }
+
+    /** Returns true if the step should return soon, because another task waits for which no thread can be started. Called by the step. */
+    public boolean mustYield() {
+        return threads.isStarved(kind);
     }
 
     /** Prevents further runs, and waits for the current one, even if the caller is interrupted. The step itself may call this too. */
@@ -164,11 +186,11 @@ public final class SharedTask implements AutoCloseable {
         rename(thread, name);
         thread.setContextClassLoader(contextClassLoader);
         long delayNs = 0;
-        while (!isClosed && (delayNs <= HOLD_MAX_NS || isWoken)) {
+        do {
             pause(delayNs);
             isWoken = false;
             delayNs = isClosed ? NEVER : runStep();
-        }
+        } while (!isClosed && (delayNs <= HOLD_MAX_NS || isWoken) && !mustYield());
         thread.setContextClassLoader(SharedTask.class.getClassLoader());
         rename(thread, idleName);
         return delayNs;

@@ -11,7 +11,7 @@ import java.util.concurrent.locks.LockSupport;
  * instance lives from the start of the first task until the last one is closed.
  *
  * <p>One worker runs the due tasks in turn. The timer adds another whenever none has been taken for {@link #STALL_NS}, so a task that blocks delays
- * the others only by that long, and many short tasks need few threads.
+ * the others only by that long, and many short tasks need few threads. If that fails, the busy tasks give up their workers after each step.
  *
  * <p>{@link #LOCK} guards all mutable fields. Only starting a task or a thread allocates, so the tasks go on when the heap is full.
  */
@@ -35,9 +35,9 @@ final class SharedThreads {
     private final List<SharedTask> tasks = new ArrayList<>();
     /** No longer changes once {@link #isStopped} is set. */
     private final List<Worker> workers = new ArrayList<>();
-    /** Each priority has its own workers, because a process without privileges cannot raise a thread's priority again. */
-    private final Lane normal = new Lane(Thread.NORM_PRIORITY);
-    private final Lane low = new Lane(Thread.MIN_PRIORITY);
+    private final Lane engine = new Lane(Thread.NORM_PRIORITY);
+    private final Lane background = new Lane(Thread.MIN_PRIORITY);
+    private final Lane application = new Lane(Thread.NORM_PRIORITY);
     /** When the timer looks at the tasks next, unless it is woken. */
     private long timerDueNs;
     private volatile boolean isStopped;
@@ -51,13 +51,31 @@ final class SharedThreads {
                 return;
             }
             final SharedThreads threads = current == null ? new SharedThreads() : current;
-            threads.tasks.add(task);
-            if (current == null) {
-                threads.timer.start();
-                current = threads;
+            try {
+                // The first callback or lease may come when no thread can be started.
+                threads.application.requireWorker();
+                threads.laneOf(task.kind).requireWorker();
+                threads.tasks.add(task);
+                if (current == null) {
+                    threads.timer.start();
+                    current = threads;
+                }
+            } finally {
+                if (current == null) {
+                    threads.isStopped = true;
+                    threads.wakeWorkers();
+                }
             }
             task.threads = threads;
         }
+    }
+
+    private Lane laneOf(final SharedTask.Kind kind) {
+        return kind == SharedTask.Kind.ENGINE ? engine : kind == SharedTask.Kind.BACKGROUND ? background : application;
+    }
+
+    boolean isStarved(final SharedTask.Kind kind) {
+        return laneOf(kind).isStarved;
     }
 
     static void remove(final SharedTask task) {
@@ -76,9 +94,7 @@ final class SharedThreads {
             return;
         }
         wakeTimer();
-        for (int i = 0; i < workers.size(); i++) {
-            LockSupport.unpark(workers.get(i).thread);
-        }
+        wakeWorkers();
         if (timer != Thread.currentThread()) {
             Threads.joinUninterruptibly(timer);
         }
@@ -87,6 +103,12 @@ final class SharedThreads {
             if (worker.task == null) {
                 Threads.joinUninterruptibly(worker.thread);
             }
+        }
+    }
+
+    private void wakeWorkers() {
+        for (int i = 0; i < workers.size(); i++) {
+            LockSupport.unpark(workers.get(i).thread);
         }
     }
 
@@ -100,7 +122,7 @@ final class SharedThreads {
             final long dueNs;
             synchronized (LOCK) {
                 final long nowNs = nowNs();
-                dueNs = isStopped ? nowNs : Math.min(queueDueTasks(nowNs), Math.min(normal.dispatch(nowNs), low.dispatch(nowNs)));
+                dueNs = isStopped ? nowNs : Math.min(queueDueTasks(nowNs), dispatch(nowNs));
                 timerDueNs = dueNs;
             }
             if (dueNs == SharedTask.NEVER) {
@@ -111,6 +133,10 @@ final class SharedThreads {
         }
     }
 
+    private long dispatch(final long nowNs) {
+        return Math.min(engine.dispatch(nowNs), Math.min(application.dispatch(nowNs), background.dispatch(nowNs)));
+    }
+
     /** Returns when the next task is due. A task is expected to repeat its last delay, so that the end of its run need not wake the timer. */
     private long queueDueTasks(final long nowNs) {
         long nextNs = SharedTask.NEVER;
@@ -118,7 +144,7 @@ final class SharedThreads {
             final SharedTask task = tasks.get(i);
             final boolean isWaiting = !task.isQueued && task.runner == null && !task.isClosed;
             if (isWaiting && (task.isWoken || task.dueNs <= nowNs)) {
-                (task.isLowPriority ? low : normal).enqueue(task);
+                laneOf(task.kind).enqueue(task);
                 task.dueNs = dueNs(nowNs, task.lastDelayNs);
             }
             if (task.dueNs > nowNs) {
@@ -171,7 +197,7 @@ final class SharedThreads {
         }
     }
 
-    /** The due tasks of one priority, oldest first, and the rule for giving them workers. */
+    /** The due tasks of one kind, oldest first, and the rule for giving them workers. */
     private final class Lane {
         private final int priority;
         private SharedTask head;
@@ -182,6 +208,8 @@ final class SharedThreads {
         private long stalledNs;
         /** No thread is started before this time, because the last start failed. */
         private long retryNs;
+        /** True from when the oldest task gets no worker until it has one. */
+        private volatile boolean isStarved;
 
         Lane(final int priority) {
             this.priority = priority;
@@ -202,6 +230,7 @@ final class SharedThreads {
             if (head != null && (busyCount == 0 || nowNs >= stalledNs)) {
                 final Worker worker = findOrStartWorker(nowNs);
                 if (worker == null) {
+                    isStarved = true;
                     return retryNs;
                 }
                 assign(worker, nowNs);
@@ -220,6 +249,11 @@ final class SharedThreads {
             worker.task = task;
             busyCount++;
             stalledNs = nowNs + STALL_NS;
+            if (isStarved) {
+                isStarved = false;
+                // It would not look at the next task before retryNs.
+                wakeTimer();
+            }
         }
 
         /** Prefers the oldest idle worker, so that the others time out. Returns null if no thread can be started. */
@@ -230,25 +264,35 @@ final class SharedThreads {
                     return worker;
                 }
             }
-            return startWorker(nowNs);
+            return tryStartWorker(nowNs);
         }
 
-        Worker startWorker(final long nowNs) {
-            if (nowNs < retryNs) {
-                return null;
+        void requireWorker() {
+            if (workerCount == 0) {
+                startWorker(nowNs());
             }
-            Worker worker = null;
+        }
+
+        Worker tryStartWorker(final long nowNs) {
             try {
-                worker = new Worker(this, nowNs);
-                workers.add(worker);
-                worker.thread.start();
-                workerCount++;
-                return worker;
+                return nowNs < retryNs ? null : startWorker(nowNs);
             } catch (final OutOfMemoryError | RuntimeException noThread) {
-                workers.remove(worker);
                 retryNs = nowNs + START_RETRY_NS;
                 return null;
             }
+        }
+
+        private Worker startWorker(final long nowNs) {
+            final Worker worker = new Worker(this, nowNs);
+            workers.add(worker);
+            try {
+                worker.thread.start();
+            } catch (final OutOfMemoryError | RuntimeException noThread) {
+                workers.remove(worker);
+                throw noThread;
+            }
+            workerCount++;
+            return worker;
         }
     }
 
@@ -285,7 +329,7 @@ final class SharedThreads {
                     final long nowNs = nowNs();
                     leftNs = idleSinceNs + KEEP_ALIVE_NS - nowNs;
                     final boolean isOld = nowNs - startedNs > AGE_MAX_NS;
-                    if (lane.workerCount > 1 ? isOld || leftNs <= 0 : isOld && lane.startWorker(nowNs) != null) {
+                    if (lane.workerCount > 1 ? isOld || leftNs <= 0 : isOld && lane.tryStartWorker(nowNs) != null) {
                         workers.remove(this);
                         lane.workerCount--;
                         return false;

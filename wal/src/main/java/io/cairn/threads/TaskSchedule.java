@@ -15,7 +15,7 @@ public final class TaskSchedule implements AutoCloseable {
      * For the timeouts of all stores, whose jobs must not block. The JDK's timer for futures would never end, and would keep the class loader of
      * its first caller.
      */
-    public static final TaskSchedule TIMEOUTS = new TaskSchedule("cairn-timeouts", TaskSchedule.class.getClassLoader());
+    public static final TaskSchedule TIMEOUTS = new TaskSchedule("cairn-timeouts", SharedTask.Kind.APPLICATION, TaskSchedule.class.getClassLoader());
 
     /** A schedule that is in use looks at its jobs this often. Jobs that are cancelled in time then wake no thread. */
     private static final long LINGER_NS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -25,6 +25,7 @@ public final class TaskSchedule implements AutoCloseable {
     private static final int SLACK_DIVISOR = 16;
 
     private final String name;
+    private final SharedTask.Kind kind;
     private final ClassLoader contextClassLoader;
     /** Its monitor guards it and all mutable fields. The engine needs that too, so a virtual thread enters it pinned. */
     private final TreeSet<Job> jobs = new TreeSet<>();
@@ -37,8 +38,9 @@ public final class TaskSchedule implements AutoCloseable {
     private boolean isClosed;
 
     /** @param name the name that a thread has while it runs a job. */
-    public TaskSchedule(final String name, final ClassLoader contextClassLoader) {
+    public TaskSchedule(final String name, final SharedTask.Kind kind, final ClassLoader contextClassLoader) {
         this.name = name;
+        this.kind = kind;
         this.contextClassLoader = contextClassLoader;
     }
 
@@ -82,7 +84,7 @@ public final class TaskSchedule implements AutoCloseable {
                 return;
             }
             if (task == null) {
-                task = new SharedTask(name, this::run, Threads::reportUncaught).start();
+                task = new SharedTask(name, this::run, Threads::reportUncaught).kind(kind).start();
             } else if (job.dueNs - nextRunNs < 0) {
                 task.wake();
             }

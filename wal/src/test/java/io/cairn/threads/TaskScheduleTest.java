@@ -21,7 +21,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class TaskScheduleTest {
     private static final long HOUR_NS = TimeUnit.HOURS.toNanos(1);
 
-    private final TaskSchedule schedule = new TaskSchedule("test-schedule", getClass().getClassLoader());
+    private final TaskSchedule schedule = new TaskSchedule("test-schedule", SharedTask.Kind.APPLICATION, getClass().getClassLoader());
     private final List<String> ran = new CopyOnWriteArrayList<>();
 
     @AfterEach

@@ -1,6 +1,7 @@
 package io.cairn.engine.lease;
 
 import io.cairn.engine.lease.port.Scheduler;
+import io.cairn.threads.SharedTask;
 import io.cairn.threads.TaskSchedule;
 import io.cairn.threads.Threads;
 
@@ -18,8 +19,12 @@ final class LeaseThreads implements Scheduler, AutoCloseable {
     private static final long STOP_WAIT_MS = 1_000;
 
     private final SecureRandom random = new SecureRandom();
-    private final TaskSchedule sender = new TaskSchedule("cairn-lease-renewals", Thread.currentThread().getContextClassLoader());
-    private final TaskSchedule reporter = new TaskSchedule("cairn-lease-states", Thread.currentThread().getContextClassLoader());
+    private final TaskSchedule sender = newSchedule("cairn-lease-renewals");
+    private final TaskSchedule reporter = newSchedule("cairn-lease-states");
+
+    private static TaskSchedule newSchedule(final String name) {
+        return new TaskSchedule(name, SharedTask.Kind.APPLICATION, Thread.currentThread().getContextClassLoader());
+    }
 
     @Override
     public long nanoTime() {

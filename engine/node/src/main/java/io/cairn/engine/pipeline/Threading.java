@@ -147,7 +147,7 @@ final class Threading {
         final Agent allocating = failStop(allocator, AgentKind.ALLOCATOR);
         final LongSupplier allocatorPark = () -> sleep.lengthen(allocator.parkNs());
         if (mayShare) {
-            allocator.alarm().wakes(addTask(allocating, allocatorWakeup, allocatorPark, sleep).lowPriority());
+            allocator.alarm().wakes(addTask(allocating, allocatorWakeup, allocatorPark, sleep).kind(SharedTask.Kind.BACKGROUND));
         } else {
             addThread(Thread.MIN_PRIORITY, allocating, new WakeupIdleStrategy(allocatorWakeup, IdleKind.PARK, allocatorPark));
         }
@@ -155,7 +155,7 @@ final class Threading {
         final Agent snapshotting = failStop(snapshotter, AgentKind.SNAPSHOTTER);
         final IdleKind snapshotterIdle = configuration.choice(ConfigKeys.IDLE_SNAPSHOTTER, IdleKind.class);
         if (mayShare && snapshotterIdle == IdleKind.PARK) {
-            addTask(snapshotting, snapshotter.wakeup(), snapshotter::parkNs, sleep).lowPriority();
+            addTask(snapshotting, snapshotter.wakeup(), snapshotter::parkNs, sleep).kind(SharedTask.Kind.BACKGROUND);
         } else {
             addThread(Thread.MIN_PRIORITY, snapshotting, new WakeupIdleStrategy(snapshotter.wakeup(), snapshotterIdle, snapshotter::parkNs));
         }

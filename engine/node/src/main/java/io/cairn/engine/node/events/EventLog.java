@@ -38,7 +38,8 @@ public final class EventLog implements AutoCloseable {
     private EventLog(final String prefix, final boolean isHeard) {
         this.prefix = prefix;
         isClosed = !isHeard;
-        task = isHeard ? new SharedTask("cairn-events", this::run, Threads::reportUncaught).keepContextClassLoader().lowPriority() : null;
+        task = isHeard ?
+            new SharedTask("cairn-events", this::run, Threads::reportUncaught).keepContextClassLoader().kind(SharedTask.Kind.APPLICATION) : null;
     }
 
     /**

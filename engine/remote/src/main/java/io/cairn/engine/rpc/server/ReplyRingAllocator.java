@@ -3,6 +3,7 @@ package io.cairn.engine.rpc.server;
 import io.cairn.engine.pipeline.link.ClientChannel;
 import io.cairn.engine.pipeline.link.ClientRegistry;
 import io.cairn.engine.rpc.protocol.ReplyEntry;
+import io.cairn.threads.SharedTask;
 import io.cairn.threads.TaskSchedule;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -22,7 +23,7 @@ final class ReplyRingAllocator implements AutoCloseable {
     private final ClientRegistry registry;
     private final int inFlightMax;
     private final Runnable wakeSequencer;
-    private final TaskSchedule schedule = new TaskSchedule("cairn-reply-rings", ReplyRingAllocator.class.getClassLoader());
+    private final TaskSchedule schedule = new TaskSchedule("cairn-reply-rings", SharedTask.Kind.ENGINE, ReplyRingAllocator.class.getClassLoader());
     /** The allocation that ends last, or null once it is known to have ended. */
     private CompletableFuture<ReplyBatcher> latest;
 

@@ -59,7 +59,8 @@ public final class CallbackThreads implements AutoCloseable {
 
     /** The worker, the watcher, or a former worker that ends after its blocked callback. */
     private final class Runner implements SharedTask.Step {
-        private final SharedTask task = new SharedTask("cairn-callbacks", this, Threads::reportUncaught).keepContextClassLoader();
+        private final SharedTask task =
+            new SharedTask("cairn-callbacks", this, Threads::reportUncaught).keepContextClassLoader().kind(SharedTask.Kind.APPLICATION);
         /** Null between runs. */
         private volatile Thread thread;
         /** When the last run ended, and whether that was {@link #UNUSED_NS} before the current one. */
@@ -71,10 +72,11 @@ public final class CallbackThreads implements AutoCloseable {
             thread = Thread.currentThread();
             wasUnused = System.nanoTime() - ranNs >= UNUSED_NS;
             while (isWorkerOrWatcher(this)) {
-                if (!(worker == this ? runWorker(this) : watch(this))) {
+                final boolean isIdle = !(worker == this ? runWorker(this) : watch(this));
+                if (isIdle || task.mustYield()) {
                     thread = null;
                     ranNs = System.nanoTime();
-                    return UNUSED_NS;
+                    return isIdle ? UNUSED_NS : 0;
                 }
             }
             task.close();
@@ -253,6 +255,9 @@ public final class CallbackThreads implements AutoCloseable {
         while (task != null) {
             runRetryingOnFullHeap(task);
             Thread.interrupted();
+            if (self.task.mustYield() && worker == self) {
+                return true;
+            }
             task = takeTask(self);
         }
         if (worker != self) {
@@ -317,7 +322,7 @@ public final class CallbackThreads implements AutoCloseable {
             int checks = 0;
             do {
                 park(CHECK_NS);
-            } while (isStillWatching(self, seenCount, ++checks));
+            } while (isStillWatching(self, seenCount, ++checks) && !self.task.mustYield());
         } else if (isClosed || self.wasUnused) {
             synchronized (lock) {
                 watcher = backlog == 0 ? null : self;
