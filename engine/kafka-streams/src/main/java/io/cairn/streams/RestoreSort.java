@@ -82,7 +82,7 @@ final class RestoreSort {
     }
 
     private boolean tryBegin() {
-        final long budgetBytes = SharedCache.PAGES.capacityBytes() / CACHE_FRACTION;
+        final long budgetBytes = Math.max(StreamsSettings.MEMORY_MIN, SharedCache.PAGES.assuredBytes()) / CACHE_FRACTION;
         final long sortsMax = Math.max(1, Math.min(SORTS_MAX, budgetBytes / MEMORY_BYTES));
         // A commit that covers the application's own writes must not be held back.
         if (!SharedCache.isExceeded() || pages.isNeverWritten() || pages.uncommittedBytes() > 0) {

@@ -77,7 +77,7 @@ final class SharedCache {
     /** Returns true if the stores' pages do not all fit. The counts of other stores may be slightly out of date. */
     static boolean isExceeded() {
         return SnapshotThread.stores().stream().mapToLong(store -> store.pages().arena().livePages()).sum() * PAGES.pageSize() >
-            PAGES.capacityBytes();
+            PAGES.assuredBytes();
     }
 
     /** Returns true if there is no room for a write to this store. */

@@ -83,7 +83,7 @@ final class StorePages {
         this.isNeverWritten = isNeverWritten;
         tables.forgetNewest();
         meta = new StoreMeta(table(StoreMeta.TABLE));
-        iterators = new PinnedIterators(name, () -> (long)arena().retiredPages() * arena().pageSize() > SharedCache.PAGES.capacityBytes() / 16);
+        iterators = new PinnedIterators(name, () -> (long)arena().retiredPages() * arena().pageSize() > SharedCache.PAGES.assuredBytes() / 16);
     }
 
     String name() {

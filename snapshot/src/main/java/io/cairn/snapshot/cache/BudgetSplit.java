@@ -5,7 +5,7 @@ package io.cairn.snapshot.cache;
  * for, and the others divide the rest. It reads and writes only the shares' fields, and allocates nothing.
  *
  * <p>A pool is overdrawn if it cannot evict down to its part, because of pages that are changed or pinned, or a stuck read. It keeps that part as its
- * capacity, which makes it snapshot and slows its writer. The others divide what it really leaves, but at least a quarter of the whole.
+ * capacity, which makes it snapshot. The others divide what it really leaves, but at least a quarter of the whole.
  */
 final class BudgetSplit {
     private static final int ROUNDS_MAX = 8;
@@ -13,13 +13,19 @@ final class BudgetSplit {
     private BudgetSplit() {
     }
 
-    /** Sets {@link CacheShare#grantedBytes} of each share. */
+    /** Sets {@link CacheShare#grantedBytes} and {@link CacheShare#partIfBusyBytes} of each share. */
     static void divide(final CacheShare[] shares, final long totalBytes, final long floorBytes) {
         fill(shares, totalBytes, floorBytes);
         long lockedBytes = 0;
+        double weights = 0;
         for (final CacheShare share : shares) {
             share.isOverdrawn = share.lockedBytes > Math.max(share.grantedBytes, floorBytes);
             lockedBytes += share.isOverdrawn ? share.lockedBytes : 0;
+            weights += share.isOverdrawn ? 0 : share.weight;
+        }
+        for (final CacheShare share : shares) {
+            final long leftBytes = totalBytes - lockedBytes + (share.isOverdrawn ? share.lockedBytes : 0);
+            share.partIfBusyBytes = (long)(leftBytes / (1 + weights - (share.isOverdrawn ? 0 : share.weight)));
         }
         if (lockedBytes > 0) {
             fill(shares, Math.max(totalBytes / 4, totalBytes - lockedBytes), floorBytes);

@@ -22,6 +22,8 @@ public final class CacheShare {
     long lockedBytes;
     long grantedBytes;
     boolean isOverdrawn;
+    /** What the pool would get with the weight of a busy one, out of what the others can give up. Any thread may read it. */
+    volatile long partIfBusyBytes;
 
     /** The frames taken or changed, and the operations lately. Both are halved at the end of each period. */
     long takenBytes;
@@ -53,6 +55,11 @@ public final class CacheShare {
     /** Returns true if the pool's capacity depends on how other pools are used. */
     public boolean isContested() {
         return ownBytes == 0 && budget.isShared();
+    }
+
+    /** Returns the pool's capacity, or the one that it would get if it became busy, whichever is larger. */
+    public long assuredBytes() {
+        return Math.max(pool.capacityBytes(), isContested() ? partIfBusyBytes : 0);
     }
 
     /** Returns the capacity that the pool has if no other is open. */

@@ -89,12 +89,22 @@ public final class PageCache {
     }
 
     /**
+     * Returns the size by which to slow or refuse a writer, or to take a reader's version. A cache that is little used has a lower limit, which only
+     * makes it evict and snapshot sooner. Judged by that, a store could not do the work that would raise it.
+     *
+     * @hidden
+     */
+    public long assuredBytes() {
+        return share == null ? capacityBytes() : share.assuredBytes();
+    }
+
+    /**
      * Returns true if a writer whose snapshots fail must add no more data. It may fill the whole cache, but leaves a quarter if others share it.
      *
      * @hidden
      */
     public boolean isExhausted() {
-        return dirtyBytes() >= (share != null && share.isContested() ? capacityBytes() / 4 * 3 : capacityBytes());
+        return dirtyBytes() >= (share != null && share.isContested() ? assuredBytes() / 4 * 3 : capacityBytes());
     }
 
     /**
@@ -213,7 +223,7 @@ public final class PageCache {
      * the cache. Pinned old page versions count for at most one quarter, because a snapshot would not free them.
      */
     public long dirtyRoomBytes() {
-        return dirtyRoomBytes(capacityBytes());
+        return dirtyRoomBytes(assuredBytes());
     }
 
     private long dirtyRoomBytes(final long capacityBytes) {

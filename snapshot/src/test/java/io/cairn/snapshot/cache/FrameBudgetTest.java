@@ -144,6 +144,24 @@ final class FrameBudgetTest {
     }
 
     @Test
+    void shouldAssureAnIdlePoolOfABusyOnesPartOfWhatCanBeEvicted() {
+        final Store idle = new Store(0);
+        final Store pinning = new Store(0);
+        final Store busy = new Store(0);
+        loadWithinBudget(busy, 2 * BUDGET);
+        assertTrue(idle.pool.capacityBytes() < TOLERANCE);
+        assertEquals(BUDGET / 2, idle.pool.shareOf(budget).assuredBytes(), 1.0 * TOLERANCE);
+
+        pinning.take(BUDGET / 2, false);
+        busy.take(3 * BUDGET, true);
+        assertEquals(BUDGET / 4, idle.pool.shareOf(budget).assuredBytes(), 1.0 * TOLERANCE);
+        assertEquals(BUDGET / 2, pinning.pool.shareOf(budget).assuredBytes(), 1.0 * TOLERANCE);
+
+        idle.pool.shareOf(budget).ownBytes(MIB);
+        assertEquals(MIB, idle.pool.shareOf(budget).assuredBytes());
+    }
+
+    @Test
     void shouldLeaveAQuarterBesideAPoolThatPinsMoreThanTheBudget() {
         new Store(0).take(BUDGET + 4 * MIB, false);
         final Store other = new Store(0);

@@ -4,6 +4,8 @@ import io.cairn.fsm.Jdks;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.io.StringReader;
@@ -30,6 +32,13 @@ final class ManyStoresTest {
     @Test
     void shouldSnapshotAnIdleStoreAndTakeItsMemoryWhenAnotherIsBusy() throws IOException, InterruptedException {
         assertWithinBudget("idle");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"stream", "slow", "failing"})
+    void shouldNeitherSlowNorRefuseAQuietStoreBecauseAnotherIsBusy(final String mode) throws IOException, InterruptedException {
+        Jdks.run(Jdks.CURRENT, List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-Dio.cairn.cacheBudget=64m"), dir.resolve("output"), 0,
+            QuietStoreProgram.class, mode, dir.toString());
     }
 
     @Test

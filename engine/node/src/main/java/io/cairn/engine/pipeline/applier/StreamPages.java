@@ -94,8 +94,8 @@ final class StreamPages {
         final PageCache cache = storage.cache();
         final long oldBytes = oldBytes(isFrozen);
         othersBytes = isFrozen ? othersBytes : Math.min(othersBytes, oldBytes);
-        final boolean isFilling = cache.unevictableBytes() > UNEVICTABLE_SHARE_MAX * cache.capacityBytes();
-        return isFilling && oldBytes - othersBytes > OLD_SHARE_MIN * cache.capacityBytes();
+        final boolean isFilling = cache.unevictableBytes() > UNEVICTABLE_SHARE_MAX * cache.assuredBytes();
+        return isFilling && oldBytes - othersBytes > OLD_SHARE_MIN * cache.assuredBytes();
     }
 
     /** Returns at least how much memory the old pages of readers take. A running snapshot may hold an old copy of each page that it stores. */

@@ -105,7 +105,7 @@ final class WriteThrottle {
         }
         final long roomBytes = Math.max(cache.pageSize(), cache.dirtyRoomBytes());
         // If snapshots are failing, a leader does not wait for one. It refuses commands that would grow the state instead.
-        isPacing = roomBytes < cache.capacityBytes() / 4 && (positions.snapshotsFailing.get() == 0 || positions.leading.get() == 0);
+        isPacing = roomBytes < cache.assuredBytes() / 4 && (positions.snapshotsFailing.get() == 0 || positions.leading.get() == 0);
         final long horizonNs = Math.max(HORIZON_MIN_NS, positions.snapshotDurationNs.get() / 2);
         if (!(isPacing ? dirtyPages.admits(roomBytes, horizonNs, clock.nanoTime()) : dirtyPages.lift())) {
             return false;
