@@ -97,6 +97,11 @@ public final class RevocableVersions implements AutoCloseable {
         return oldestBefore(idle, index) != null || oldestBefore(attended, index) != null;
     }
 
+    /** Like {@link #holdsBefore}, for idle streams alone. */
+    public synchronized boolean holdsIdleBefore(final long index) {
+        return oldestBefore(idle, index) != null;
+    }
+
     private static RevocableVersion oldestBefore(final Set<RevocableVersion> versions, final long index) {
         for (final RevocableVersion version : versions) {
             if (version.index() < index) {
@@ -108,13 +113,13 @@ public final class RevocableVersions implements AutoCloseable {
 
     /**
      * Takes the idle streams from before an entry that are likeliest to be abandoned: the one that has gone unread longest for each of its reads,
-     * and those within a factor of two. Returns false if there is none.
+     * and those within a factor of two. It spares those that are still being read. Returns false if it takes none.
      */
     public synchronized boolean takeStalest(final long index) {
         final long nowNs = System.nanoTime();
         RevocableVersion stalest = null;
         for (final RevocableVersion version : idle) {
-            if (version.index() < index && (stalest == null || staleness(version, nowNs) > staleness(stalest, nowNs))) {
+            if (isAbandonedBefore(version, index, nowNs) && (stalest == null || staleness(version, nowNs) > staleness(stalest, nowNs))) {
                 stalest = version;
             }
         }
@@ -123,12 +128,34 @@ public final class RevocableVersions implements AutoCloseable {
         }
         final long stalenessMin = staleness(stalest, nowNs) / 2;
         take(stalest, Reason.NO_ROOM);
-        takeIdle(version -> version.index() < index && staleness(version, nowNs) > stalenessMin, Reason.NO_ROOM);
+        takeIdle(version -> isAbandonedBefore(version, index, nowNs) && staleness(version, nowNs) > stalenessMin, Reason.NO_ROOM);
         return true;
     }
 
     private static long staleness(final RevocableVersion version, final long nowNs) {
         return Math.max(0, nowNs - version.read.lastNs()) / Math.min(COUNTED_READS_MAX, version.read.count());
+    }
+
+    private static boolean isAbandonedBefore(final RevocableVersion version, final long index, final long nowNs) {
+        return version.index() < index && version.read.seemsAbandoned(nowNs);
+    }
+
+    /** Takes the idle streams from before an entry, except those that are still being read. Returns false if it takes none. */
+    public synchronized boolean takeAbandoned(final long index) {
+        final long nowNs = System.nanoTime();
+        return takeIdle(version -> isAbandonedBefore(version, index, nowNs), Reason.NO_ROOM);
+    }
+
+    /** Takes streams from before an entry for a write that would be refused: the idle ones, or else the oldest. Returns false if there is none. */
+    public synchronized boolean takeAsLastResort(final long index) {
+        if (takeIdle(index, Reason.NO_ROOM)) {
+            return true;
+        }
+        final RevocableVersion oldest = oldestBefore(attended, index);
+        if (oldest != null) {
+            take(oldest, Reason.NO_ROOM);
+        }
+        return oldest != null;
     }
 
     /** Takes all idle streams from before an entry. Returns false if there is none. */
@@ -146,15 +173,6 @@ public final class RevocableVersions implements AutoCloseable {
             }
         }
         return idle.size() < countBefore;
-    }
-
-    /** Takes the oldest attended stream from before an entry, which is the last resort for a write. Returns false if there is none. */
-    public synchronized boolean takeAttended(final long index) {
-        final RevocableVersion oldest = oldestBefore(attended, index);
-        if (oldest != null) {
-            take(oldest, Reason.NO_ROOM);
-        }
-        return oldest != null;
     }
 
     private void take(final RevocableVersion version, final Reason reason) {

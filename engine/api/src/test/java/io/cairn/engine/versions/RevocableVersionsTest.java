@@ -6,6 +6,7 @@ import io.cairn.engine.client.typed.StreamRead;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -97,13 +98,42 @@ final class RevocableVersionsTest {
     }
 
     @Test
+    void shouldAllowAReaderPausesThatGrowWithItsReadingUpToTenSeconds() {
+        final StreamRead read = new StreamRead("reader", false);
+        assertTrue(read.seemsAbandoned(read.lastNs()));
+        IntStream.range(0, 1_000).forEach(row -> read.onRead());
+        assertFalse(read.seemsAbandoned(read.lastNs() + TimeUnit.MILLISECONDS.toNanos(99)));
+        IntStream.range(0, 200_000).forEach(row -> read.onRead());
+        assertFalse(read.seemsAbandoned(read.lastNs() + TimeUnit.SECONDS.toNanos(9)));
+        assertTrue(read.seemsAbandoned(read.lastNs() + TimeUnit.SECONDS.toNanos(10)));
+    }
+
+    @Test
+    void shouldTakeAStreamThatIsStillReadOnlyAsTheLastResort() {
+        final StreamRead read = new StreamRead("reader", false);
+        final RevocableVersion reading = add(1, read);
+        final RevocableVersion attended = add(1, new StreamRead("reader", true));
+        IntStream.range(0, 100_000).forEach(row -> read.onRead());
+        add(1, new StreamRead("careless", false));
+        assertTrue(versions.takeStalest(2));
+        add(1, new StreamRead("careless", false));
+        assertTrue(versions.takeAbandoned(2));
+
+        assertFalse(versions.takeStalest(2));
+        assertNull(reading.endReason());
+        assertTrue(versions.takeAsLastResort(2));
+        assertEquals(RevocableVersion.Reason.NO_ROOM, reading.endReason());
+        assertNull(attended.endReason());
+    }
+
+    @Test
     void shouldTakeNoVersionThatHoldsNothingOldAndAttendedOnesOnlyOnRequest() {
         final RevocableVersion current = add(5, new StreamRead("reader", false));
         final RevocableVersion attended = add(4, new StreamRead("reader", true));
 
         assertFalse(versions.takeStalest(5));
         assertFalse(versions.takeIdle(5, RevocableVersion.Reason.NO_ROOM));
-        assertTrue(versions.takeAttended(5));
+        assertTrue(versions.takeAsLastResort(5));
         assertFalse(versions.holdsBefore(5));
         assertNull(current.endReason());
         assertEquals(RevocableVersion.Reason.NO_ROOM, attended.endReason());

@@ -4,6 +4,7 @@ import io.cairn.engine.EngineAccess;
 import io.cairn.engine.EngineInternals;
 import io.cairn.engine.client.ReplyStatus;
 import io.cairn.engine.client.typed.StreamRead;
+import io.cairn.engine.fixture.Members;
 import io.cairn.engine.fixture.VolumeRig;
 import io.cairn.engine.versions.RevocableVersion;
 import io.cairn.engine.versions.ViewVersion;
@@ -15,6 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -33,8 +36,57 @@ final class StreamRoomTest {
     }
 
     private RevocableVersion openStream(final int member, final boolean isAttended) {
+        return openStream(member, new StreamRead("reader", isAttended));
+    }
+
+    private RevocableVersion openStream(final int member, final StreamRead read) {
         return EngineInternals.positions(rig.members[member]).streams.versions
-            .add(new ViewVersion(EngineAccess.readersView(rig.members[member])), new StreamRead("reader", isAttended));
+            .add(new ViewVersion(EngineAccess.readersView(rig.members[member])), read);
+    }
+
+    /** Opens a stream whose iterator has been read far, and is read again in each cycle. */
+    private RevocableVersion openIterator() {
+        final StreamRead read = new StreamRead("reader", false);
+        IntStream.range(0, 100_000).forEach(row -> read.onRead());
+        rig.check = read::onRead;
+        return openStream(0, read);
+    }
+
+    private void rewriteBesideIterator(final int rows, final Runnable afterWrites) {
+        final RevocableVersion abandoned = openStream(0, false);
+        final RevocableVersion reading = openIterator();
+        final int[] next = {0};
+        assertEquals(ReplyStatus.OK, rig.write(rows, () -> next[0]++, false), rig::describe);
+        afterWrites.run();
+        rig.driveFor(5_000);
+        assertEquals(RevocableVersion.Reason.NO_ROOM, abandoned.endReason());
+        assertNull(reading.endReason());
+
+        rig.check = () -> { };
+        Members.await(() -> {
+            rig.overwrite(10, rows);
+            rig.driveFor(100);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+            return reading.endReason() != null;
+        });
+    }
+
+    @Test
+    void shouldLeaveAnIteratorItsShareOfTheCacheOnlyWhileItIsRead() {
+        rig = new VolumeRig(1, 1L << 40).set("state.cache.size", "8m");
+        rig.thresholdScale = 1;
+        rig.launch().isSnapshotterBlocked = () -> true;
+        rig.load(1_900);
+        rewriteBesideIterator(1_900, () -> { });
+        rig.isSnapshotterBlocked = () -> false;
+    }
+
+    @Test
+    void shouldLeaveAnIteratorItsFilesOnlyWhileItIsRead() {
+        rig = new VolumeRig(1, 4 * VOLUME_BYTES).launch();
+        rig.load(4_000);
+        rig.await(rig.members[0].takeSnapshot());
+        rewriteBesideIterator(4_000, () -> rig.await(rig.members[0].takeSnapshot()));
     }
 
     @ParameterizedTest

@@ -4,6 +4,7 @@ import io.cairn.engine.client.KeyRange;
 import io.cairn.engine.client.KeyValueTable;
 import io.cairn.engine.client.RowIterator;
 
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -12,12 +13,19 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class StreamRead {
     private static final ThreadLocal<StreamRead> OPENING = new ThreadLocal<>();
+    /** A member sees a remote reader only between its pages, each of which is four times as long as the last. */
+    private static final int PAUSE_PER_READING_TIME = 4;
+    /** Lets a fast reader outlast a garbage collection or a slow fsync. */
+    private static final long PAUSE_PER_READ_NS = TimeUnit.MICROSECONDS.toNanos(100);
+    /** Bounds the time for which an abandoned stream can slow writers. */
+    private static final long PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final Object owner;
     private final boolean isAttended;
     private final boolean mayStopEarly;
-    private final AtomicLong count = new AtomicLong();
-    private final AtomicLong lastNs = new AtomicLong();
+    private final long openedNs = System.nanoTime();
+    private final AtomicLong count = new AtomicLong(1);
+    private final AtomicLong lastNs = new AtomicLong(openedNs);
 
     public StreamRead(final Object owner, final boolean isAttended) {
         this(owner, isAttended, true);
@@ -32,7 +40,6 @@ public final class StreamRead {
         this.owner = owner;
         this.mayStopEarly = mayStopEarly;
         this.isAttended = isAttended;
-        onRead();
     }
 
     /** Returns the stream for which an application's wrapper of a table is opening an iterator on this thread, or null. */
@@ -77,5 +84,11 @@ public final class StreamRead {
 
     public long lastNs() {
         return lastNs.get();
+    }
+
+    /** Returns true if the stream has been unread for longer than its reading so far makes likely. Valid only unless it is attended. */
+    public boolean seemsAbandoned(final long nowNs) {
+        final long readNs = lastNs();
+        return nowNs - readNs >= Math.min(PAUSE_MAX_NS, PAUSE_PER_READING_TIME * (readNs - openedNs) + PAUSE_PER_READ_NS * (count() - 1));
     }
 }

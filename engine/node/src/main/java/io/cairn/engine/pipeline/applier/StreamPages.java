@@ -14,8 +14,8 @@ import io.cairn.snapshot.store.PageCache;
  * Takes versions away from streams before their old pages delay or refuse a write. It takes a few at a time, and only when all that can be freed has
  * been, so that a reader loses its version only while the shortage lasts. Owner: the Applier.
  *
- * <p>Idle streams give way early: before the {@link WriteThrottle} would pause for their memory, and when the state's limit leaves less room than old
- * pages take. An attended one gives way only if a command would be refused, or the state's reserve is running out.
+ * <p>Streams that seem abandoned give way early: before the {@link WriteThrottle} would pause for their memory, and when the state's limit leaves
+ * less room than old pages take. One that is still read gives way only if a command would be refused, or the state's reserve is running out.
  */
 final class StreamPages {
     /** The throttle begins when unevictable pages fill half of the cache. Old pages below the second share make little difference to that. */
@@ -68,7 +68,7 @@ final class StreamPages {
             streams.isFreeing = true;
         }
         final boolean hasTaken = isShort && tryTake(state.index, isUrgent);
-        if (isShortOfMemory && !hasTaken) {
+        if (isShortOfMemory && !hasTaken && !versions.holdsIdleBefore(state.index)) {
             othersBytes = oldBytes(isFrozen);
         }
         if (streams.isFreeing != hasTaken) {
@@ -79,7 +79,7 @@ final class StreamPages {
 
     private boolean tryTake(final long index, final boolean isUrgent) {
         try {
-            return versions.takeStalest(index) || isUrgent && versions.takeAttended(index);
+            return versions.takeStalest(index) || isUrgent && versions.takeAsLastResort(index);
         } catch (final OutOfMemoryError ex) {
             // A full heap must not stop the Applier. The next slice tries again.
             return false;

@@ -1,7 +1,6 @@
 package io.cairn.engine.pipeline.snapshotter;
 
 import io.cairn.engine.pipeline.link.NodeStreams;
-import io.cairn.engine.versions.RevocableVersion.Reason;
 import io.cairn.snapshot.plan.DiskUse;
 import io.cairn.snapshot.plan.Plan;
 
@@ -9,7 +8,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Takes versions away from streams before the files that they keep delay or refuse a write. Only a version from before the newest snapshot keeps
- * any. Idle streams give way once views hold a noticeable part of the headroom, and attended ones when none is left. Runs on the Snapshotter.
+ * any. Streams that seem abandoned give way once views hold a noticeable part of the headroom, and the others when none is left. Runs on the
+ * Snapshotter.
  */
 final class StreamFiles {
     private static final int HEADROOM_PER_PINNED_BYTE_MIN = 4;
@@ -36,8 +36,8 @@ final class StreamFiles {
         }
         final boolean isUrgent = use.commandBytes > 0 || use.entryBytes > 0 || lastPlan.growthHeadroomBytes <= 0;
         final boolean isShort = isUrgent || lastPlan.isPinnedByViews || use.pinnedBytes > lastPlan.growthHeadroomBytes / HEADROOM_PER_PINNED_BYTE_MIN;
-        final boolean needsAttended = isUrgent && lastPlan.isPinnedByViews && !isFreeing;
-        if (isShort && streams.versions.takeIdle(snapshotIndex, Reason.NO_ROOM) || needsAttended && streams.versions.takeAttended(snapshotIndex)) {
+        final boolean needsAny = isUrgent && lastPlan.isPinnedByViews && !isFreeing;
+        if (isShort && streams.versions.takeAbandoned(snapshotIndex) || needsAny && streams.versions.takeAsLastResort(snapshotIndex)) {
             isFreeing = true;
             takenNs = nowNs;
             streams.onTaken();
