@@ -235,7 +235,7 @@ final class ReadWorkTest {
     @SuppressWarnings("deprecation") // Thread.threadId() requires JDK 19.
     private long longestWorkMs(final Callable<?> read) {
         final long applier = Thread.getAllStackTraces().entrySet().stream()
-            .filter(thread -> thread.getKey().getName().matches("cairn-.*(sequencer|shared|applier).*")).findFirst().orElseThrow().getKey().getId();
+            .filter(thread -> thread.getKey().getName().startsWith("cairn-sequencer-applier")).findFirst().orElseThrow().getKey().getId();
         final FutureTask<?> reading = new FutureTask<>(read);
         long longestNs = 0;
         long beforeNs = THREADS.getThreadCpuTime(applier);
