@@ -318,7 +318,7 @@ final class ApiTest {
             if (!listed.contains(topLevel(name))) {
                 continue;
             }
-            final List<String> hidden = HIDDEN_MEMBER.matcher(source(topLevel(name))).results().map(found -> found.group(1)).toList();
+            final List<String> hidden = hiddenMembers(load(name));
             if (name.contains("$") && hidden.contains(load(name).getSimpleName())) {
                 continue;
             }
@@ -337,6 +337,15 @@ final class ApiTest {
             types.put(name, facts);
         }
         return types;
+    }
+
+    /** Returns the names that the javadoc of a type, or of one of its supertypes, hides. */
+    private static List<String> hiddenMembers(final Class<?> type) throws IOException {
+        final List<String> names = new ArrayList<>();
+        for (final Class<?> owner : Stream.concat(Stream.of(type), supertypes(type).filter(ApiTest::isOwn)).toList()) {
+            HIDDEN_MEMBER.matcher(source(topLevel(owner.getName()))).results().forEach(found -> names.add(found.group(1)));
+        }
+        return names;
     }
 
     @Test
@@ -358,6 +367,7 @@ final class ApiTest {
         assertTrue(types.containsKey("io.cairn.snapshot.SnapshotCopy$Result"));
         assertEquals(List.of(), types.get("io.cairn.engine.embedded.EmbeddedClient").stream().filter(fact -> fact.startsWith("new(")).toList());
         assertFalse(types.get("io.cairn.wal.io.MappedStorageIo").contains("is io.cairn.wal.io.disk.ForwardingStorageIo"));
+        assertFalse(types.get("io.cairn.wal.io.SimulatedStorageIo").contains("makePrivate(java.nio.file.Path)void"));
         assertFalse(types.get("io.cairn.wal.WriteAheadLog").contains("static SEGMENT_EMPTY:long"));
         assertEquals(facts(load("io.cairn.engine.Cairn"), false), types.get("io.cairn.engine.Cairn"));
         assertTrue(facts(load("io.cairn.fsm.LogEntry"), false).contains("holdsTimers()boolean"));
