@@ -18,7 +18,7 @@
       <dependency>
         <groupId>io.cairn</groupId>
         <artifactId>cairn-bom</artifactId>
-        <version>0.8.0-SNAPSHOT</version>
+        <version>0.8.0</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -61,7 +61,7 @@ spec:
                   app.kubernetes.io/name: cairn
       containers:
         - name: cairn
-          image: cairn:0.8.0-SNAPSHOT
+          image: cairn:0.8.0
           command:
             - bash
             - -euc
