@@ -65,7 +65,8 @@ final class ReleasedLogStoreTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0.5.0, closed", "0.5.0, killed", "0.6.0, closed", "0.6.0, killed", "0.7.0, closed", "0.7.0, killed"})
+    @CsvSource({
+        "0.5.0, closed", "0.5.0, killed", "0.6.0, closed", "0.6.0, killed", "0.7.0, closed", "0.7.0, killed", "0.8.0, closed", "0.8.0, killed"})
     void shouldKeepEntriesAndValues(final String release, final String name) throws IOException {
         unpack(release);
         for (long last = LAST; last <= LAST + 1; last++) {

@@ -38,7 +38,7 @@ final class ReleasedDataTest {
     /** Oldest first. */
     private static final List<String> RELEASES = List.of(
         "199df4d", "7fa6afe", "cbeed25c", "c1a055e0", "ac0424c9", "a68ef3c3", "8968940e", "1416d4e0", "b3c22e5c", "81781d08", "e23d2ff8", "8997e29c",
-        "05638589", "791052f0", "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0");
+        "05638589", "791052f0", "c6c475d9", "0.2.0", "0.2.1", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0");
 
     @TempDir
     private Path dir;
